@@ -10,8 +10,9 @@ from typing import Any, Literal
 import msgspec
 import xxhash
 
+from ..checkers.harm import Harm
 from ..checkers.verdict import Verdict
-from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
+from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..faults.spec import AnyFault, Byzantine, FaultRecord, Nemesis
 from ..network.spec import Network
 from ..workload.spec import Workload
@@ -26,6 +27,7 @@ __all__ = [
     "Detection",
     "FaultRecovery",
     "Floor",
+    "Harm",
     "HostClock",
     "Latency",
     "MachineBias",
@@ -176,6 +178,9 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         messages_per_operation: messages between servers per completed (ok) operation.
         trial: ``complete``, or ``void``: its figures mean nothing, for ``void_reason``.
         verdict: merged over ``checks``.
+        harm: what clients lost, promised or not, by the names of :data:`bench.checkers.harm.WORDS`. A harm that was not
+            measured is absent. It never changes the verdict.
+        harm_reason: why the harm breaks no promise, as a clause; empty without harm, and after a violation.
         events: (sim) turns executed.
         leader_changes: elections won after the first.
         harness_bound: the floor, not the protocol, limited its messages; see :func:`bench.stats.assess.harness_bound`.
@@ -217,6 +222,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     verdict: Literal["valid", "invalid", "unknown"]
     checks: dict[str, str]
     violations: tuple[Verdict, ...] = ()
+    harm: dict[str, Harm] = {}
+    harm_reason: str = ""
     floor: Floor | None = None
     harness_bound: bool = False
     trace_hash: str | None = None
@@ -239,10 +246,17 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     spec: Trial
     provenance: dict[str, Any] = {}
 
-    def exit_code(self) -> int:
-        """0 valid, 1 a violation, 3 unknown or void, 70 the harness failed."""
+    @property
+    def harmful(self) -> bool:
+        """Whether any harm happened."""
+        return any(each.count for each in self.harm.values())
+
+    def exit_code(self, fail_on_harm: bool = False) -> int:
+        """0 valid, 1 a violation, 3 unknown or void, 70 the harness failed; if asked for, 4 valid with harm."""
         if self.error is not None:
             return EXIT_HARNESS
         if self.verdict == "invalid":
             return EXIT_VIOLATION
-        return EXIT_VALID if self.verdict == "valid" and self.trial == "complete" else EXIT_UNKNOWN
+        if self.verdict != "valid" or self.trial != "complete":
+            return EXIT_UNKNOWN
+        return EXIT_THRESHOLD if fail_on_harm and self.harmful else EXIT_VALID

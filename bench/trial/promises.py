@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable, Mapping
 from typing import Any
 
+from ..checkers import harm as harms
+
 LIVENESS = frozenset({"liveness", "convergence", "opinions"})
 """Checks of what must come true in time: service after the heal, equal servers, right opinions of who is up."""
 
@@ -35,3 +37,23 @@ def told(safety: int, liveness: int) -> str:
         return [f"{count:,} violation{'' if count == 1 else 's'}{of}"] * bool(count)
 
     return ", ".join([*some(safety, " of safety" if liveness else ""), *some(liveness, " of liveness")])
+
+
+def safety_checked(checks: Iterable[str]) -> bool:
+    """Whether any of these checks is about a safety property. That no handler raised an exception is not one."""
+    return any(name not in LIVENESS and name != "no_handler_crash" for name in checks)
+
+
+def caveat(harm: Mapping[str, harms.Harm], reason: str, checks: Iterable[str]) -> str:
+    """What follows the word "valid" wherever a verdict is shown; empty for a run that is checked and harmless.
+
+    Args:
+        harm: of the run.
+        reason: why that harm breaks no promise.
+        checks: the names of its checks.
+    """
+    checked = safety_checked(checks)
+    if not (lost := harms.told(harm)):
+        return "" if checked else ", but no safety property was checked"
+    because = f"; this breaks no promise, because {reason}" if reason else ""
+    return f", with harm: {lost}{because}{'' if checked else '; no safety property was checked'}"
