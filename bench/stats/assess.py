@@ -81,6 +81,9 @@ def assess(
         model: judged(record, model, trial.check_budget_s) for model in dict.fromkeys((*trial.measure, *more))
     }
     reason = void_reason(trial, record, family, counted, gap)
+    if gap is not None and not Replays(trial.network, trial.seed):  # a replayed trace ends with the load, like a fault
+        boots = [at for at, _, booted in opinions.lives(record) if booted]
+        gap = summary.followed_to_its_end(gap, history, end, faults, boots)
     if trial.workload.script and trial.workload.kind == "lock":
         gap = None  # the time between a few scripted holds is their work, not an outage
     return Result(

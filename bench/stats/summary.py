@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 import numpy as np
 from numpy.typing import NDArray
@@ -258,6 +258,48 @@ def unavailability(
         rate=rate,
         censored=tail > threshold and whole > longest and whole - tail > threshold,
     )
+
+
+def followed_to_its_end(
+    gap: Unavailability, history: History, load_end: int, faults: Iterable[FaultRecord], boots: Iterable[int] = ()
+) -> Unavailability:
+    """The same, with an outage that outlasted the load measured up to the first acknowledgement after the load.
+
+    That is its true end only if the system recovered by itself while a client was waiting. It stays a lower bound if:
+
+    - a fault was in force or a server was started between the end of the load and that acknowledgement, because then
+      the heal ended the outage, or the liveness phase prolonged it;
+    - no operation was under way for longer than the threshold, because then the system may have recovered unnoticed;
+    - the system never served during the load, so that there is no rate to compare with.
+
+    Args:
+        gap: what :func:`unavailability` found within the window.
+        history: of the trial, with the operations that ended after the load.
+        load_end: ns.
+        faults: all that fired, including those of the liveness phase.
+        boots: ns at which servers were started. The heal also starts those that were fenced or crashed by themselves.
+    """
+    acknowledged = history.completed[history.outcome == OK]
+    later = acknowledged[acknowledged > load_end]
+    if not gap.censored or gap.threshold is None or not len(later):
+        return gap
+    began, ended = int(acknowledged[acknowledged <= load_end].max()), int(later.min())
+    if (
+        any(fault.start <= ended and (fault.end is None or fault.end >= load_end) for fault in faults)
+        or any(load_end <= at <= ended for at in boots)
+        or seconds(_longest_idle(history, load_end, ended)) > gap.threshold
+    ):
+        return gap
+    whole = seconds(ended - began)  # the longest gap of the trial, or it would not have been censored
+    return replace(gap, longest=whole, starts=began, unavailable=whole - 1 / gap.rate, censored=False)
+
+
+def _longest_idle(history: History, start: int, end: int) -> int:
+    """The longest time within [start, end] without an operation under way; one that never ended does not count."""
+    rows = (history.invoked <= end) & (history.completed > start) & (history.completed < NEVER)
+    order = np.argsort(history.invoked[rows])
+    busy_until = np.maximum.accumulate(np.concatenate(([start], history.completed[rows][order])))
+    return int((history.invoked[rows][order] - busy_until[:-1]).max(initial=0))
 
 
 def _usual_response(history: History, load_end: int, first_fault: int | None, bursts: bool) -> float:

@@ -261,3 +261,37 @@ def test_a_trial_the_harness_could_not_finish_keeps_its_error() -> None:
     result = failed(TRIAL, "worker died", {})
     assert (result.verdict, result.trial, result.error) == ("unknown", "void", "worker died")
     assert result.exit_code() == EXIT_HARNESS
+
+
+def outlasting(served: int = S, asked: int | None = None) -> History:
+    """Service stops at ``served``. The next answer comes at 5 s, one second after the load has ended."""
+    at = served if asked is None else asked
+    return history([*steady(0, served, 10 * MS), {"intended": at, "invoked": at, "completed": 5 * S}])
+
+
+def down(start: int, end: int | None) -> FaultRecord:
+    return FaultRecord(kind="crash", targets=("n1",), start=start, end=end)
+
+
+@pytest.mark.parametrize("served", [100 * MS, S])
+def test_an_outage_that_ends_by_itself_after_the_load_is_measured_to_its_end(served: int) -> None:
+    """The trial stays complete although it served few operations: a long outage must not remove it from a sweep."""
+    result = judge(run(outlasting(served), faults=[down(served, 2 * S), down(6 * S, 7 * S)]))
+    assert (result.trial, result.unavailable_censored) == ("complete", False)
+    assert result.unavailable_s == pytest.approx((5 * S - served) / S, abs=0.02)
+
+
+@pytest.mark.parametrize(
+    "record",
+    [
+        pytest.param(run(outlasting(), faults=[down(S, 4 * S)]), id="the heal ended the fault"),
+        pytest.param(run(outlasting(), faults=[down(S, None)]), id="the fault never ended"),
+        pytest.param(run(outlasting(), faults=[down(S, 2 * S), down(4500 * MS, 6 * S)]), id="a later fault"),
+        pytest.param(run(outlasting(), lives=[(4 * S, "n2", True)]), id="the heal started a fenced server"),
+        pytest.param(run(outlasting(asked=4900 * MS), faults=[down(S, 2 * S)]), id="no client was waiting"),
+    ],
+)
+def test_an_outage_stays_a_lower_bound_where_its_true_end_was_not_seen(record: RunRecord) -> None:
+    result = judge(record)
+    assert result.unavailable_censored
+    assert result.unavailable_s == pytest.approx(3.0, abs=0.02)
