@@ -17,6 +17,7 @@ from typing import Any, Protocol
 
 from ..errors import HarnessError, UsageError
 from ..runtime.embedded import job_config, own_token, short_folder, start_forkserver, unbroken
+from ..runtime.head import start_head
 from .worker import ENTRY, run_encoded, start_worker
 
 RETRIES = 2
@@ -337,14 +338,7 @@ def connect(address: str | None) -> None:
         try:
             folder = os.path.join(short_folder(), "ray")
             with unbroken():
-                ray.init(
-                    "local",
-                    include_dashboard=False,
-                    object_store_memory=80 * 2**20,
-                    job_config=job_config(),
-                    _temp_dir=folder,
-                    **quiet,
-                )
+                start_head(folder, job_config())
         except Exception as error:  # a bare one, where a busy machine lets it time out
             with contextlib.suppress(Exception):
                 ray.shutdown()

@@ -232,7 +232,7 @@ class Pool:
         import ray
 
         worker.alive = False
-        if worker.restarts or not worker.here:
+        if (worker.restarts or not worker.here) and ray.is_initialized():
             ray.kill(worker.actor)  # Ray has to know before the process dies, else it starts another
         if worker.here:
             worker.signal(signal.SIGKILL)

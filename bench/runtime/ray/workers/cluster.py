@@ -20,6 +20,8 @@ from typing import Any
 from ....errors import HarnessError, UsageError
 from ...address import probe
 from ...embedded import job_config, own_token, short_folder, unbroken
+from ...head import OBJECT_STORE as OBJECT_STORE  # also a public name of this module
+from ...head import start_head, without_automatic_start
 from ..machine import janitor
 from ..machine.bootstrap import disk_folder
 from . import access
@@ -30,7 +32,6 @@ ENVIRONMENT = {
     "RAY_DEDUP_LOGS": "0",
     "RAY_ACCEL_ENV_VAR_OVERRIDE_ON_ZERO": "0",
 }
-OBJECT_STORE = 80 * 2**20
 
 
 class QuietStderr:
@@ -116,6 +117,7 @@ class Cluster:
         self._stderr: QuietStderr | None = None
         self._environment: dict[str, str | None] = {}
         self._unsilenced: Any = None
+        self._guards = contextlib.ExitStack()
         self._owned = False
         self.embedded = False
         self.ip: str | None = None
@@ -136,18 +138,12 @@ class Cluster:
         import ray
 
         self._silence()
+        self._guards.enter_context(without_automatic_start())
         if ray.is_initialized():
             return
-        options: dict[str, Any] = {"log_to_driver": False, "logging_level": logging.ERROR}
         if address is None:
             self._ray_folder = Path(tempfile.mkdtemp(prefix="qbr", dir=short_folder()))
             self.janitor.tell(f"folder {self._ray_folder}")
-            options |= {
-                "include_dashboard": False,
-                "object_store_memory": OBJECT_STORE,
-                "_temp_dir": str(self._ray_folder),
-                "job_config": job_config(),
-            }
             self.embedded = True
             self.ip = "127.0.0.1"
         else:
@@ -156,7 +152,10 @@ class Cluster:
         self._owned = True
         try:
             with unbroken():
-                ray.init(address or "local", **options)
+                if address is None:
+                    start_head(str(self._ray_folder), job_config())
+                else:
+                    ray.init(address, log_to_driver=False, logging_level=logging.ERROR)
         except ConnectionError as error:
             raise UsageError(f"no Ray cluster answers at {address}: start one with ray start --head") from error
         except Exception as error:  # a plain Exception if the machine is too busy for Ray to start within half a minute
@@ -233,6 +232,7 @@ class Cluster:
         for name in self._environment:
             os.environ.pop(name, None)
         self._environment.clear()
+        self._guards.close()
         for folder in (self.folder, self._ray_folder):
             while folder is not None and folder.exists() and time.monotonic() < deadline:
                 shutil.rmtree(folder, ignore_errors=True)

@@ -15,11 +15,20 @@ import time
 from pathlib import Path
 from typing import Any
 
+from bench.runtime import head
+
 START_S = 60.0
 TRIES = 3
 """On a busy machine Ray gives up on its own processes ("timed out during startup"); a user types the command again."""
 STOP_S = 15.0
 HEALTHY = "Ray runtime started"
+RAY = f"""
+import runpy
+from ray.scripts.scripts import main
+with runpy.run_path({head.__file__!r})["without_dashboard"]():
+    main()
+"""
+"""The program ``ray``, with heads that contact nothing outside. It loads the guard by path: quorumbench is missing."""
 
 
 def bare_environment(folder: Path) -> Path:
@@ -66,7 +75,7 @@ class Raylets:
 
     def start(self, ip: str, resources: str = "{}") -> None:
         """One more raylet; the first is the head. Returns when it has joined."""
-        command: list[Any] = [*self.inside(ip), self.python, "-m", "ray.scripts.scripts", "start", "--block"]
+        command: list[Any] = [*self.inside(ip), self.python, "-c", RAY, "start", "--block"]
         command += [f"--node-ip-address={ip}"]
         if self.address:
             command += [f"--address={self.address}"]
