@@ -1,3 +1,5 @@
+"""Old import paths still work. Old names are written as strings, so that no tool that moves modules rewrites them."""
+
 import importlib
 import subprocess
 import sys
@@ -5,6 +7,16 @@ import sys
 import pytest
 
 from bench.moved import MOVED, new_name
+from bench.provenance import ROOT
+
+OPTIONAL = {"aetcd", "asyncpg", "hiredis", "kazoo", "msgpack", "pysyncobj", "redis"}
+"""Packages of the extra ``systems`` that a module may need in order to be imported."""
+
+
+def python(*arguments):
+    return subprocess.run(
+        [sys.executable, *arguments], cwd=ROOT, capture_output=True, text=True, check=False, timeout=60
+    )
 
 
 def test_nothing_has_moved_twice():
@@ -14,24 +26,36 @@ def test_nothing_has_moved_twice():
 @pytest.mark.parametrize("old", MOVED)
 def test_the_old_path_of_a_module_gives_the_module_itself(old):
     try:
-        module = importlib.import_module(old)
+        expected = importlib.import_module(MOVED[old])
     except ModuleNotFoundError as error:
-        assert not str(error.name).startswith("bench")
+        if error.name not in OPTIONAL:
+            raise
         pytest.skip(f"{error.name} is not installed")
-    assert module is importlib.import_module(MOVED[old])
-    assert module.__spec__.name == module.__name__ == MOVED[old]
+    module = importlib.import_module(old)
+    assert module is expected
+    assert module.__spec__.name == module.__name__ == MOVED[old] != old
 
 
 def test_modules_of_a_package_that_moved_are_no_copies():
-    from bench.hunt.shrink.ddmin import ddmin
-    from bench.hunt.shrink.ddmin import ddmin as old
+    assert new_name("bench.shrink.ddmin") == "bench.hunt.shrink.ddmin", "the first name has to be an old one"
+    assert importlib.import_module("bench.shrink.ddmin") is importlib.import_module("bench.hunt.shrink.ddmin")
 
-    assert old is ddmin
+
+def test_an_old_script_imports_old_names_before_any_new_one():
+    done = python(
+        "-c",
+        "from bench.shrink.ddmin import ddmin\n"
+        "from bench.checkers import linearizability\n"
+        "import bench.params\n"
+        "print(ddmin.__module__, linearizability.__name__, bench.params.build_configs.__module__)",
+    )
+    expected = ["bench.hunt.shrink.ddmin", "bench.checkers.register.linearizability", "bench.trial.params"]
+    assert done.stdout.split() == expected, done.stderr
 
 
 def test_a_module_that_moved_runs_under_its_old_name():
-    done = subprocess.run(
-        [sys.executable, "-m", "bench.hunt.campaign", "--help"], capture_output=True, text=True, check=False, timeout=60
-    )
+    old = "bench.campaign"
+    assert old in MOVED
+    done = python("-m", old, "--help")
     assert done.returncode == 0, done.stderr
     assert "--seeds" in done.stdout

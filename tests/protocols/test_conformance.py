@@ -23,7 +23,6 @@ from hypothesis import strategies as st
 
 import bench
 from bench.checkers.registry import MODELS as MODELS_OF_HISTORIES
-from bench.errors import UsageError
 from bench.hunt.torture import torture
 from bench.network import Constant, Exponential, Network
 from bench.plugins import protocol_names, register_protocol
@@ -74,9 +73,7 @@ NETWORKS = {
 
 
 def family(name: str) -> Family:
-    """The protocol, or a skip while its module cannot be imported."""
-    if importlib.util.find_spec(MODULES[name]) is None:
-        pytest.skip(f"{MODULES[name]} does not exist yet")
+    """The protocol. If its module is missing or cannot be imported, the test fails."""
     return load(name)
 
 
@@ -99,15 +96,14 @@ def judged(trial: Trial) -> Result:
     return result
 
 
-def _works(name: str) -> bool:
-    """Ours, and what other distributions register, if it can be loaded."""
-    try:
-        return register_protocol(name)
-    except UsageError:
-        return False
+pytestmark = pytest.mark.parametrize("name", protocol_names())
 
 
-pytestmark = pytest.mark.parametrize("name", [name for name in protocol_names() if _works(name)])
+@pytest.fixture(autouse=True)
+def _loaded(name: str) -> None:
+    """Fail every test of a protocol that cannot be loaded, whether it is built in or comes from a plug-in."""
+    register_protocol(name)
+    load(name)
 
 
 @pytest.fixture
@@ -170,8 +166,7 @@ def test_invariants_are_fresh_for_each_run_and_have_distinct_names(name: str) ->
 def sources(name: str) -> list[Path]:
     """The protocol's own files."""
     spec = importlib.util.find_spec(MODULES[name])
-    if spec is None or spec.origin is None:
-        pytest.skip(f"{MODULES[name]} does not exist yet")
+    assert spec is not None and spec.origin is not None, f"the module {MODULES[name]} is missing"
     file = Path(spec.origin)
     return sorted(file.parent.rglob("*.py")) if file.name == "__init__.py" else [file]
 

@@ -35,8 +35,7 @@ def test_none_is_left_out() -> None:
 
 @pytest.mark.parametrize("expected", EVERYTHING, ids=str)
 def test_verdict(expected: Expected) -> None:
-    if expected.model not in MODELS:
-        pytest.skip(f"the model {expected.model} is not there yet")
+    assert expected.model in MODELS
     recorded = read(expected.file)
     options = Options(level=expected.level, group_size=3 if expected.model == "long-fork" else None)
     if "knossos" in expected.file and expected.model != "mutex":  # whose tests begin with 0
