@@ -28,9 +28,8 @@ lint: setup
 
 # What starts real processes runs after the rest: the tests that share a Ray on one worker, a file at a time on the other.
 # What holds real time against a bound runs last, with nothing beside it. A machine that others use can hold up both
-# beyond any deadline: what fails there runs once more, by itself, and has to pass then.
+# beyond any deadline: tests/reruns.py reruns a test once for a missed deadline or a void trial, and for nothing else.
 PYTEST := $(BIN)/python -m pytest
-AGAIN := --last-failed --last-failed-no-failures none
 REAL := $(shell grep -rlE "mark\.(live|alone)" tests --include="test_*.py")
 LIVE := --dist loadgroup -m "live and not alone and not long" $(REAL)
 ALONE := -m "alone and not long" $(REAL)
@@ -41,8 +40,8 @@ quick: setup
 # mypy uses one core only, so the tests begin beside it.
 test: setup
 	@$(MAKE) --no-print-directory -j2 lint quick
-	$(PYTEST) -n 2 $(LIVE) || $(PYTEST) -n 1 $(AGAIN) $(LIVE)
-	$(PYTEST) $(ALONE) || $(PYTEST) $(AGAIN) $(ALONE)
+	$(PYTEST) -n 2 $(LIVE)
+	$(PYTEST) $(ALONE)
 
 # Every test at full length, real servers and benchmarks included; after a kill it goes on where it was.
 long: lint

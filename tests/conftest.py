@@ -17,6 +17,12 @@ if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
     signal.signal(signal.SIGINT, signal.default_int_handler)  # what tests start would not hear Ctrl-C
 
 
+def pytest_configure(config: pytest.Config) -> None:
+    """Give every test a time limit, and tests in real time a rerun for what a busy machine can cause."""
+    config.pluginmanager.import_plugin("tests.limits")
+    config.pluginmanager.import_plugin("tests.reruns")
+
+
 @pytest.fixture(scope="session")
 def ray_session() -> Iterator[Any]:
     """The one live session of a test run; its processes are used by one trial after the other."""

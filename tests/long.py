@@ -39,13 +39,11 @@ class Part:
     Attributes:
         arguments: of pytest.
         reads: endings of the files that decide whether it is out of date.
-        real: it runs in real time, which a machine that others use can hold up: what fails runs once more.
     """
 
     name: str
     arguments: tuple[str, ...]
     reads: tuple[str, ...] = SOURCES
-    real: bool = False
 
 
 PARTS = (
@@ -55,10 +53,8 @@ PARTS = (
     Part("checkers", (*AT_ONCE, "tests/bench/checkers")),
     Part("harness", (*AT_ONCE, "tests/bench", "--ignore=tests/bench/checkers")),
     Part("pages", (*AT_ONCE, "tests/docs", "tests/experiments"), (*SOURCES, ".md")),
-    Part(
-        "live", ("-n", "2", "--dist", "loadgroup", "-m", "live and not alone", "--ignore=tests/benchmarks"), real=True
-    ),
-    Part("alone", ("-m", "alone"), real=True),
+    Part("live", ("-n", "2", "--dist", "loadgroup", "-m", "live and not alone", "--ignore=tests/benchmarks")),
+    Part("alone", ("-m", "alone")),
     Part("speed", ("--benchmark-enable", "--benchmark-quiet", "-m", "not alone", "tests/benchmarks")),
 )
 
@@ -115,8 +111,6 @@ def run(part: Part, known: Done | None) -> Done:
     log = FOLDER / f"{part.name}.log"
     with log.open("w") as out:
         code = _pytest(part.arguments, out)
-        if code and part.real:
-            code = _pytest((*part.arguments, "--last-failed", "--last-failed-no-failures", "none"), out)
     took = time.monotonic() - began
     words = next((line for line in reversed(log.read_text().splitlines()) if " in " in line), "ended without a word")
     print(f"\r{part.name:<10} {words.strip('= ')}" + (f": see {log.relative_to(ROOT)}" if code else ""), flush=True)

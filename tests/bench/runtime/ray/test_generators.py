@@ -105,9 +105,9 @@ def test_a_dead_generator_is_reported_and_what_was_seen_is_kept(ray_session: Ray
         session_module.Supervisor = made  # type: ignore[misc]
     assert killed
     kept = ray_session.partial_history
-    assert kept is not None and len(kept) > 100
+    assert kept is not None and len(kept) > 100, "too little was done in time"
     streamed = finish_history(tmp_path / "h.parquet")
-    assert streamed is not None and len(streamed) > 100
+    assert streamed is not None and len(streamed) > 100, "too little was done in time"
     for history in (kept, streamed):
         assert set(history.client.tolist()) == {0, 1, 2, 3, 4}
         (check,) = checks_for("register")

@@ -351,10 +351,10 @@ def test_a_trial_under_attack_is_valid(ray_session: RaySession, monkeypatch: pyt
     long = trial(faults=faults, link=link, duration=4000 * MS)  # a busy machine, too, is to get something done
     result, record = run_trial(long, session=ray_session, progress=begin)
     attackers[0].join()
-    assert attackers[0].streams > 100
+    assert attackers[0].streams > 100, "too little was done in time"
     assert result.trial == "complete", result.void_reason
     assert result.verdict == "valid", (result.checks, result.violations)
-    assert record.bias is not None and record.bias.refused > 50
+    assert record.bias is not None and record.bias.refused > 50, "too little was done in time"
     for pid, before in attackers[0].memory.items():
         if psutil.pid_exists(pid) and psutil.Process(pid).status() != psutil.STATUS_ZOMBIE:
             assert memory(pid) - before < 64 * MIB

@@ -202,7 +202,7 @@ def fails(ray_session: RaySession, number: int, name: str, match: str) -> float:
 
 @pytest.mark.usefixtures("impatient")
 def test_a_process_that_dies_unasked_ends_the_trial_with_a_sentence(ray_session: RaySession) -> None:
-    assert fails(ray_session, signal.SIGKILL, "n1", "died, and no fault had killed it") < 5
+    assert fails(ray_session, signal.SIGKILL, "n1", "died, and no fault had killed it") < 5, "it did not end in time"
 
 
 @pytest.mark.usefixtures("impatient")
@@ -214,14 +214,14 @@ def test_a_generator_that_dies_leaves_its_history(ray_session: RaySession) -> No
     with pytest.raises(HarnessError, match="died, and no fault had killed it"):
         ray_session.run(trial(duration=2000 * MS), kill)
     history = ray_session.partial_history
-    assert history is not None and len(history) > 50
+    assert history is not None and len(history) > 50, "too little was done in time"
     assert history.completed.max() > 700 * MS
 
 
 @pytest.mark.usefixtures("impatient")
 @pytest.mark.parametrize("name", ["n1", "g1"])
 def test_a_process_that_stops_answering_is_given_up(ray_session: RaySession, name: str) -> None:
-    assert fails(ray_session, signal.SIGSTOP, name, "did not answer within") < 10
+    assert fails(ray_session, signal.SIGSTOP, name, "did not answer within") < 10, "it did not end in time"
     # and the session goes on with another process
     result, _ = run_trial(trial(duration=300 * MS), session=ray_session)
     assert result.checks["liveness"] == "valid"

@@ -280,7 +280,7 @@ def test_a_phase_that_never_ends_is_ended(ray_session: RaySession, monkeypatch: 
     with pytest.raises(HarnessError, match=r"the trial was stuck: the load took longer than 1\.5 s"):
         ray_session.run(trial(), stuck)
     assert not ended_by_itself
-    assert ray_session.partial_history is not None and len(ray_session.partial_history) > 10
+    assert ray_session.partial_history is not None and len(ray_session.partial_history) > 10, "too few in time"
     ray_session.run(trial())  # the session is as good as before
 
 
@@ -340,11 +340,11 @@ def test_the_history_follows_the_run(ray_session: RaySession, tmp_path: Path) ->
             assert all(check(history, 20.0).verdict == "valid" for check in checks_for("register"))
 
     record = ray_session.run(trial(duration=2500 * MS, workload=Workload(clients=8)), look, history=path)
-    assert len(behind) == 2 and max(behind) < 1.0
+    assert len(behind) == 2 and max(behind) < 1.0, "it was not written in time"
     whole, streamed = record.history, read_history(left)
     ended = whole.completed[whole.completed < NEVER]
     behind.append((ended.max() - streamed.completed[streamed.completed < NEVER].max()) / 1e9)
-    assert behind[-1] < 0.5
+    assert behind[-1] < 0.5, "it was not written in time"
     known = set(zip(streamed.process.tolist(), streamed.invoked.tolist(), strict=True))
     early = whole.completed < ended.max() - 500 * MS
     assert known >= set(zip(whole.process[early].tolist(), whole.invoked[early].tolist(), strict=True))

@@ -32,9 +32,8 @@ def test_a_cluster_grows_loses_its_leader_and_shrinks_while_it_serves(ray_sessio
     )
     result, record = run_trial(trial, session=ray_session)
     assert (result.trial, result.verdict) == ("complete", "valid"), result.void_reason or result.violations
-    seen = result.coverage
-    assert seen.get("membership", 0) >= 2, "n4 and n5 joined at least; the last change is by whoever leads by then"
-    assert seen.get("snapshot", 0) >= 4, "every server compacts its log"
-    assert seen.get("installed", 0) >= 2, "n4 and n5 came with empty disks, to a log that begins later"
-    assert seen.get("elected", 0) >= 2, "the leader was killed"
+    assert result.coverage.get("membership", 0) >= 2, "n4 and n5 joined; the last change is by whoever leads by then"
+    assert result.coverage.get("snapshot", 0) >= 4, "every server compacts its log"
+    assert result.coverage.get("installed", 0) >= 2, "n4 and n5 came with empty disks, to a log that begins later"
+    assert result.coverage.get("elected", 0) >= 2, "the leader was killed"
     assert {mark.node for mark in record.marks if mark.name == "snapshot"} >= {"n4", "n5"}
