@@ -3,15 +3,22 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import TYPE_CHECKING
 
 import click
 
 from ..options import option, verb
 
+if TYPE_CHECKING:
+    from .store import Recorded
+
 HELP = """Run the recorded simulated trial RUN again and compare the trace hashes.
 
 RUN is the folder of a run, its result.json, or part of its name in runs/. Says "identical" and ends with the exit code
 of the run itself (so 1 for a violation), or with 70 if the two runs differ.
+
+With --trial, RUN is a sweep and KEY names one of its trials. The sweep's report has this command for every trial that
+is invalid, void or harmful, or had not recovered when the load ended.
 
 With --page the run is also written as a page that plays it: servers with their roles, terms and logs, messages on
 their way; play, step, scrub. It needs nothing but a browser.
@@ -20,17 +27,22 @@ their way; play, step, scrub. It needs nothing but a browser.
 Examples:
   bench replay runs/20250101T120000-raft-1a2b3c4d
   bench replay 1a2b3c4d
+  bench replay runs/election_timeout-20250101-120000 --trial 5f0c2a9e41d7
   bench replay 1a2b3c4d --page run.html --from 400ms --until 900ms
 """
 
 
 @verb("replay", HELP)
 @click.argument("run")
+@option("Options", "--trial", "key", metavar="KEY", help="Replay the trial of a sweep whose key begins with KEY.")
+@option("Options", "--rerun", is_flag=True, help="Run a live trial again. Its timing differs, so nothing is compared.")
 @option("Options", "--quiet", is_flag=True, help="Print the comparison only.")
 @option("Page", "--page", type=click.Path(dir_okay=False, path_type=Path), help="Write a page that plays the run.")
 @option("Page", "--from", "start", metavar="TIME", help="Play from here.  [default: the first boot]")
 @option("Page", "--until", metavar="TIME", help="Play up to here, 20,000 steps at most.  [default: the end]")
-def command(run: str, quiet: bool, page: Path | None, start: str | None, until: str | None) -> int:
+def command(
+    run: str, key: str | None, rerun: bool, quiet: bool, page: Path | None, start: str | None, until: str | None
+) -> int:
     """Load, run, compare, show."""
     from ..errors import EXIT_HARNESS, UsageError
     from ..provenance import code_version
@@ -41,9 +53,11 @@ def command(run: str, quiet: bool, page: Path | None, start: str | None, until: 
     from .violation import print_violation
 
     span = window(page, start, until)
-    recorded = store.load(run)
-    if recorded.trial.runtime != "sim":
-        raise UsageError(f"{recorded.path} is a live run: only simulated ones can be replayed")
+    recorded = store.load(run) if key is None else trial_of_sweep(run, key)
+    live = recorded.trial.runtime != "sim"
+    if live and (page is not None or not rerun):
+        hint = "" if rerun else " (--rerun runs it again with the same settings)"
+        raise UsageError(f"{recorded.path} is a live run: only simulated ones can be replayed{hint}")
     try:
         with progress(quiet) as say:
             if page is None:
@@ -65,6 +79,9 @@ def command(run: str, quiet: bool, page: Path | None, start: str | None, until: 
             out.print()
             print_violation(out, result, None)
         out.print()
+    if live:
+        out.print("run again with the same settings; a live trial has no trace to compare")
+        return result.exit_code()
     expected = None if recorded.result is None else recorded.result.trace_hash
     if expected is None:
         out.print(f"trace hash {result.trace_hash}; {recorded.path} holds none to compare with")
@@ -77,6 +94,36 @@ def command(run: str, quiet: bool, page: Path | None, start: str | None, until: 
     if before != code_version():
         out.print(f"the code has changed since: it was version {before}, this is {code_version()}")
     return EXIT_HARNESS
+
+
+def trial_of_sweep(run: str, key: str) -> Recorded:
+    """The trial of a sweep whose key begins with ``key``.
+
+    Raises:
+        UsageError: ``run`` is no sweep, or not exactly one of its trials has such a key.
+    """
+    import msgspec
+
+    from ..errors import UsageError
+    from ..report.results.store import RunFolder
+    from .compare import find
+    from .store import Recorded
+
+    folder = find(run)
+    files = RunFolder(folder)
+    if not folder.is_dir() or files.description() is None:
+        raise UsageError(f"--trial names a trial of a sweep, but {folder} has no sweep.json: leave out --trial")
+    rows = [row for row in files.rows() if row.key.startswith(key)]
+    if len(rows) != 1:
+        raise UsageError(
+            f"--trial {key!r} matches {len(rows) or 'no'} trials of {folder}: give a key from the sweep's report, "
+            f"or from the column key of trials/*.parquet"
+        )
+    (row,) = rows
+    if not row.result.protocol:
+        raise UsageError(f"{folder} holds values of a function, not trials: there is nothing to replay")
+    result = msgspec.structs.replace(row.result, provenance={"code_version": row.code_version})
+    return Recorded(result.spec, result, folder)
 
 
 def window(page: Path | None, start: str | None, until: str | None) -> tuple[int | None, int | None]:

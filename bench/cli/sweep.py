@@ -67,6 +67,7 @@ Examples:
     help="Folder of the run; one with trials is resumed.  [default: a new one in runs/]",
 )
 @option("Output", "--baseline", metavar="RUN", help="Compare with an earlier run; exit code 4 for a regression.")
+@option("Output", "--fail-on-harm", is_flag=True, help="Exit with code 4 if a trial did harm, such as a lost write.")
 @option("Output", "--force", is_flag=True, help="Compare with a baseline of another machine, too.")
 @option(
     "Output",
@@ -112,5 +113,6 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
         plain=True if given["plain"] else None,
         precision=given["precision"],
         cells=given["cells"],
+        fail_on_harm=given["fail_on_harm"],
     )
     return cli_run(script, overrides, options)

@@ -13,8 +13,10 @@ from typing import Literal
 import msgspec
 import numpy as np
 
+from ..checkers import harm as harms
 from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VIOLATION, UsageError, unknown_name, worst_exit
 from ..report.results.figure import figure_of
+from ..report.results.harmed import COLUMNS, Harmed
 from ..stats.intervals import difference
 from ..trial import promises
 from .sides import Side
@@ -25,6 +27,7 @@ METRICS = ("throughput_ops_s", "p50_s", "p99_s", "unavailable_s", "messages_per_
 MORE_IS_BETTER = frozenset({"throughput_ops_s", "ok"})
 NUMERIC = (
     *METRICS, "p90_s", "p999_s", "max_s", "detect_s", "elect_s", "commit_s", "ok", "fail", "info", "leader_changes",
+    *COLUMNS,
 )  # fmt: skip
 
 Word = Literal["worse", "better", "none", "untestable"]
@@ -69,12 +72,15 @@ class Verdicts(msgspec.Struct, frozen=True, kw_only=True):
         before, after: counts; ``liveness``: those of the violated that violated liveness alone.
         word: ``worse`` if there are violations or failures where there were none, or more trials void than luck
             explains (Fisher's exact test, within the same correction); ``better`` for the reverse; else ``none``.
+        harm: (before, after), summed over the trials. It does not enter ``word``; ``harmful`` and ``unchecked`` among
+            the counts are the trials that did harm, and those that are valid without a check of safety.
     """
 
     cell: str
     before: dict[str, int]
     after: dict[str, int]
     word: Literal["worse", "better", "none"]
+    harm: tuple[harms.Harms, harms.Harms] = msgspec.field(default_factory=lambda: ({}, {}))
 
 
 class Comparison(msgspec.Struct, frozen=True, kw_only=True):
@@ -195,6 +201,7 @@ def compare(
             raise unknown_name("metric", metric, NUMERIC)
     if not 0 < alpha < 1:
         raise UsageError(f"alpha {alpha:g} is out of range: a share in (0, 1)")
+    metrics = [*metrics, *(name for name in tolerated or {} if name in COLUMNS and name not in metrics)]
     notes = check_machines(before, after, force)
     common = [cell for cell in before.cells if cell in after.cells]
     if not common:
@@ -339,6 +346,7 @@ def _interval(each: Change, before: Side, after: Side, alpha: float) -> Change:
 
 def _counts(side: Side, cell: str) -> dict[str, int]:
     results = side.cells[cell]
+    harmed = Harmed.of(results)
     return {
         "violated": sum(each.verdict == "invalid" for each in results),
         "liveness": promises.counts(results)[1],
@@ -346,6 +354,8 @@ def _counts(side: Side, cell: str) -> dict[str, int]:
         "void": sum(each.trial != "complete" and each.error is None for each in results),
         "failed": sum(each.error is not None for each in results),
         "trials": len(results),
+        "harmful": harmed.harmful,
+        "unchecked": harmed.unchecked,
     }
 
 
@@ -373,4 +383,5 @@ def _verdicts(before: Side, after: Side, cell: str, more_void: bool) -> Verdicts
         return appeared or (more_void and bad[1] > bad[0])
 
     word: Literal["worse", "better", "none"] = "worse" if worse(a, b) else "better" if worse(b, a) else "none"
-    return Verdicts(cell=cell, before=a, after=b, word=word)
+    harm = Harmed.of(before.cells[cell]).total, Harmed.of(after.cells[cell]).total
+    return Verdicts(cell=cell, before=a, after=b, word=word, harm=harm)

@@ -10,7 +10,7 @@ from ..errors import UsageError
 from ..provenance import provenance
 from .comparing import Comparison, check_machines, compare, with_intervals
 from .sides import Side, load, machines_of
-from .words import conclusion, lines
+from .words import caveat, conclusion, lines
 
 STYLES = {"plain": "", "bad": "red", "good": "green", "note": "yellow"}
 
@@ -24,7 +24,7 @@ def show(found: Comparison, *, to_stderr: bool = False) -> None:
     for kind, text in lines(found):
         out.print(Text(text, STYLES[kind]))
     kind, text = conclusion(found)
-    out.print(Text(text, f"bold {STYLES[kind]}"))
+    out.print(Text(text + caveat(found), f"bold {STYLES[kind]}"))
 
 
 def baseline(path: Path, *, force: bool, by_setting: bool = False) -> Side:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 
 from ..report.model import number_text, seconds_text
 from ..report.results.grid import axis_title
+from ..report.results.harmed import UNCHECKED, harm_in
 from ..units import plural
 from .comparing import Change, Comparison, Verdicts, size
 
@@ -80,6 +81,8 @@ def lines(found: Comparison) -> Iterator[tuple[str, str]]:
         yield ("bad" if each.word == "worse" else "good"), f"verdict {each.word}: {verdict_text(each)}"
     if not changed:
         yield "plain", f"verdicts: no change in {plural(len(found.verdicts), 'cell')}"
+    for each in found.verdicts:
+        yield from (("note", text) for text in _harm(each))
     for change in found.changes:
         if change.regression:
             yield "bad", f"regression: {change_text(change)}"
@@ -90,6 +93,24 @@ def lines(found: Comparison) -> Iterator[tuple[str, str]]:
         if change.word == "better":
             yield "good", f"improvement: {change_text(change)}"
     yield from _unseen(found)
+
+
+def _harm(each: Verdicts) -> Iterator[str]:
+    """The harm of a cell on both sides, if either did any."""
+    if each.before.get("harmful") or each.after.get("harmful"):
+        yield f"harm: {each.cell}"
+        for name, counts, total in zip(("before", "after"), (each.before, each.after), each.harm, strict=True):
+            text = harm_in(counts["harmful"], counts["trials"], total).removeprefix("harm ")
+            yield f"  {name:<6}  {text or ('none' if total else 'not measured')}"
+    if each.after.get("unchecked"):
+        yield f"{each.cell}: {UNCHECKED}"
+
+
+def caveat(found: Comparison) -> str:
+    """What follows the last line if the later side did harm, or was not checked for safety; else empty."""
+    if harmful := sum(bool(each.after.get("harmful")) for each in found.verdicts):
+        return f"; with harm in {plural(harmful, 'cell')}"
+    return f"; {UNCHECKED}" if found.verdicts and all(each.after.get("unchecked") for each in found.verdicts) else ""
 
 
 def _unseen(found: Comparison) -> Iterator[tuple[str, str]]:
@@ -130,6 +151,5 @@ def conclusion(found: Comparison) -> tuple[str, str]:
         return "bad", "UNKNOWN: too few trials to tell"
     if code == 4:
         return "bad", "REGRESSION"
-    if found.different:
-        return "good", "NO REGRESSION, but a difference"
-    return "good", "NO DIFFERENCE"
+    kind = "note" if caveat(found) else "good"
+    return kind, "NO REGRESSION, but a difference" if found.different else "NO DIFFERENCE"

@@ -7,6 +7,7 @@ from ..trial import promises
 from ..units import plural
 from .model import number_text, seconds_text, world
 from .results.grid import axis_title, in_seconds, show
+from .results.harmed import UNCHECKED, Harmed
 from .results.result import SweepResult, more_is_better, observed
 
 MOST_CELLS = 60
@@ -53,6 +54,22 @@ def violated(result: SweepResult) -> list[str]:
     return [f"{what}: {'; '.join(told)}."]
 
 
+def harmed(result: SweepResult) -> list[str]:
+    """Sentences on the trials that did harm, and on those in which no safety property was checked; empty for none."""
+    found = Harmed.of(row.result for row in result.rows)
+    sentences = []
+    if found.harmful:
+        names, points = _labels(result), [row.point for row in result.rows if row.result.harmful]
+        cells = [name for name, point in zip(names, result.description.points, strict=True) if point in points]
+        where = "; ".join(cells[:NAMED]) + (f" and {len(cells) - NAMED} more" if len(cells) > NAMED else "")
+        if len(cells) == len(names):
+            where = "every cell"
+        sentences.append(f"There was {found.text()}." + (f" Affected: {where}." if len(names) > 1 and cells else ""))
+    if found.unchecked:
+        sentences.append(f"In {found.unchecked:,} of {plural(found.trials, 'trial')} {UNCHECKED}.")
+    return sentences
+
+
 def _labels(result: SweepResult) -> list[str]:
     """Each cell by the axes that vary: ``nodes 3, election timeout 150-300 ms``."""
     points = result.description.points
@@ -90,4 +107,7 @@ def _best(result: SweepResult) -> str:
     text = seconds_text if in_seconds(metric) else number_text
     bounds = f" ({text(best.low)} to {text(best.high)})" if best.known else ""
     kind = "mean" if best.few else "median"
-    return f"{sentence} Its {kind} is {text(best.estimate)}{bounds} over {plural(best.n, 'trial')}, {world(runtime)}."
+    sentence += f" Its {kind} is {text(best.estimate)}{bounds} over {plural(best.n, 'trial')}, {world(runtime)}."
+    point = result.description.points[names.index(str(ranked.best))]
+    lost = Harmed.of(row.result for row in result.rows if row.point == point).text()
+    return f"{sentence} That cell did {lost}." if lost else sentence

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import shlex
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
+from ..checkers.harm import Harm
 from ..checkers.judging import Options, as_judged, sessions_of
 from ..checkers.registry import model_named
 from ..checkers.verdict import Verdict, merge
@@ -14,6 +15,7 @@ from ..errors import UsageError
 from ..history.emitted import Events
 from ..history.readers import Recorded
 from ..history.transactions import Transactions
+from .harm import Headline, harm_table
 from .theme import themed
 from .timeline_foreign import overview_svg, table, violation_timeline
 
@@ -22,7 +24,15 @@ SHOWN = 60
 
 
 def write_page(
-    out: Path, recorded: Recorded, model: str, verdicts: Sequence[Verdict], options: Options, budget_s: float = 20.0
+    out: Path,
+    recorded: Recorded,
+    model: str,
+    verdicts: Sequence[Verdict],
+    options: Options,
+    budget_s: float = 20.0,
+    *,
+    harm: Mapping[str, Harm] | None = None,
+    harm_reason: str = "",
 ) -> Path:
     """Write the page.
 
@@ -33,18 +43,30 @@ def write_page(
         verdicts: on it.
         options: what the model was told.
         budget_s: seconds that finding the drawings of anomalies may take.
+        harm: what clients lost, as far as it was measured.
+        harm_reason: why that breaks no promise.
 
     Raises:
         UsageError: it cannot be written.
     """
     try:
-        out.write_text(page(recorded, model, verdicts, options, budget_s), encoding="utf-8")
+        html = page(recorded, model, verdicts, options, budget_s, harm=harm, harm_reason=harm_reason)
+        out.write_text(html, encoding="utf-8")
     except OSError as error:
         raise UsageError(f"the page cannot be written to {out}: {error.strerror}") from None
     return out
 
 
-def page(recorded: Recorded, model: str, verdicts: Sequence[Verdict], options: Options, budget_s: float = 20.0) -> str:
+def page(
+    recorded: Recorded,
+    model: str,
+    verdicts: Sequence[Verdict],
+    options: Options,
+    budget_s: float = 20.0,
+    *,
+    harm: Mapping[str, Harm] | None = None,
+    harm_reason: str = "",
+) -> str:
     """The HTML: no script, nothing from elsewhere."""
     import jinja2
 
@@ -63,6 +85,8 @@ def page(recorded: Recorded, model: str, verdicts: Sequence[Verdict], options: O
     return environment.get_template("check.html").render(
         file=recorded.path.name,
         word=word,
+        headline=Headline.of(word, harm or {}, harm_reason, [verdict.name for verdict in verdicts]),
+        harm=harm_table(harm or {}),
         sentence=_sentence(model, word),
         badges=[
             (f"{len(history):,} {things}", ""),

@@ -12,6 +12,7 @@ import numpy as np
 
 from ..trial import Result
 from .model import groups, interval_of, world
+from .results.harmed import Harmed
 from .results.result import SweepResult, observed
 
 MOST_BYTES = 1_200_000
@@ -57,7 +58,7 @@ def trials_csv(result: SweepResult) -> Download | None:
 def cells_csv(result: SweepResult) -> Download | None:
     """One row for each cell and world: counts, medians, and the 95% intervals of those that matter most.
 
-    Of fewer than 8 trials the interval is that of the mean.
+    Of fewer than 8 trials the interval is that of the mean. Harm is summed over all trials of a cell.
     """
     import pandas as pd
 
@@ -75,6 +76,11 @@ def cells_csv(result: SweepResult) -> Download | None:
             line |= {f"{metric}_median": float(np.median(values)) if values else math.nan}
             line |= {f"{metric}_low": found.low, f"{metric}_high": found.high}
         line |= {f"{metric}_median": float(observed(complete, metric).median()) for metric in MEDIANS}
+        found_harm = Harmed.of(row.result for row in rows)
+        if found_harm.total:
+            line["harmful_trials"] = found_harm.harmful
+        for name, each in found_harm.total.items():
+            line |= {f"{name}_total": each.count, f"{name}_of_total": each.of}
         listed.append(line)
     if not listed:
         return None

@@ -10,12 +10,15 @@ from typing import Any
 
 import msgspec
 
+from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..trial import Result, Trial
 from ..units import plural
 from . import one
+from .harm import headline
 from .model import totals_of
+from .results.harmed import Harmed
 from .results.store import Description, RunFolder
 
 RESULT, TRIAL, SWEEP, STUDY = "result.json", "trial.json", "sweep.json", "study.json"
@@ -35,6 +38,7 @@ class Entry:
         badges: (text, look).
         trouble: why it cannot be shown; its report cannot be either.
         report: address of its report, empty where there is none.
+        caveat: why it is amber although no check failed: ``harm`` or ``unchecked``; else empty.
     """
 
     name: str
@@ -46,6 +50,7 @@ class Entry:
     badges: tuple[tuple[str, str], ...] = ()
     trouble: str = ""
     report: str = ""
+    caveat: str = ""
 
 
 class Study(msgspec.Struct, frozen=True):
@@ -57,6 +62,19 @@ class Study(msgspec.Struct, frozen=True):
     trials: int = 0
     violations: int = 0
     sittings: tuple[dict[str, Any], ...] = ()
+    harmful: int = 0
+    unchecked: int = 0
+
+
+class _Trial(msgspec.Struct, frozen=True):
+    """The fields of a sweep's result that the list needs; decoding skips the rest, which is large."""
+
+    protocol: str
+    runtime: str
+    trial: str
+    verdict: str
+    checks: dict[str, str]
+    harm: dict[str, Harm] = {}
 
 
 def is_run(folder: Path) -> bool:
@@ -99,15 +117,17 @@ def entry(folder: Path) -> Entry:
         return _study(folder)
     if (folder / RESULT).is_file():
         result = msgspec.json.decode(json_text(folder / RESULT), type=Result)
-        badges = () if result.error is None and result.trial == "complete" else tuple(totals_of([result]))[1:]
+        harmed, first = Harmed.of([result]), headline(result)
+        badges = harmed.badges() if result.error is None and result.trial == "complete" else totals_of([result])[1:]
         return Entry(
             folder.name,
             when=_minute(str(result.provenance.get("time", ""))) or _changed(folder),
             title=_trial_title(result.spec),
-            answer=one.answer(result),
+            answer=(f"{first}. " if first and first.caveat else "") + one.answer(result),
             kind="live trial" if result.runtime == "ray" else "simulated trial",
             word=result.verdict,
-            badges=badges,
+            badges=tuple(badges),
+            caveat=_caveat(result.verdict, harmed),
         )
     trial = msgspec.json.decode(json_text(folder / TRIAL), type=Trial)
     return Entry(
@@ -118,6 +138,12 @@ def entry(folder: Path) -> Entry:
         kind="live trial" if trial.runtime == "ray" else "simulated trial",
         badges=(("not ended", "unknown"),),
     )
+
+
+def _caveat(word: str, harmed: Harmed) -> str:
+    if word in ("invalid", "unknown"):
+        return ""
+    return "harm" if harmed.harmful else "unchecked" if harmed.unchecked else ""
 
 
 def _trial_title(trial: Trial) -> str:
@@ -131,14 +157,19 @@ def _sweep(folder: Path) -> Entry:
 
     description = RunFolder(folder).description()
     assert description is not None
-    words, runtimes, uncounted = _counts(folder, description)
+    trials = _trials(folder, description)
+    words, runtimes = Counter(each.verdict for each in trials), Counter(each.runtime for each in trials)
+    uncounted, harmed = sum(each.trial != "complete" for each in trials), Harmed.of(trials)
     total = sum(words.values())
     badges = [(plural(total, "trial"), "")]
     badges += [(f"✗ {plural(words['invalid'], 'violation')}", "invalid")] * bool(words["invalid"])
+    badges += harmed.badges()
     badges += [(f"{uncounted:,} void or failed", "unknown")] * bool(uncounted)
     badges += [("not ended", "unknown")] * (not description.finished)
     word = "invalid" if words["invalid"] else "valid" if words["valid"] else "unknown" if total else ""
     answer = kept_in(folder).answer.replace("\n", " ")
+    if harmed.harmful:
+        answer = f"{answer} There was {harmed.text()}.".lstrip()
     worlds = " and ".join(name for name, runtime in (("simulated", "sim"), ("live", "ray")) if runtimes[runtime])
     sitting = description.sittings[-1] if description.sittings else {}
     return Entry(
@@ -149,6 +180,7 @@ def _sweep(folder: Path) -> Entry:
         kind=f"sweep, {worlds}" if worlds else "sweep",
         word=word,
         badges=tuple(badges),
+        caveat=_caveat(word, harmed),
     )
 
 
@@ -156,6 +188,8 @@ def _study(folder: Path) -> Entry:
     study = msgspec.json.decode(json_text(folder / STUDY), type=Study)
     badges = [(plural(study.trials, "trial"), "")]
     badges += [("candidates that broke a safety property", "invalid")] * bool(study.violations)
+    harmed = Harmed(study.trials, study.harmful, study.unchecked, {})
+    badges += harmed.badges()
     badges += [("not ended", "unknown")] * (not study.finished)
     sitting = study.sittings[-1] if study.sittings else {}
     return Entry(
@@ -164,34 +198,29 @@ def _study(folder: Path) -> Entry:
         title=study.question,
         answer=" ".join(study.answer),
         kind="study",
+        caveat=_caveat("invalid" if study.violations else "", harmed),
         badges=tuple(badges),
     )
 
 
-def _counts(folder: Path, description: Description) -> tuple[Counter[str], Counter[str], int]:
-    """Verdicts, worlds, and how many are void or failed: from a few columns, as the results themselves are large."""
+def _trials(folder: Path, description: Description) -> list[_Trial]:
+    """The trials of a sweep's latest code version, each once."""
     import pyarrow as pa
     import pyarrow.parquet as pq
 
-    words: Counter[str] = Counter()
-    runtimes: Counter[str] = Counter()
-    seen: set[str] = set()
-    uncounted = 0
+    decoder = msgspec.json.Decoder(_Trial)
+    found: dict[str, _Trial] = {}
     for file in sorted((folder / "trials").glob("part-*.parquet")):
         if file.is_symlink():
             continue
         try:
-            table = pq.read_table(file, columns=["key", "code_version", "verdict", "runtime", "trial"])
+            table = pq.read_table(file, columns=["key", "code_version", "result"])
         except (pa.ArrowInvalid, OSError):  # see RunFolder.damaged
             continue
         for row in table.to_pylist():
-            if row["key"] in seen or row["code_version"] != description.code_version:
-                continue
-            seen.add(row["key"])
-            words[row["verdict"]] += 1
-            runtimes[row["runtime"]] += 1
-            uncounted += row["trial"] != "complete"
-    return words, runtimes, uncounted
+            if row["code_version"] == description.code_version:
+                found[row["key"]] = decoder.decode(row["result"])
+    return list(found.values())
 
 
 def _minute(time: str) -> str:

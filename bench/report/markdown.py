@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import html
 import re
 import shutil
 from collections.abc import Sequence
 from pathlib import Path
 
 from ..errors import UsageError
-from . import live, model, one, setup, violations
+from . import advice, flagged, harm, live, model, one, setup, violations
 from .model import Cell, Table
 from .plots import on_white
 from .render import OWN, Kept, draw_png, first_words, kept_in, provenance_of
@@ -46,10 +47,16 @@ def write_markdown(result: SweepResult, out: Path, kept: Kept | None = None) -> 
 def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]] = ()) -> str:
     """The Markdown. ``figures``: (title, caption, address)."""
     trial = one.only(result)
-    parts = [f"## {plain(result.description.question)}", *(plain(line) for line in first_words(result, kept))]
+    parts = [f"## {plain(result.description.question)}"]
+    if trial is not None and (headline := harm.headline(trial)) is not None:
+        parts.append(f"**{headline.word}**{plain(headline.caveat)}")
+    parts += [plain(line) for line in first_words(result, kept)]
+    parts += [f"⚠️ {plain(line)}" for line in advice.harmed(result) if trial is None]
     parts.append(" · ".join(plain(words) for words, _ in model.totals(result)))
     if kept.details:
         parts.append("\n".join(f"- {plain(line)}" for line in kept.details))
+    if (lost := harm.total_table(result)) is not None:
+        parts += ["### Harm", table(lost)]
     broken, total = violations.listed(result)
     if broken:
         parts.append("### Violations")
@@ -70,6 +77,8 @@ def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]
     parts += [f"▲ {plain(bound)}"] * bool(bound)
     if result.rows:
         parts += ["### Verdicts", table(model.matrix(result))]
+    if groups := flagged.groups(result):
+        parts += ["### Trials to look at", *map(_flagged, groups)]
     floor = live.floor_table(result.rows)
     if floor is not None:
         parts += ["### Floor of the machine", live.cores_sentence(result.rows), table(floor)]
@@ -82,6 +91,22 @@ def _violation(each: violations.Shown) -> str:
     lines = [f"- **{plain(each.title)}**"]
     lines += [f"  - {plain(one.name)}{f': {plain(one.reason)}' if one.reason else ''}" for one in each.broken]
     return "\n".join([*lines, *[f"  - `{each.command}`"] * bool(each.command)])
+
+
+def _flagged(group: flagged.Group) -> str:
+    """Folded, as there may be thousands."""
+    lines = [
+        f"- seed {each.seed}: {plain(each.what)}" + (f": {_code(each.command)}" if each.command else "")
+        for each in group.trials
+    ]
+    summary = html.escape(" ".join(f"{group.title}: {group.counts}".split()))
+    return "\n".join([f"<details><summary>{summary}</summary>", "", *lines, "", "</details>"])
+
+
+def _code(words: str) -> str:
+    """A code span, with more backticks around it than it has in a row."""
+    fence = "`" * (1 + max(map(len, re.findall("`+", words)), default=0))
+    return f"{fence}{words}{fence}"
 
 
 def plain(words: str) -> str:
@@ -105,7 +130,8 @@ def _row(texts: Sequence[str]) -> str:
 
 
 def _cell(cell: Cell) -> str:
-    return plain(cell.text)
+    """Markdown has no colours, so what is amber on the page carries a sign."""
+    return "⚠️ " * ("amber" in cell.look.split()) + plain(cell.text)
 
 
 def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, str, str]]:

@@ -9,11 +9,13 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from ..checkers import harm as harms
 from ..stats.intervals import Interval, interval
 from ..trial import Result, promises
 from ..units import plural
 from .results.grid import axis_title, in_seconds, show
-from .results.result import SweepResult, observed
+from .results.harmed import COLUMNS, UNCHECKED, Harmed
+from .results.result import UNRECOVERED, SweepResult, observed
 from .results.store import Row, metrics
 
 BOUND = ("throughput_ops_s",)
@@ -169,10 +171,11 @@ def cell_table(result: SweepResult) -> Table:
     """One row for each cell and world: medians over complete trials, and the worst verdict over all."""
     axes, trials = result.axes, ran(row.result for row in result.rows)
     columns = [Column(axis_title(name), facet=True) for name in axes]
-    counted = "complete trials, and how many of them did not serve again; void and failed ones beside them"
+    counted = f"complete trials, and how many of them {UNRECOVERED}; void and failed ones beside them"
     columns += [*_world_column(result), Column("trials", counted)]
     if trials:
         columns.append(Column("verdict", "worst over all trials and checks; each check is under Verdicts"))
+    columns += (harm := _harm_column(result.rows))
     medians = (*_own(result), *MEDIANS) if trials else _own(result)
     columns += [Column(name, f"{explained}; median over trials") for name, _, explained, _ in medians]
     table = Table(columns)
@@ -186,6 +189,7 @@ def cell_table(result: SweepResult) -> Table:
         cells.append(_count(rows))
         if trials:
             cells.append(_verdict([row.result for row in rows]))
+        cells += [_harm([row.result for row in rows])] * len(harm)
         for _, column, _, kind in medians:
             if kind == "interval":
                 cells.append(_with_interval([float(value) for value in observed(complete, column).dropna()]))
@@ -202,7 +206,7 @@ def cell_table(result: SweepResult) -> Table:
 def _own(result: SweepResult) -> list[tuple[str, str, str, str]]:
     """Columns of what this sweep alone measures, its metric first; of checks, only that."""
     metric = result.description.metric
-    found = dict.fromkeys([metric] * (metric not in {column for _, column, _, _ in MEDIANS} | set(metrics())))
+    found = dict.fromkeys([metric] * (metric in COLUMNS or metric not in metrics()))
     found |= dict.fromkeys(name for row in result.rows for name in row.result.figures if "." not in name)
     kinds = {True: "seconds", False: "number"}
     return [(axis_title(name), name, "measured by this sweep", kinds[in_seconds(name)]) for name in found]
@@ -230,8 +234,8 @@ def _count(rows: Sequence[Row]) -> Cell:
     complete = len(rows) - failed - void
     silent = sum(row.result.unavailable_censored and row.result.trial == "complete" for row in rows)
     extra = [f"{void} void"] * bool(void) + [f"{failed} failed"] * bool(failed)
-    text = f"{complete}" + (f", {silent} silent" if silent else "") + (f" + {', '.join(extra)}" if extra else "")
-    title = f"{silent} did not serve again before the load ended, or never did" if silent else ""
+    text = f"{complete}" + (f", {silent} not recovered" if silent else "") + (f" + {', '.join(extra)}" if extra else "")
+    title = f"{silent} {UNRECOVERED}, or never served" if silent else ""
     return Cell(text, complete, "number warn" if extra or silent else "number", title)
 
 
@@ -248,7 +252,30 @@ def _verdict(results: Sequence[Result]) -> Cell:
     if not words:
         return Cell("–", 9, "verdict", "no trial was judged")
     cell = _worst(words, "all checks")
-    return replace(cell, link="#violations") if words["invalid"] else cell
+    if words["invalid"]:
+        return replace(cell, link="#violations")
+    found = Harmed.of(results)
+    if words["unknown"] or not (found.harmful or found.unchecked):
+        return cell
+    text, title = ("✓ with harm", found.text()) if found.harmful else ("safety not checked", UNCHECKED)
+    return Cell(text, 1.5, "verdict amber", f"{cell.title}; {title}")
+
+
+def _harm_column(rows: Iterable[Row]) -> list[Column]:
+    """The column of harm, if any trial measured some."""
+    column = Column("harm", "what clients lost, promised or not, summed over the trials", numeric=False)
+    return [column] * any(row.result.harm for row in rows)
+
+
+def _harm(results: Sequence[Result]) -> Cell:
+    found = Harmed.of(results)
+    if not found.total:
+        return Cell("not measured", "", "none")
+    if not found.harmful:
+        zeros = ", ".join(f"0 of {each.of:,} {harms.WORDS[name]}" for name, each in found.total.items())
+        return Cell("none", 0, "", zeros)
+    text = found.text().removeprefix("harm ") if found.trials > 1 else harms.told(found.total)
+    return Cell(text, max(each.count / max(1, each.of) for each in found.total.values()), "remark amber lost")
 
 
 def _worst(words: Counter[Any], name: str) -> Cell:
@@ -275,6 +302,7 @@ def trial_table(result: SweepResult, rows: Sequence[Row]) -> Table:
     ]
     columns.append(Column("ok/fail/info", "operations by outcome"))
     columns.append(Column("verdict", "worst over all checks"))
+    columns += (harm := _harm_column(rows))
     columns += [Column(name, explained) for name, _, explained, _ in MEDIANS]
     table = Table(columns)
     for row, remark in zip(rows, remarks, strict=True):
@@ -286,6 +314,7 @@ def trial_table(result: SweepResult, rows: Sequence[Row]) -> Table:
         cells += [remark] * remarked
         cells.append(Cell(f"{counted.ok}/{counted.fail}/{counted.info}", counted.ok, "number"))
         cells.append(_verdict([found]))
+        cells += [_harm([found])] * len(harm)
         latency, recovery = found.latency_s, found.recovery_s
         cells.append(figure_cell(found.throughput_ops_s, number_text))
         cells += [latency_cell(value, latency.censored) for value in (latency.p50, latency.p99, latency.p999)]
@@ -306,13 +335,13 @@ def latency_cell(value: float | None, censored: float) -> Cell:
 
 
 def outage_cell(result: Result) -> Cell:
-    """How long the system did not serve; "over" a bound where it did not serve again."""
+    """How long the system did not serve; "over" a bound where it had not recovered when the load ended."""
     resolution = result.unavailable_resolution_s
     title = "" if resolution is None else f"resolution {seconds_text(resolution)}"
     found = figure_cell(result.unavailable_s, title=title)
     if not result.unavailable_censored:
         return found
-    return replace(found, text=f"over {found.text}", title="; ".join(filter(None, [title, "not over at the end"])))
+    return replace(found, text=f"over {found.text}", title="; ".join(filter(None, [title, UNRECOVERED])))
 
 
 def _remark(result: Result) -> Cell:
@@ -363,8 +392,17 @@ def matrix(result: SweepResult) -> Table:
             for word in SYMBOLS:
                 look = f"number {word}" if words[word] else "number none"
                 cells.append(Cell(f"{words[word]:,}" if words[word] else "–", words[word], look))
+                if name == "all together" and word == "valid":
+                    cells[-1] = _all_valid(cells[-1], [row.result for row in result.rows], runtime)
         table.rows.append(cells)
     return table
+
+
+def _all_valid(cell: Cell, results: Sequence[Result], runtime: str) -> Cell:
+    """The count of the valid trials of one world, amber unless all of them were checked and harmless."""
+    found = Harmed.of(each for each in results if each.runtime == runtime and each.verdict == "valid")
+    badges = ", ".join(text for text, _ in found.badges())
+    return replace(cell, text=f"{cell.text} ({badges})", look="number amber") if badges else cell
 
 
 def check_matrix(result: SweepResult) -> Table | None:
@@ -376,13 +414,14 @@ def check_matrix(result: SweepResult) -> Table | None:
     columns = [Column(axis_title(name), facet=True) for name in result.axes]
     columns += _world_column(result)
     columns += [Column(name.replace("_", " "), "worst verdict over all trials", upright=True) for name in checks]
+    columns += (harm := _harm_column(result.rows))
     table = Table(columns)
     for cell, runtime, rows in listed:
         point = result.description.points[cell]
         found = [row.result for row in rows]
         first = [_axis(name, point[name]) for name in result.axes]
         first += [Cell(world(runtime), runtime)] * two_worlds(result)
-        table.rows.append([*first, *(_checked(found, name) for name in checks)])
+        table.rows.append([*first, *(_checked(found, name) for name in checks), *[_harm(found)] * len(harm)])
     return table
 
 
@@ -407,10 +446,13 @@ def totals_of(rows: Sequence[Result]) -> list[tuple[str, str]]:
     unknown = sum(found.verdict == "unknown" for found in rows) - failed
     counts = [(simulated, "simulated"), (len(rows) - simulated, "live")]
     badges = [(plural(count, f"{name} trial"), "") for count, name in counts if count]
+    amber = Harmed.of(rows).badges()
     if invalid:
         badges.append((f"✗ {promises.told(*promises.counts(rows))}", "invalid"))
     elif rows and len(rows) > failed + void:
-        badges.append(("✓ no violation found", "valid"))
+        green = not amber and any(found.verdict == "valid" for found in rows)
+        badges.append(("✓ no violation found", "valid") if green else ("no violation found", ""))
+    badges += amber
     badges += [(f"? {unknown:,} unknown", "unknown")] * bool(unknown)
     badges += [(f"{void:,} void", "unknown")] * bool(void)
     badges += [(f"{failed:,} failed", "invalid")] * bool(failed)

@@ -6,10 +6,10 @@ from pathlib import Path
 
 from ..history.emitted import STORED, Events
 from ..history.history import History
-from ..trial import Result
+from ..trial import Result, promises
 from .matters import matters
 from .model import Cell, Column, Table, figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
-from .results.result import SweepResult
+from .results.result import UNRECOVERED, SweepResult
 
 MOST_FAULTS = 100
 """Faults listed one by one."""
@@ -72,12 +72,14 @@ def answer(result: Result) -> str:
     if result.unavailable_s is None:
         pass
     elif result.unavailable_censored:
-        outage = f" It had not served for {seconds_text(result.unavailable_s)} when the load ended."
+        outage = f" It {UNRECOVERED}, after an outage of {seconds_text(result.unavailable_s)}."
     elif result.unavailable_s > 0:
         outage = f" Its longest outage lasted {seconds_text(result.unavailable_s)}."
     elif result.faults:
         outage = " No outage longer than chance was seen."
     found = "No violation was found." if result.verdict == "valid" else "Whether it is correct could not be decided."
+    if result.verdict == "valid" and promises.caveat(result.harm, result.harm_reason, result.checks):
+        return f"{served}.{outage}"  # the headline has the verdict, which must not be repeated without its caveat
     return f"{served}.{outage} {found}"
 
 

@@ -9,6 +9,7 @@ import numpy as np
 
 from ..units import plural
 from . import plots
+from .results import harmed
 from .results.grid import PART, UNUSED, axis_title, show, with_unit
 from .results.result import Panel, SweepResult, observed
 from .results.saturation import LOADS, curve_panel
@@ -68,7 +69,7 @@ def general_panels(result: SweepResult, *, curves: bool = False) -> list[Panel]:
     labels, rows_are = short_labels(result), label_title(result)
     panels = []
     metric = result.description.metric
-    if metric not in metrics() and len(observed(complete, metric).dropna()):
+    if (metric in harmed.COLUMNS or metric not in metrics()) and len(observed(complete, metric).dropna()):
         name = axis_title(metric)
         panels.append(
             Panel(

@@ -13,7 +13,7 @@ import msgspec
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..trial import Result
-from . import advice, clocks, downloads, live, mislead, model, one, setup, violations
+from . import advice, clocks, downloads, flagged, harm, live, mislead, model, one, setup, violations
 from .results.result import Conclusion, Panel, SweepResult
 from .results.store import Description, Row
 
@@ -211,7 +211,11 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
         .get_template("report.html")
         .render(
             question=description.question,
+            headline=harm.headline(trial) if trial is not None else None,
             answer=first_words(result, kept),
+            amber=advice.harmed(result) if trial is None else [],
+            harm=harm.total_table(result),
+            flagged=flagged.groups(result),
             details=kept.details,
             badges=model.totals(result),
             figures=figures,

@@ -16,7 +16,6 @@ import msgspec
 from ..errors import (
     EXIT_HARNESS,
     EXIT_THRESHOLD,
-    EXIT_UNKNOWN,
     EXIT_USAGE,
     EXIT_VALID,
     HarnessError,
@@ -361,7 +360,7 @@ def execute(sweep: Sweep, options: Options, script: str = "") -> int:
 def _execute(sweep: Sweep, options: Options, script: str) -> int:
     from ..compare.show import against, baseline
     from ..compare.sides import of_sweep, tolerances
-    from ..report import render
+    from ..report import advice, render
 
     stop_on_sigterm()
     options = sweep.resolve(options)
@@ -384,15 +383,15 @@ def _execute(sweep: Sweep, options: Options, script: str) -> int:
         print(f"trials: {sentence}")
     print()
     print(conclusion.answer)
+    for sentence in advice.harmed(result):
+        print(sentence)
     print(f"report: {report}")
     if conclusion.invitation:
         print(conclusion.invitation)
     if problem:
         print(f"bench: {problem}", file=sys.stderr)
         return EXIT_USAGE
-    codes = [row.result.exit_code() for row in result.rows] + [EXIT_THRESHOLD] * bool(broken)
-    if not result.rows:
-        codes.append(EXIT_UNKNOWN)  # nothing ran, so nothing is known to be valid
+    codes = [result.exit_code(options.fail_on_harm)] + [EXIT_THRESHOLD] * bool(broken)
     if before is not None:
         codes.append(against(before, of_sweep(result), tolerances(sweep.thresholds), force=options.force))
         if codes[-1] == EXIT_USAGE:

@@ -69,6 +69,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         type=click.Path(path_type=Path),
         help="Earlier run to compare with; exit code 4. [default: none]",
     )
+    @click.option("--fail-on-harm", is_flag=True, help="Exit with code 4 if a trial did harm, such as a lost write.")
     @click.option("--force", is_flag=True, help="Compare with a baseline of another machine, too.")
     @click.option(
         "--dry-run", is_flag=True, help="Print the cells and the time that a few trials suggest; keep nothing."
@@ -88,6 +89,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         address: str | None,
         out: Path | None,
         baseline: Path | None,
+        fail_on_harm: bool,
         force: bool,
         dry_run: bool,
         plain: bool,
@@ -111,6 +113,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
                 overrides=overrides,
                 precision=precision,
                 cells=cells,
+                fail_on_harm=fail_on_harm,
             )
         )
 

@@ -11,7 +11,9 @@ from typing import TYPE_CHECKING, Any, Protocol, TextIO
 
 import numpy as np
 
+from ..checkers import harm as harms
 from ..report.results.grid import Cell, axis_title, show, spaced
+from ..report.results.harmed import unchecked
 from ..report.results.result import LATENCIES, more_is_better
 from ..report.results.store import extra, flat
 from ..trial import Result, promises
@@ -25,8 +27,14 @@ LINE_EVERY_S = 5.0
 
 @dataclass
 class Tally:
-    """Where one cell stands. ``silent``: trials in which the system did not serve again before the load ended;
-    ``stuck``: those of the invalid that violated liveness alone."""
+    """Where one cell stands.
+
+    Attributes:
+        silent: trials in which the system had not recovered when the load ended.
+        stuck: those of the invalid that violated liveness alone.
+        harmful: trials that did harm; ``harm`` is its sum.
+        unchecked: valid trials in which no safety property was checked.
+    """
 
     sim: int = 0
     live: int = 0
@@ -36,6 +44,9 @@ class Tally:
     invalid: int = 0
     stuck: int = 0
     metric: dict[str, list[float]] = field(default_factory=lambda: {"sim": [], "ray": []})
+    harmful: int = 0
+    unchecked: int = 0
+    harm: harms.Harms = field(default_factory=dict)
 
     def add(self, result: Result, metric: str) -> None:
         """Count a finished trial."""
@@ -47,6 +58,9 @@ class Tally:
         self.invalid += result.verdict == "invalid"
         self.stuck += result.verdict == "invalid" and promises.only_liveness(promises.failed(result.checks))
         self.void += result.trial == "void" and result.error is None
+        self.harmful += result.harmful
+        self.unchecked += unchecked(result)
+        self.harm = harms.total([self.harm, result.harm])
         if result.trial != "complete":
             return
         self.silent += result.unavailable_censored
@@ -68,7 +82,8 @@ class Tally:
             return f"{self.invalid} violated{' liveness' if self.stuck == self.invalid else ''}"
         if self.failed:
             return f"{self.failed} failed"
-        parts = [f"{self.void} void"] * bool(self.void) + [f"{self.silent} silent"] * bool(self.silent)
+        parts = [f"{self.void} void"] * bool(self.void) + [f"{self.silent} not recovered"] * bool(self.silent)
+        parts += [f"{self.harmful} with harm"] * bool(self.harmful) + ["safety not checked"] * bool(self.unchecked)
         return ", ".join(parts) or ("valid" if self.sim + self.live else "")
 
 
@@ -133,12 +148,14 @@ class Board:
         parts = [self.phase, plural(len(self.cells), "cell"), plural(self.done, "trial")]
         parts += [f"{failed} failed"] if failed else []
         parts.append(promises.told(invalid - stuck, stuck))
+        if harmful := sum(tally.harmful for tally in self.tallies):
+            parts.append(f"harm in {plural(harmful, 'trial')}")
         parts.append(f"{time.monotonic() - self.began:.0f} s")
         if self.left_s is not None:
             parts.append(f"about {self.left_s:.0f} s left")
         best = self.best()
         if best is not None:
-            parts.append(f"best so far: {self.cells[best].label}")
+            parts.append(f"best so far: {self.cells[best].label}" + " (with harm)" * bool(self.tallies[best].harmful))
         return ", ".join(part for part in parts if part)
 
 
@@ -202,6 +219,8 @@ class Lines:
             shown = {**extra(result), **flat(result)}.get(metric)
             figure = f"{axis_title(metric)} {_value(math.nan if shown is None else float(shown), metric)}"
             word = result.error or (result.void_reason if result.trial == "void" else result.verdict)
+            if word == "valid" and result.protocol:
+                word = "valid" + promises.caveat(result.harm, "", result.checks)
             world = "live" if result.runtime == "ray" else "sim"
             self._print(f"[{elapsed:5.1f} s] {world} {cell.label}: {figure}, {word}")
         if result.runtime == "sim" and elapsed - self.last >= LINE_EVERY_S:
@@ -242,16 +261,22 @@ class LiveTable:
             table.add_column(f"{title}\nlive", justify="right")
             table.add_column("trials", justify="right")
         table.add_column("verdict")
+        measured = any(tally.harm for tally in board.tallies)
+        if measured:
+            table.add_column("harm")
         best = board.best()
         for cell, tally in zip(board.cells, board.tallies, strict=True):
             row = [show(name, value) for name, value in cell.point.items()]
             row += [_value(tally.median("sim"), board.metric), f"{tally.sim}/{cell.of(board.seeds)}"]
             if board.live:
                 row += [_value(tally.median("ray"), board.metric), f"{tally.live}/{board.live * cell.lives}"]
-            style = "red" if tally.invalid else "yellow" if tally.failed or tally.void or tally.silent else None
+            amber = tally.failed or tally.void or tally.silent or tally.harmful or tally.unchecked
+            style = "red" if tally.invalid else "yellow" if amber else None
             if cell.index == best:
                 style = "bold" if style is None else f"bold {style}"
-            table.add_row(*row, tally.verdict + (" (best so far)" if cell.index == best else ""), style=style)
+            row.append(tally.verdict + (" (best so far)" if cell.index == best else ""))
+            row += [harms.told(tally.harm) or ("none" if tally.harm else "-")] * measured
+            table.add_row(*row, style=style)
         return table
 
     def phase(self, text: str) -> None:

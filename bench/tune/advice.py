@@ -8,7 +8,9 @@ from collections.abc import Sequence
 import numpy as np
 
 from ..report.model import number_text, seconds_text
+from ..report.results.harmed import UNCHECKED, harm_in
 from ..units import plural
+from .log import harm_of
 from .outcome import Again, Comparison, Estimate, Finalist, Kept, apart
 from .study import YOURS, Objective, Study
 
@@ -128,6 +130,31 @@ def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Fi
     return tuple(lines), best, undecided
 
 
+def with_harm(
+    lines: Sequence[str], rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None
+) -> tuple[str, ...]:
+    """The answer, with the harm of the recommended setting in its first line, and that of the other finalists after it.
+
+    Harm that only the search saw counts too: a rare loss need not come up again on the fresh seeds.
+    """
+    if best is None:
+        return tuple(lines)
+    harmed = {row.name: harm_of([*row.found, *(row.candidate.found if row.candidate else ())]) for row in rows}
+    mine = harmed[best.name]
+    others = [each for each in found if each.feasible and each.name != best.name]
+    first, more = lines[0], []
+    if mine.harmful:
+        first += f" This setting did {harm_in(best.harmful, best.trials, best.harm) or mine.text()}."
+        harmless = [each for each in others if harmed[each.name].total and not harmed[each.name].harmful]
+        more += [f"No harm was seen with {each.settings} ({_named(each)})." for each in harmless[:1]]
+        more.append("To rule out harm, add Constraint('harm', 'harmful', at_most=0) to the study's constraints.")
+    if mine.unchecked:
+        first += f" In its trials {UNCHECKED}."
+    if harmful := [_named(each) for each in others if harmed[each.name].harmful]:
+        more.append(f"Other finalists that did harm: {', '.join(harmful)}.")
+    return (first, *more, *lines[1:])
+
+
 def _extremes(found: Sequence[Finalist], best: Finalist, study: Study) -> list[str]:
     """What to choose if only one of the objectives counts, where that is another and shown to be."""
     lines = []
@@ -137,8 +164,9 @@ def _extremes(found: Sequence[Finalist], best: Finalist, study: Study) -> list[s
         extreme = min(front, key=lambda each: sign * each.objectives[objective.name].number)
         if extreme.name == best.name or extreme.name in best.alike:
             continue
+        lost = f", with {harm_in(extreme.harmful, extreme.trials, extreme.harm)}" if extreme.harmful else ""
         which = f"{extreme.settings} ({_named(extreme)})"
-        lines.append(f"Where {objective.name} alone counts: {which}, {_figures(extreme, study)}.")
+        lines.append(f"Where {objective.name} alone counts: {which}, {_figures(extreme, study)}{lost}.")
     return lines
 
 
@@ -198,6 +226,8 @@ def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | N
         broken = [
             f"{name} {_how(kept)}" for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")
         ]
+        if each.harmful:
+            parts.append(harm_in(each.harmful, each.trials, each.harm))
         if broken:
             parts.append(f"{' and '.join(broken)}, so it is no choice here")
         text = f"{each.name} ({each.settings}): {'; '.join(parts)}."

@@ -134,6 +134,7 @@ class Tuning:
         )
         finalists = summarise(rows, study)
         lines, best, undecided = advice.answer(finalists, study)
+        lines = advice.with_harm(lines, rows, finalists, best)
         again_and_again = stability.stability(rows, best, study)
         lines += (*granted.told(study, rows, finalists, best), stability.told(again_and_again, finalists))
         if study.system and (caveat := study.systems[study.system].caveat):
@@ -163,6 +164,8 @@ class Tuning:
             trials=len(kept),
             violations=sum(each.unsafe for each in kept),
             stuck=sum(each.stuck for each in kept),
+            harmful=sum(each.harmful for each in kept),
+            unchecked=sum(each.unchecked for each in kept),
             failed=sum(each.error is not None for each in kept),
             took_s=time.monotonic() - self.began,
             ran=measuring.ran,

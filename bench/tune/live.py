@@ -19,7 +19,7 @@ from ..provenance import code_version, provenance
 from ..trial import Result
 from ..units import plural
 from .advice import text_of
-from .log import Log, Measurement, Number, read, same_point, sample, written
+from .log import Log, Measurement, Number, harm_of, read, same_point, sample, written
 from .measuring import measurement, script_hash
 from .outcome import Finalist, StudyResult
 from .progress import Progress
@@ -200,6 +200,7 @@ def compared(
     violations, stuck = (sum(getattr(one, what) for one in every) for what in ("unsafe", "stuck"))
     void = sum(one.trial != "complete" for one in every)
     answer = _answer(study, result, rows, orders, broken, len(every), violations, stuck, void)
+    answer += [f"Live, {each.name} did {lost}." for each in chosen if (lost := harm_of(live[each.name]).text())]
     return LiveResult(
         answer=tuple(answer),
         rows=tuple(rows),

@@ -13,7 +13,9 @@ from typing import Any
 
 import msgspec
 
+from ..checkers import harm as harms
 from ..errors import UsageError
+from ..report.results.harmed import Harmed
 from ..trial.promises import only_liveness
 
 BEYOND = "beyond"
@@ -50,6 +52,8 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
         error: why the harness could not finish it.
         reason: why it is void.
         took_s: seconds it took.
+        harm: what its clients lost; a harm that was not measured is absent.
+        unchecked: it is valid although no safety property was checked.
     """
 
     key: str
@@ -62,6 +66,13 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
     error: str | None = None
     reason: str | None = None
     took_s: float = 0.0
+    harm: dict[str, harms.Harm] = {}
+    unchecked: bool = False
+
+    @property
+    def harmful(self) -> bool:
+        """Whether any harm happened."""
+        return bool(harms.done(self.harm))
 
     @property
     def unsafe(self) -> bool:
@@ -114,6 +125,12 @@ class Log:
         with self.path.open("ab") as file:
             file.write(b"".join(msgspec.json.encode(each) + b"\n" for each in listed))
         self.kept.update({each.key: each for each in listed})
+
+
+def harm_of(found: Sequence[Measurement]) -> Harmed:
+    """The harm of some trials."""
+    harmful, unchecked = sum(each.harmful for each in found), sum(each.unchecked for each in found)
+    return Harmed(len(found), harmful, unchecked, harms.total(each.harm for each in found))
 
 
 def sample(found: Sequence[Measurement], name: str) -> list[float]:

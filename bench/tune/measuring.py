@@ -14,6 +14,7 @@ import xxhash
 from ..errors import unknown_name
 from ..provenance import code_version
 from ..report.results.figure import figure_of
+from ..report.results.harmed import unchecked
 from ..stats.assess import failed
 from ..sweep.pools import Here, Pool, Processes, choose
 from ..sweep.runner import stop_on_sigterm
@@ -195,6 +196,8 @@ def measurement(key: str, point: Point, seed: int, result: Result, study: Study)
         error=result.error,
         reason=result.void_reason,
         took_s=result.took_s,
+        harm=result.harm,
+        unchecked=unchecked(result),
     )
 
 

@@ -12,11 +12,12 @@ from typing import Any, Literal
 
 import msgspec
 
+from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..stats.intervals import LEVEL, Interval, difference, interval, share
 from ..stats.rare import Lengths
-from .log import Measurement, Number, read, same_point, sample, written
+from .log import Measurement, Number, harm_of, read, same_point, sample, written
 from .measuring import Wanted
 from .redrawn import Stability
 from .search import ALWAYS, MOST_VOID, STUCK, VIOLATIONS, Candidate, Search, broken_flags, finalists, front
@@ -93,6 +94,7 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
         feasible: whether it keeps every constraint, by the estimates.
         front: whether it is feasible and no other that is, is better.
         alike: names of feasible others that the trials cannot tell from it in any objective.
+        harm, harmful: the sum of each harm that was measured on fresh seeds, and the trials that did any.
     """
 
     name: str
@@ -109,6 +111,8 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
     feasible: bool
     front: bool = False
     alike: tuple[str, ...] = ()
+    harm: dict[str, Harm] = {}
+    harmful: int = 0
 
 
 class Tried(msgspec.Struct, frozen=True, kw_only=True):
@@ -121,6 +125,8 @@ class Tried(msgspec.Struct, frozen=True, kw_only=True):
     seeds: int
     fate: str
     default: str | None = None
+    harm: dict[str, Harm] = {}
+    harmful: int = 0
 
 
 class Influence(msgspec.Struct, frozen=True, kw_only=True):
@@ -177,6 +183,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         paste: the recommendation as the system reads it.
         unused: settings that did not count.
         steps: the front of two objectives in words.
+        harmful, unchecked: trials that did harm, and valid ones in which no safety property was checked.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -219,6 +226,8 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     paste: str = ""
     unused: tuple[str, ...] = ()
     steps: tuple[str, ...] = ()
+    harmful: int = 0
+    unchecked: int = 0
 
     @classmethod
     def load(cls, folder: Path) -> StudyResult:
@@ -335,7 +344,7 @@ def summarise(rows: Sequence[Again], study: Study) -> list[Finalist]:
             and all(math.isfinite(each.estimate) for each in found.values())
             and void <= MOST_VOID * len(row.found)
         )
-        searched = None
+        searched, harmed = None, harm_of(row.found)
         if row.candidate is not None:
             named = zip(study.objectives, row.candidate.values, strict=True)
             searched = {objective.name: written(number) for objective, number in named}
@@ -353,6 +362,8 @@ def summarise(rows: Sequence[Again], study: Study) -> list[Finalist]:
                 "void": void,
                 "trials": len(row.found),
                 "feasible": feasible,
+                "harm": harmed.total,
+                "harmful": harmed.harmful,
             }
         )
     good = [i for i, each in enumerate(fields) if each["feasible"]]
@@ -383,6 +394,8 @@ def tried(search: Search, study: Study) -> tuple[Tried, ...]:
             seeds=len(each.found),
             fate=each.fate,
             default=each.default,
+            harm=harm_of(each.found).total,
+            harmful=harm_of(each.found).harmful,
         )
         for each in search.candidates
     )

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import math
 import shlex
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
 import msgspec
 
+from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..report.model import Cell, Column, Table
 from ..report.render import draw
 from ..report.results.grid import axis_title, show
+from ..report.results.harmed import Harmed, harm_in
 from ..trial import Result
 from ..units import plural
 from .advice import spanned, text_of
@@ -22,6 +25,7 @@ from .outcome import Estimate, Finalist, Kept, ObjectiveNote, StudyResult
 from .panels import panels
 from .search import STUCK, VIOLATIONS
 
+_HARM = Column("harm", "what clients lost, promised or not, summed over the trials", numeric=False)
 _LOOK = {"holds": "valid", "likely": "valid", "unlikely": "invalid", "broken": "invalid", "unknown": "unknown"}
 MOST_TRIED = 300
 MOST_BROKEN = 10
@@ -46,6 +50,7 @@ def render(result: StudyResult, folder: Path, out: Path) -> Path:
     html = environment.get_template("study.html").render(
         question=result.question,
         answer=result.answer or ("The study has not ended yet.",),
+        amber=any(each.harmful for each in result.finalists if each.name == result.recommended),
         paste=result.paste,
         steps=result.steps,
         details=result.details,
@@ -81,10 +86,12 @@ def render(result: StudyResult, folder: Path, out: Path) -> Path:
 
 def _badges(result: StudyResult) -> list[tuple[str, str]]:
     listed = [(plural(len(result.tried), "candidate"), ""), (plural(result.trials, "trial"), "")]
+    amber = Harmed(result.trials, result.harmful, result.unchecked, {}).badges()
     if result.violations:
         listed.append((f"{result.violations} violated a safety property", "invalid"))
     else:
-        listed.append(("no safety property violated", "valid"))
+        listed.append(("no safety property violated", "" if amber else "valid"))
+    listed += amber
     if result.stuck:
         listed.append((f"{result.stuck} violated liveness", "unknown"))
     if result.failed:
@@ -125,6 +132,12 @@ def _constraint(kept: Kept) -> Cell:
     return Cell(text, kept.broken / kept.trials if kept.trials else 1.0, f"number {_LOOK[kept.word]}", title)
 
 
+def _harm(harmful: int, trials: int, harm: Mapping[str, Harm]) -> Cell:
+    if not harmful:
+        return Cell("none", 0) if harm else Cell("not measured", "", "none")
+    return Cell(harm_in(harmful, trials, harm).removeprefix("harm "), harmful / trials, "remark amber")
+
+
 def live_table(live: LiveResult, result: StudyResult) -> Table:
     """Each objective of each finalist in both worlds."""
     units = {note.name: note.unit for note in result.objectives}
@@ -157,23 +170,27 @@ def finalist_table(result: StudyResult) -> Table:
     """Finalists and defaults on fresh seeds, the recommended one first."""
     always = [name for name in (VIOLATIONS, STUCK) if all(name in each.constraints for each in result.finalists)]
     constraints = [*always, *result.constraints]
+    measured = any(each.harm for each in result.finalists)
     table = Table(
         [
             Column("candidate", numeric=False),
             Column("", numeric=False),
             Column("settings", numeric=False),
             *(Column(note.name, f"{note.statistic} over trials with its 95% interval") for note in result.objectives),
+            *[_HARM] * measured,
             *(Column(name, "trials that broke it") for name in constraints),
             Column("void", "trials of which no figure means anything"),
         ]
     )
     for each in sorted(result.finalists, key=lambda each: each.name != result.recommended):
+        chosen = "remark amber" if each.harmful else "remark chosen"
         table.rows.append(
             [
                 Cell(each.name, each.name),
-                Cell(_remark(each, result), look="remark chosen" if each.name == result.recommended else "remark"),
+                Cell(_remark(each, result), look=chosen if each.name == result.recommended else "remark"),
                 Cell(each.settings.replace(", ", "\n"), each.settings, "lines"),
                 *(_estimate(each.objectives[note.name], note) for note in result.objectives),
+                *[_harm(each.harmful, each.trials, each.harm)] * measured,
                 *(_constraint(each.constraints[name]) for name in constraints),
                 Cell(str(each.void), each.void, "number"),
             ]
@@ -183,7 +200,7 @@ def finalist_table(result: StudyResult) -> Table:
 
 def _remark(each: Finalist, result: StudyResult) -> str:
     if each.name == result.recommended:
-        return "recommended"
+        return "recommended, with harm" if each.harmful else "recommended"
     if not each.feasible:
         return "breaks a constraint"
     if result.recommended in each.alike:
@@ -203,11 +220,13 @@ def influence_table(result: StudyResult) -> Table:
 
 def tried_table(result: StudyResult) -> Table:
     """The candidates of the search."""
+    measured = any(each.harm for each in result.tried)
     table = Table(
         [
             Column("number"),
             *(Column(axis_title(name)) for name in result.parameters),
             *(Column(note.name, f"{note.statistic}, on the seeds of the search") for note in result.objectives),
+            *[_HARM] * measured,
             Column("seeds", "trials it was given"),
             Column("", numeric=False),
         ]
@@ -226,6 +245,7 @@ def tried_table(result: StudyResult) -> Table:
                 Cell(str(each.number), each.number, "number"),
                 *(Cell(_shown(name, value), _sortable(value), "number") for name, value in set_to),
                 *(Cell(text_of(value, unit), _finite(value), "number") for unit, value in found),
+                *[_harm(each.harmful, each.seeds, each.harm)] * measured,
                 Cell(str(each.seeds), each.seeds, "number"),
                 Cell(remark, look="remark"),
             ]

@@ -50,7 +50,7 @@ class Lines:
         self.text = ""
         self.expected: int | None = None
         self.first, self.since = 0, self.began
-        self.trials = self.violations = self.stuck = self.failed = self.tried = 0
+        self.trials = self.violations = self.stuck = self.failed = self.tried = self.harmful = 0
 
     def show(self, text: str) -> None:
         """A line with the time since the start."""
@@ -60,6 +60,7 @@ class Lines:
         """Phase, trials, violations and failures."""
         parts = [self.text, plural(self.trials, "trial")]
         parts += [promises.told(self.violations, self.stuck)]
+        parts += [f"harm in {plural(self.harmful, 'trial')}"] * bool(self.harmful)
         parts += [f"{self.failed} failed"] * bool(self.failed)
         return ", ".join(part for part in parts if part)
 
@@ -89,6 +90,7 @@ class Lines:
         self.trials += 1
         self.violations += found.unsafe
         self.stuck += found.stuck
+        self.harmful += found.harmful
         self.failed += found.error is not None
         if found.unsafe or (found.error is not None and self.failed <= 3):
             what = "violates a safety property" if found.error is None else f"failed: {found.error}"

@@ -41,7 +41,7 @@ TAIL = 0.9
 TOLERATED = 0.02
 """Share of trials, each with a stall, with an election nobody needed, above which a timeout is too short."""
 TOLERATED_SILENT = 0.01
-"""Share of trials in which the system did not serve again, above which a timeout is not advised however fast."""
+"""Share of trials that had not recovered when the load ended, above which a timeout is not advised however fast."""
 RATE = 150.0
 """Operations a second, arriving at random."""
 JITTER = 0.3
@@ -94,7 +94,7 @@ class Choice:
             not ended when the trial did.
         tied: timeouts not told apart from the best, the best included.
         restless: timeouts ruled out because elections happened that no crash asked for.
-        silent: timeouts ruled out because the system did not serve again in too many trials.
+        silent: timeouts ruled out because too many trials had not recovered when the load ended.
         counts: timeout -> what became of its trials, of those too of which none can be compared.
     """
 
@@ -122,7 +122,7 @@ class Advice:
 
 
 def usable(df: pd.DataFrame) -> pd.DataFrame:
-    """Complete trials in which the crash hit a leader, and those in which the system did not serve again.
+    """Complete trials in which the crash hit a leader, and those that had not recovered when the load ended.
 
     The latter count whomever the crash hit: where a timeout lets nobody become leader, there is none to be hit.
     """
@@ -184,7 +184,7 @@ def advise(df: pd.DataFrame) -> Advice:
 
 
 def _told(choices: Sequence[Choice]) -> list[str]:
-    """One line for each setting on the trials that no figure shows: void ones, and those that did not serve again."""
+    """One line for each setting on the trials that no figure shows: void ones, and those that had not recovered."""
     lines = []
     for choice in choices:
         told = [f"{_name(timeout)}: {text}" for timeout, found in choice.counts.items() if (text := found.text())]
@@ -234,7 +234,7 @@ def _line(group: Sequence[Choice], *, whole: bool) -> str:
         where += f", {' and '.join(str(choice.nodes) for choice in group)} nodes"
     if first.timeout is None:
         if first.silent and set(first.silent) >= set(first.tail):
-            return f"{where}: with every timeout there are trials that did not serve again: none is advised."
+            return f"{where}: with every timeout some trials had not recovered when the load ended: none is advised."
         if not any(found.known for choice in group for found in choice.tail.values()):
             return f"{where}: too few trials to choose; give it more time with --budget."
         worse = [t for t in first.tail if t not in first.tied and t not in first.ruled_out]
@@ -256,7 +256,8 @@ def _punished(group: Sequence[Choice]) -> str:
     restless = sorted({timeout for choice in group for timeout in choice.restless})
     silent = sorted({timeout for choice in group for timeout in choice.silent})
     text = f" {' and '.join(map(_name, restless))} held elections that no crash asked for." if restless else ""
-    return text + (f" {' and '.join(map(_name, silent))} did not serve again too often." if silent else "")
+    names = " and ".join(map(_name, silent))
+    return text + (f" With {names} too many trials had not recovered when the load ended." if silent else "")
 
 
 def inside_band(df: pd.DataFrame) -> tuple[int, int]:
@@ -267,7 +268,7 @@ def inside_band(df: pd.DataFrame) -> tuple[int, int]:
         simulated = observed(group[group["runtime"] == "sim"], "unavailable_s")
         live = observed(group[group["runtime"] == "ray"], "unavailable_s")
         if len(simulated):
-            # a band that ends among trials that did not serve again has no upper end
+            # a band that ends among trials that had not recovered has no upper end
             low, high = (float(np.quantile(simulated.replace(np.inf, 1e12), share)) for share in (0.05, 0.95))
             inside += int(((live >= low) & ((live <= high) | (high > 1e9))).sum())
             total += len(live)
@@ -380,7 +381,7 @@ def _panel(df: pd.DataFrame, rtt_s: float) -> Panel:
         title=f"Outage after the leader's crash, round trip {spaced(rtt_s)}",
         caption="Dots: simulated trials. Thin line: their middle 90%; thick line: the middle half; tick: the median. "
         "Diamonds: live trials. Triangles: the median that a model without split votes and retries predicts. A trial "
-        "that did not serve again stands at what was seen of its outage.",
+        "that had not recovered when the load ended stands at what was seen of its outage.",
         draw=draw,
     )
 
@@ -411,7 +412,8 @@ sweep = Sweep(
         f"Each leader stalls once, for as long as was counted elsewhere: {SOURCE}. That cluster's disk was slow: "
         "`bench measure` finds the stalls of yours, and `bench tune tune_election` takes them.",
         "PreVote and CheckQuorum are on, as by default; the published figures of Raft are without them.",
-        "An outage still going on when the load ends is drawn up to there, and ranked behind all that ended.",
+        "An outage that outlasts the load is measured to its end if the cluster recovers by itself while a client "
+        "waits. Otherwise it is drawn up to the end of the load, and ranked behind all that ended.",
         "Clients ask another server after 100 ms without an answer: an outage shorter than that may be seen as longer.",
     ),
 )

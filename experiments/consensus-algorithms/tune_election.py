@@ -226,7 +226,7 @@ study = Study(
     ],
     constraints=[
         Constraint("an election without need", needless, at_most=0.0, tolerated=0.05),
-        Constraint("not serving again", lambda r: float(r.unavailable_censored), at_most=0.0),
+        Constraint("not recovered", lambda r: float(r.unavailable_censored), at_most=0.0),
     ],
     defaults=[Default(name, point(known), known.source) for name, known in ELECTIONS.items()],
     candidates=96,

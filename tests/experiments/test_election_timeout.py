@@ -8,11 +8,13 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import numpy as np
 import pandas as pd
 import pytest
 
 from bench.provenance import ROOT
+from bench.run import run_trial
 from bench.sweep import SweepResult
 
 SCRIPT = ROOT / "experiments" / "consensus-algorithms" / "election_timeout.py"
@@ -123,7 +125,7 @@ def test_live_and_void_trials_and_crashes_that_hit_nobody_do_not_advise() -> Non
 
 
 def silenced(df: pd.DataFrame, timeout: Any, every: int) -> pd.DataFrame:
-    """The same, but one trial in so many of that timeout did not serve again: what is known of its outage is short."""
+    """The same, but one trial in so many of that timeout had not recovered: what is known of its outage is short."""
     df = df.copy()
     rows = df[df["election_timeout_s"] == timeout].index[::every]
     df.loc[rows, "unavailable_censored"] = True
@@ -138,15 +140,15 @@ def test_a_timeout_with_which_the_system_does_not_always_serve_again_is_not_advi
     advice = experiment.advise(silenced(trials(FORWARD), SHORT, every))
     assert {choice.timeout for choice in advice.choices} == {MIDDLE}
     assert all(choice.silent == (SHORT,) for choice in advice.choices)
-    assert "50-100 ms did not serve again too often." in advice.text
-    assert f"3 nodes, 50-100 ms: of 60 trials {60 // every} did not serve again." in advice.text
+    assert "With 50-100 ms too many trials had not recovered when the load ended." in advice.text
+    assert f"3 nodes, 50-100 ms: of 60 trials {60 // every} had not recovered when the load ended." in advice.text
     assert all(np.isinf(c.tail[SHORT].estimate) == (every < 10) for c in advice.choices)
 
 
 def test_one_trial_that_did_not_serve_again_rules_nothing_out_but_is_told() -> None:
     advice = experiment.advise(silenced(trials(FORWARD), SHORT, 60))
     assert {choice.timeout for choice in advice.choices} == {SHORT}
-    assert "Round trip 1 ms, 3 nodes, 50-100 ms: of 60 trials 1 did not serve again." in advice.text
+    assert "Round trip 1 ms, 3 nodes, 50-100 ms: of 60 trials 1 had not recovered when the load ended." in advice.text
 
 
 def test_where_no_timeout_always_serves_again_none_is_advised() -> None:
@@ -155,7 +157,7 @@ def test_where_no_timeout_always_serves_again_none_is_advised() -> None:
         df = silenced(df, timeout, 2)
     advice = experiment.advise(df)
     assert {choice.timeout for choice in advice.choices} == {None}
-    assert "with every timeout there are trials that did not serve again: none is advised." in advice.text
+    assert "with every timeout some trials had not recovered when the load ended: none is advised." in advice.text
 
 
 def test_a_timeout_of_which_every_trial_is_void_is_not_forgotten() -> None:
@@ -258,3 +260,12 @@ def test_the_distance_to_the_model_is_told_where_it_is_largest() -> None:
     assert "farthest at 3 nodes, 1 ms, 500-1000 ms, 5" in sentence
     assert "above the model" in sentence
     assert script._against_model(pd.DataFrame(rows).iloc[:0]) == []
+
+
+def test_an_election_that_ends_after_the_load_is_measured_to_its_end() -> None:
+    """The load ends 0.6 s after the crash, before any follower's timeout of 1 to 2 s can have run out."""
+    trial = experiment.trial(5, 0.02, (1.0, 2.0), seed=1)
+    crash = msgspec.structs.replace(trial.faults[1], down=100_000_000)
+    result, _ = run_trial(msgspec.structs.replace(trial, faults=(crash,), duration=crash.at + 600_000_000))
+    assert (result.verdict, result.unavailable_censored) == ("valid", False)
+    assert result.unavailable_s is not None and result.unavailable_s > 0.9

@@ -48,7 +48,7 @@ def test_figures_of_a_trial(study: Study) -> None:
     result, _ = run_trial(trial)
     figures = {name: figure_of(result, figure) for name, figure in study.figures.items()}
     assert 0.9 < figures["time without a leader"] < 2.3
-    assert figures["an election without need"] == 0 and figures["not serving again"] == 0
+    assert figures["an election without need"] == 0 and figures["not recovered"] == 0
     # 20 operations a second, each to four followers and back, and ten heartbeats a second to four and back
     assert 150 < figures["traffic between servers"] < 300
     assert result.verdict == "valid"

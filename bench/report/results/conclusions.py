@@ -15,6 +15,7 @@ from ...stats.intervals import FEW, Interval
 from ...stats.looks import Look, look
 from ...stats.order import Order, order_effect
 from .grid import axis_title, describe, same
+from .harmed import Harmed
 from .result import Conclusion, SweepResult, more_is_better, observed, observed_value
 from .saturation import knees, setting_text
 from .store import Row
@@ -67,17 +68,21 @@ def answer(result: SweepResult) -> str:
         return "\n".join(_knees(result))
     broken = violated(result)
     if not broken:
-        return ranking(result).sentence()
+        return _ranked(result, ranking(result))
     metric = result.description.metric
     sound = {label: values for label, values in samples(result, metric).items() if label not in broken}
     named = "; ".join(broken) if len(broken) <= 3 else f"{'; '.join(broken[:3])} and {len(broken) - 3} more"
     words = f"{len(broken)} of {plural(len(result.description.points), 'cell')} violate what they promise ({named})"
     if len(sound) < 2:
         return f"{words}; no two others are left to compare."
-    return (
-        f"{words} and are not ranked. Of the others: "
-        + rank(sound, axis_title(metric), highest=more_is_better(metric)).sentence()
-    )
+    ranked = rank(sound, axis_title(metric), highest=more_is_better(metric))
+    return f"{words} and are not ranked. Of the others: {_ranked(result, ranked)}"
+
+
+def _ranked(result: SweepResult, ranked: Ranking) -> str:
+    """The ranking in words; a cell is never called the best without its harm."""
+    lost = Harmed.of(row.result for row in result.rows if describe(row.point) == ranked.best).text()
+    return ranked.sentence() + (f" That cell did {lost}." if lost and not ranked.indistinguishable else "")
 
 
 def violated(result: SweepResult) -> list[str]:

@@ -9,13 +9,17 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ...stats.assess import SHORT
-from ...errors import UsageError, unknown_name
+from ...errors import EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
 from ...trial import Result
+from . import harmed
 from .store import Description, Row, RunFolder, extra, flat, metrics
 
 if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.figure import Figure
+
+UNRECOVERED = "had not recovered when the load ended"
+"""What is said of a trial whose outage is only a lower bound."""
 
 
 @dataclass(frozen=True)
@@ -62,6 +66,7 @@ class SweepResult:
         cells = {_frozen_point(point): i for i, point in enumerate(self.description.points)}
         rows: list[dict[str, Any]] = [
             {"cell": cells.get(_frozen_point(row.point), -1), **row.point, **flat(row.result), **extra(row.result)}
+            | {name: value for name, value in row.point.items() if name in harmed.COLUMNS}  # an axis keeps its name
             for row in self.rows
         ]
         return pd.DataFrame(rows)
@@ -76,7 +81,7 @@ class SweepResult:
         return rows.reindex(columns=[*rows.columns, *(name for name in figures if name not in rows)])
 
     def uncounted(self) -> list[str]:
-        """A sentence for each cell and world with trials that are void, or in which the system did not serve again."""
+        """A sentence for each cell and world with trials that are void, or had not recovered when the load ended."""
         from .grid import describe
 
         frame = self.frame()
@@ -86,6 +91,15 @@ class SweepResult:
                 point = describe(self.description.points[int(str(cell))])
                 sentences.append(f"{point} ({'live' if runtime == 'ray' else 'simulated'}): {told}")
         return sentences
+
+    @property
+    def harmful(self) -> bool:
+        """Whether any trial did harm."""
+        return any(row.result.harmful for row in self.rows)
+
+    def exit_code(self, fail_on_harm: bool = False) -> int:
+        """The worst :meth:`bench.trial.Result.exit_code` of its trials; 3 without any, as nothing is known then."""
+        return worst_exit([row.result.exit_code(fail_on_harm) for row in self.rows] or [EXIT_UNKNOWN])
 
     @property
     def axes(self) -> tuple[str, ...]:
@@ -170,7 +184,7 @@ class Counts:
     Attributes:
         trials: all of them.
         void: those of which no figure means anything, failed ones included.
-        silent: complete ones in which the system did not serve again before the load ended, or never did.
+        silent: complete ones in which the system had not recovered when the load ended, or never served.
     """
 
     trials: int
@@ -185,9 +199,9 @@ class Counts:
         return cls(len(frame), int((~complete).sum()), int(silent.sum()))
 
     def text(self) -> str:
-        """``of 60 trials 2 are void and 3 did not serve again``; empty where there is nothing to tell."""
+        """``of 60 trials 2 are void and 3 had not recovered when the load ended``; empty if there are none."""
         parts = [f"{self.void} {'is' if self.void == 1 else 'are'} void"] * bool(self.void)
-        parts += [f"{self.silent} did not serve again"] * bool(self.silent)
+        parts += [f"{self.silent} {UNRECOVERED}"] * bool(self.silent)
         trials = f"{self.trials} trial{'' if self.trials == 1 else 's'}"
         return f"of {trials} {' and '.join(parts)}" if parts else ""
 
@@ -248,6 +262,8 @@ class Threshold:
         frame = result.frame()
         if frame.empty:
             return []
+        if self.metric in harmed.COLUMNS and frame[self.metric].isna().all():
+            return [f"no trial measured {self.metric}, so its bound cannot be checked"]
         sentences = []
         for (cell, runtime), group in frame.groupby(["cell", "runtime"]):
             value = float(observed(group, self.metric).median())
@@ -284,6 +300,7 @@ class Options:
         resolved: what was not given is filled in.
         cells: only so many of the grid's cells, the first ones; None: all.
         exact: filled in: seeds were asked for and no budget was, so that the sweep's own is one of live trials alone.
+        fail_on_harm: end with exit code 4 if a trial did harm.
     """
 
     seeds: int | None = None
@@ -305,3 +322,4 @@ class Options:
     resolved: bool = False
     cells: int | None = None
     exact: bool = False
+    fail_on_harm: bool = False

@@ -23,6 +23,7 @@ from ...history.readers.text import json_text
 from ...stats.knee import Saturation
 from ...stats.looks import Precision
 from ...trial import Detection, Result, Trial
+from . import harmed
 from .grid import Point, frozen
 
 COMPACT_AT = 256
@@ -94,7 +95,7 @@ def flat(result: Result) -> dict[str, Any]:
 
     A quantile of latency that is beyond what was observed is missing while ``latency_censored`` is above 0; an outage
     that was seen in part only (``unavailable_censored``) is a lower bound. For statistics over trials take
-    :func:`bench.report.results.result.observed`.
+    :func:`bench.report.results.result.observed`. A harm that was not measured is missing, never 0.
     """
     latency, recovery = result.latency_s, result.recovery_s
     return {
@@ -131,6 +132,7 @@ def flat(result: Result) -> dict[str, Any]:
         "events": result.events,
         "took_s": result.took_s,
         "error": result.error,
+        **harmed.columns(result),
     }
 
 

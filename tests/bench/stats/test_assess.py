@@ -266,7 +266,8 @@ def test_a_trial_the_harness_could_not_finish_keeps_its_error() -> None:
 def outlasting(served: int = S, asked: int | None = None) -> History:
     """Service stops at ``served``. The next answer comes at 5 s, one second after the load has ended."""
     at = served if asked is None else asked
-    return history([*steady(0, served, 10 * MS), {"intended": at, "invoked": at, "completed": 5 * S}])
+    waiting = [{"intended": at + i, "invoked": at + i, "completed": 5 * S} for i in range(20)]
+    return history([*steady(0, served, 10 * MS), *waiting])
 
 
 def down(start: int, end: int | None) -> FaultRecord:

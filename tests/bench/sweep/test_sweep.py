@@ -273,9 +273,9 @@ def test_a_system_that_did_not_serve_again_keeps_no_bound_and_is_told_of(
     bound = [Threshold("unavailable_s", at_most=0.15)]
     assert sweep(thresholds=bound).main(["--out", str(tmp_path / "a"), "--jobs", "1", "--plain"]) == EXIT_THRESHOLD
     printed = capsys.readouterr().out
-    told = "nodes 2 (simulated), of 3 trials 2 did not serve again: median unavailable_s inf is above 0.15"
-    assert f"threshold: {told}" in printed
-    assert "trials: nodes 2 (simulated): of 3 trials 2 did not serve again" in printed
+    told = "nodes 2 (simulated), of 3 trials 2 had not recovered when the load ended"
+    assert f"threshold: {told}: median unavailable_s inf is above 0.15" in printed
+    assert "trials: nodes 2 (simulated): of 3 trials 2 had not recovered when the load ended" in printed
     assert "nodes 1 (sim" not in printed
 
 
@@ -284,7 +284,7 @@ def test_a_tally_counts_trials_that_did_not_serve_again(tmp_path: Path) -> None:
     for seed in range(3):
         tally.add(fake.result(Trial(protocol="raft", seed=seed), 0.1, unavailable_censored=seed > 0), "unavailable_s")
     tally.add(fake.result(Trial(protocol="raft"), 0.1, trial="void", unavailable_censored=True), "unavailable_s")
-    assert (tally.silent, tally.void, tally.verdict) == (2, 1, "1 void, 2 silent")
+    assert (tally.silent, tally.void, tally.verdict) == (2, 1, "1 void, 2 not recovered")
     assert math.isinf(tally.median("sim"))
 
 

@@ -1,0 +1,91 @@
+"""Every trial of a sweep that is invalid, void, harmful or cut off, with the command that replays it."""
+
+from __future__ import annotations
+
+import shlex
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from ..checkers import harm as harms
+from ..trial import Result
+from .model import seconds_text, world
+from .results.grid import describe
+from .results.result import UNRECOVERED, SweepResult
+from .results.store import Row
+
+KEY = 12
+"""Hex digits of a trial's key in its command: among 100,000 trials, two share them once in 50,000 sweeps."""
+
+
+@dataclass(frozen=True)
+class Flagged:
+    """One trial: its seed, what happened in it, the class that colours that, and the command."""
+
+    seed: int
+    what: str
+    look: str
+    command: str
+
+
+@dataclass(frozen=True)
+class Group:
+    """The flagged trials of one cell and world; ``counts`` is like ``2 invalid, 5 with harm``."""
+
+    title: str
+    counts: str
+    look: str
+    trials: list[Flagged]
+
+
+def reasons(result: Result) -> dict[str, str]:
+    """Why a trial is listed, as a short name and in full; empty for a trial that is not."""
+    found = {}
+    if result.verdict == "invalid":
+        names = [name.replace("_", " ") for name, word in result.checks.items() if word == "invalid"]
+        found["invalid"] = f"violated {', '.join(names)}" if names else "invalid"
+    if result.error is not None:
+        found["failed"] = f"failed: {result.error}"
+    elif result.trial == "void":
+        found["void"] = f"void: {result.void_reason}"
+    elif result.verdict == "unknown":
+        found["undecided"] = "the verdict is unknown"
+    if result.harmful:
+        found["with harm"] = harms.told(result.harm)
+    if result.unavailable_censored:
+        found["not recovered"] = f"{UNRECOVERED} (outage of at least {seconds_text(result.unavailable_s)})"
+    return found
+
+
+def groups(result: SweepResult) -> list[Group]:
+    """All such trials in the order of the grid, by cell and world; none for the report of a single run."""
+    if not (result.folder / "sweep.json").is_file() and len(result.rows) == 1:
+        return []
+    cells: dict[tuple[str, str], list[Row]] = {
+        (describe(point), runtime): [] for point in result.description.points for runtime in ("sim", "ray")
+    }
+    for row in result.rows:
+        if reasons(row.result):
+            cells.setdefault((describe(row.point), row.result.runtime), []).append(row)
+    return [_group(f"{cell} ({world(runtime)})", rows, result) for (cell, runtime), rows in cells.items() if rows]
+
+
+def _group(title: str, rows: list[Row], result: SweepResult) -> Group:
+    counts: Counter[str] = Counter()
+    trials = []
+    for row in sorted(rows, key=lambda row: (row.result.verdict != "invalid", row.result.seed)):
+        found = reasons(row.result)
+        counts.update(found.keys())
+        trials.append(Flagged(row.result.seed, "; ".join(found.values()), _look(found.keys()), _command(result, row)))
+    return Group(title, ", ".join(f"{count:,} {name}" for name, count in counts.items()), _look(counts), trials)
+
+
+def _look(names: Iterable[str]) -> str:
+    return "amber" if {"invalid", "failed"}.isdisjoint(names) else "invalid"
+
+
+def _command(result: SweepResult, row: Row) -> str:
+    if not row.result.protocol:
+        return ""  # the value of a function
+    rerun = ["--rerun"] * (row.result.runtime != "sim")
+    return shlex.join(["bench", "replay", str(result.folder), "--trial", row.key[:KEY], *rerun])

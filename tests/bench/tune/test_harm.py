@@ -1,0 +1,52 @@
+"""A study never recommends a harmful setting without saying so."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bench.checkers.harm import Harm
+from bench.report import index
+from bench.trial import Result, Trial
+from bench.tune import Choice, Constraint, TuneOptions, tune
+from bench.tune.outcome import StudyResult
+from bench.tune.page import finalist_table
+from bench.tune.study import FRESH
+
+from ..sweep.fake import result
+from . import fake
+from .studies import trials
+
+
+def tuned(folder: Path, monkeypatch: pytest.MonkeyPatch, fresh_too: bool = True, **changes: Any) -> StudyResult:
+    """The faster of two settings loses writes."""
+
+    def run_trial(trial: Trial, **_: Any) -> tuple[Result, None]:
+        speed = trial.params["speed"]
+        lost = 2 * (speed > 0.5 and (fresh_too or trial.seed <= FRESH))
+        return result(trial, 1.0 - speed + trial.seed % 7 / 1000, harm={"lost_writes": Harm(lost, 10)}), None
+
+    monkeypatch.setattr(fake, "run_trial", run_trial)
+    study = trials(parameters={"speed": Choice((0.2, 0.7))}, **changes)
+    return tune(study, TuneOptions(out=folder, jobs=1, plain=True))[0]
+
+
+def test_the_first_line_of_the_answer_has_the_harm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    found = tuned(tmp_path, monkeypatch)
+    assert found.answer[0].startswith("Choose speed 0.7")
+    assert found.answer[0].endswith("This setting did harm in 5 of 5 trials: 10 of 50 updates lost.")
+    remark = finalist_table(StudyResult.load(tmp_path)).rows[0][1]
+    assert (remark.text, remark.look) == ("recommended, with harm", "remark amber")
+    assert index.entry(tmp_path).caveat == "harm"
+
+
+def test_harm_that_only_the_search_saw_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert "This setting did harm" in tuned(tmp_path, monkeypatch, fresh_too=False).answer[0]
+
+
+@pytest.mark.parametrize("metric", ["lost_writes", "harmful"])
+def test_a_harm_is_a_constraint(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, metric: str) -> None:
+    first = tuned(tmp_path, monkeypatch, constraints=[Constraint("harm", metric, at_most=0)]).answer[0]
+    assert first.startswith("Choose speed 0.2") and "harm" not in first
