@@ -84,20 +84,27 @@ class Granted(msgspec.Struct, frozen=True):
         token: the fencing token; greater than that of every hold before.
         waited: ns since the node asked for it.
         lasts: ns from now until the hold ends by itself, as the node reckons; None if it does not.
+        term: the whole length of the lease in ns, of which ``lasts`` is the remainder. It tells whether a suspension
+            of the node, which its clock missed, fell within the lease. None: the lease began after the node asked.
+
+    Compute ``waited`` and ``lasts`` from the last reading of ``ctx.monotonic()`` before the event is emitted. The
+    runtime corrects both for the time from that reading to the record, so a recorded ``lasts`` can be negative.
     """
 
     lock: str
     token: int
     waited: int = 0
     lasts: int | None = None
+    term: int | None = None
 
 
 class Renewed(msgspec.Struct, frozen=True):
-    """This node's hold of a lock lasts so many ns from now. Read by ``mutual-exclusion``."""
+    """This node's hold of a lock lasts so many ns from now; see :class:`Granted`. Read by ``mutual-exclusion``."""
 
     lock: str
     token: int
     lasts: int
+    term: int | None = None
 
 
 class Released(msgspec.Struct, frozen=True):
@@ -130,6 +137,7 @@ class GrantedShared(msgspec.Struct, frozen=True):
     token: int
     waited: int = 0
     lasts: int | None = None
+    term: int | None = None
 
 
 class Observed(msgspec.Struct, frozen=True):
@@ -214,10 +222,12 @@ class Applied(msgspec.Struct, frozen=True):
         request: its name.
         effect: what tells this effect from another one of the request, such as its line in a ledger: said twice, it
             counts once. Empty: whenever this is said, it is another effect.
+        wall: the time of the effect by this node's wall clock, in ns, if that clock times a window of deduplication.
     """
 
     request: str
     effect: str = ""
+    wall: int | None = None
 
 
 EVENTS: tuple[type[msgspec.Struct], ...] = (

@@ -22,6 +22,7 @@ from protocols.node import (
 
 from .child import Child, scope_durable
 from .image import APPEND, COMPACT, DELETE, PUT, RESET, TRUNCATE, Image, Write
+from .stamping import RELATIVE
 from .world import World
 
 REPLY, EMIT, FENCE = range(3)
@@ -235,7 +236,10 @@ class Root:
 
     def emit(self, event: Any) -> None:
         """See :class:`Context`."""
-        self.outs.append((EMIT, None, event))
+        reading = None
+        if type(event) in RELATIVE:  # in a live world the clock has moved on since the node read it
+            reading = getattr(self.world, "last_reading_of", self.world.monotonic_of)(self.id)
+        self.outs.append((EMIT, reading, event))
 
     def mark(self, name: str, **fields: Any) -> None:
         """See :class:`Context`."""

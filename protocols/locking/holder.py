@@ -13,7 +13,7 @@ import msgspec
 from ..events import Granted, Released, Renewed
 from ..node import SECOND, Context, Durable, Fail, Info, Node, Ok, Outcome, on, on_request, on_timer
 from ..partitioning.ring import natural
-from ..requests import Update
+from ..requests import Inspect, Update
 from .guarded import Change, Changed, Look, Looked, guarding
 
 
@@ -80,6 +80,7 @@ class Holder(Node):
         self.number = 0
         self.tasks: dict[str, Task] = {}
         self.waiting: dict[str, deque[Task]] = {}
+        self.inspections: dict[int, tuple[str, int]] = {}  # operation -> lock, deadline
 
     # --- what a lock service has to say ------------------------------------------------------------------------------
 
@@ -90,6 +91,10 @@ class Holder(Node):
     def give(self, ctx: Context, task: Task) -> None:
         """Give the lock back, if it is still ours."""
         raise NotImplementedError
+
+    def lease_term(self) -> int | None:
+        """The ns for which a grant or a renewal lasts, counted from its request; None if that is not known."""
+        return None
 
     def read_token(self, task: Task) -> int:
         """The token that the read carries, so that no earlier holder's write can follow it; 0: none."""
@@ -129,13 +134,13 @@ class Holder(Node):
         """The lock is ours: read what it guards."""
         now = ctx.monotonic()
         task.stage, task.token, task.until = "reading", token, until
-        ctx.emit(Granted(task.lock, token, now - task.asked, until - now))
+        ctx.emit(Granted(task.lock, token, now - task.asked, until - now, self.lease_term()))
         self._ask(ctx, task)
 
     def renewed(self, ctx: Context, task: Task, until: int) -> None:
         """It is ours for longer."""
         task.until = until
-        ctx.emit(Renewed(task.lock, task.token, until - ctx.monotonic()))
+        ctx.emit(Renewed(task.lock, task.token, until - ctx.monotonic(), self.lease_term()))
 
     def _ask(self, ctx: Context, task: Task) -> None:
         message = (
@@ -152,7 +157,11 @@ class Holder(Node):
 
     @on(Looked)
     def looked(self, ctx: Context, source: str, message: Looked) -> None:
-        """Work on it."""
+        """Work on it, or end an inspection."""
+        if self.inspections.pop(-message.number, None) is not None:
+            ctx.cancel_timer("inspect", -message.number)
+            ctx.reply(-message.number, Ok((None, message.value, message.value)))
+            return
         task = self._of(message, "reading")
         if task is not None:
             ctx.cancel_timer("answer", task.lock)
@@ -216,3 +225,22 @@ class Holder(Node):
         if queue := self.waiting.get(task.lock):
             self.tasks[task.lock] = queue.popleft()
             self.again(ctx, task.lock)
+
+    # --- reading without the lock ------------------------------------------------------------------------------------
+
+    @on_request(Inspect)
+    def inspection(self, ctx: Context, operation: int, request: Inspect) -> None:
+        """Read what a lock guards."""
+        self.inspections[operation] = (request.key, ctx.monotonic() + round(self.config.operation_timeout_s * SECOND))
+        self.inspect_again(ctx, operation)
+
+    @on_timer("inspect")
+    def inspect_again(self, ctx: Context, operation: int) -> None:
+        """Ask until the deadline, under a negative number, which no attempt at an update has."""
+        lock, deadline = self.inspections[operation]
+        if ctx.monotonic() >= deadline:
+            del self.inspections[operation]
+            ctx.reply(operation, Fail("not read in time"))
+            return
+        ctx.send(guarding(lock, self.servers), Look(lock, -operation))
+        ctx.set_timer("inspect", round(self.config.answer_s * SECOND), operation)

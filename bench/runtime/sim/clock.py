@@ -13,14 +13,16 @@ class Clock:
 
     Attributes:
         rate: local seconds a true second.
+        stops: for each suspension, the monotonic time that the clock showed and the ns that it missed.
         uncertainty: half the width of the TrueTime interval, ns; correct only while it exceeds the offset.
     """
 
-    __slots__ = ("_anchor_local", "_anchor_true", "offset", "rate", "uncertainty")
+    __slots__ = ("_anchor_local", "_anchor_true", "offset", "rate", "stops", "uncertainty")
 
     def __init__(self, offset: int = 0, rate: float = 1.0) -> None:
         self.offset = offset
         self.rate = rate
+        self.stops: tuple[tuple[int, int], ...] = ()
         self.uncertainty = abs(offset)
         self._anchor_true = 0
         self._anchor_local = 0
@@ -50,6 +52,7 @@ class Clock:
         """Go on from the monotonic time ``shown``, at which both clocks stood still; returns the ns that they lost."""
         lost = self.monotonic(now) - shown
         self._anchor_local -= lost
+        self.stops += ((shown, lost),)
         return lost
 
     def true_delay(self, delay: int) -> int:

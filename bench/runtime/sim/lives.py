@@ -105,7 +105,7 @@ class Lives(Wires):
         machine.deadlines.clear()
         machine.armed.clear()
         machine.syncing = machine.scheduled = False
-        machine.stall = 0
+        machine.stall = machine.stalled_until = 0
         machine.paused = 0  # a stopped process dies as any other, and the next one runs
         machine.torn = machine.disk.crash(machine.rng.get())
         self.views.pop(machine.name, None)
@@ -127,7 +127,8 @@ class Lives(Wires):
         machine.paused -= 1
         if machine.paused:
             return
-        machine.busy_until = self.now
+        # A client sits its stall out, or the release of a lock could be recorded before its grant.
+        machine.busy_until = self.now if machine.is_server else max(self.now, machine.stalled_until)
         if machine.engine is not None and machine.inbox:
             self._schedule(machine)
         if machine.engine is not None and machine.engine.unsynced and not machine.syncing:

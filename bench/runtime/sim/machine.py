@@ -31,6 +31,7 @@ class Machine:
     sent: messages over links that it shares with others.
     lie: rewrites what leaves, while a fault makes this node a liar.
     slow: factor on CPU time. stall: ns to stand still after the next batch, before its effects leave.
+    stalled_until: when its last stall ends.
     """
 
     __slots__ = (
@@ -58,6 +59,7 @@ class Machine:
         "slow_disk",
         "slowed",
         "stall",
+        "stalled_until",
         "syncing",
         "torn",
     )
@@ -80,7 +82,7 @@ class Machine:
         self.slow = 1.0
         self.slowed: list[float] = []
         self.slow_disk = 0
-        self.stall = 0
+        self.stall = self.stalled_until = 0
         self.syncing = False
         self.deadlines: dict[TimerId, int] = {}
         self.armed: dict[TimerId, int] = {}

@@ -21,6 +21,7 @@ from ...trial import ServiceTimes
 from ..engine import Engine
 from ..root import EMIT, FENCE, REPLY
 from ..sizes import size_of
+from ..stamping import restated
 from ..world import TimerId
 from .lives import Lives
 from .machine import (
@@ -89,6 +90,14 @@ class World(Lives):
     def disconnect(self, machine: Machine, peer: str) -> None:
         """Tell a machine that its stream to a peer broke."""
         self._arrive(machine, DISCONNECT, peer, None)
+
+    def advance(self, step: int, limit: int) -> None:
+        """Run for a ``step``, and on over further steps until one has an event; not beyond ``limit``.
+
+        It is for loops that look at the world after each step: they cost the same however long it is idle.
+        """
+        idle = (self._heap[0][0] if self._heap else limit) - self.now
+        self.run(min(limit, self.now + step * max(1, -(-idle // step))))
 
     def run(self, until: int) -> None:
         """Handle events up to and including virtual time ``until``, or until ``stopped`` is set."""
@@ -238,7 +247,7 @@ class World(Lives):
         if machine.stall:
             # computed, then the node stands still: what it checked may be false by the time its effects leave
             leave += machine.stall
-            machine.stall = 0
+            machine.stall, machine.stalled_until = 0, leave
         if not machine.paused:
             machine.busy_until = leave
         if sends or engine.outs:
@@ -285,9 +294,14 @@ class World(Lives):
                         self.note("reply", source, "", type(value).__name__, -1, value, leave)
                         self.on_reply(source, what, value, leave)
                 elif kind == EMIT:
-                    self.emitted.append((leave, source, machine.incarnation, value))
+                    event = value if what is None else self._restated(machine, value, what, leave)
+                    self.emitted.append((leave, source, machine.incarnation, event))
                 elif kind == FENCE:
                     self.at(leave + self.service.fence, lambda by=source, node=what: self._fence(by, node))  # type: ignore[misc]
+
+    def _restated(self, machine: Machine, event: Any, reading: int, leave: int) -> Any:
+        clock = machine.clock
+        return restated(event, reading, clock.true_delay(clock.monotonic(leave) - reading), clock.stops)
 
     def _fence(self, by: str, node: str) -> None:
         self.fences.append((by, node))

@@ -31,6 +31,10 @@ class Client(Holder):
         self.retry = round(self.config.poll_s * unit)
         self.observed: dict[str, tuple[Lease, int]] = {}
 
+    def lease_term(self) -> int:
+        """See :meth:`.holder.Holder.lease_term`."""
+        return self.retry + self.deadline
+
     def _identity(self, task: Task) -> str:
         return f"{self.session}/{task.number}"
 

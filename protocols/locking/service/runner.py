@@ -171,7 +171,7 @@ class Runner(SessionClient):
             self.held(ctx, run.task, hold.token, self.lease_end)
         else:
             granted = GrantedShared if hold.shared else Granted
-            ctx.emit(granted(hold.lock, hold.token, self.now - run.began, self.lease_end - self.now))
+            ctx.emit(granted(hold.lock, hold.token, self.now - run.began, self.lease_end - self.now, self.timeout))
             ctx.set_timer("resign", round(self.config.work_s * SECOND), run.number)
 
     @on_timer("resign")
@@ -189,4 +189,4 @@ class Runner(SessionClient):
                 if run.task is not None:
                     self.renewed(ctx, run.task, self.lease_end)
                 else:
-                    ctx.emit(Renewed(run.step.lock, run.step.token, self.lease_end - ctx.monotonic()))
+                    ctx.emit(Renewed(run.step.lock, run.step.token, self.lease_end - ctx.monotonic(), self.timeout))

@@ -54,6 +54,10 @@ class SessionClient(Holder):
         self.log = ctx.child("log", self.link)
         self._open(ctx)
 
+    def lease_term(self) -> int:
+        """See :meth:`.holder.Holder.lease_term`."""
+        return self.timeout
+
     def fresh(self) -> int:
         """A number that this client has not used."""
         self.serial += 1

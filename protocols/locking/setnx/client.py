@@ -26,6 +26,10 @@ class Client(Holder):
         """See :meth:`.holder.Holder.read_token`."""
         return task.token if self.config.fence_reads else 0
 
+    def lease_term(self) -> int:
+        """See :meth:`.holder.Holder.lease_term`."""
+        return self.config.ttl
+
     def _store(self, lock: str) -> str:
         return self.servers[place(lock, self.servers)]
 

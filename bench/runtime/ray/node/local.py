@@ -22,6 +22,7 @@ from ....history.emitted import described
 from ...engine import Engine
 from ...root import Root
 from ...sim.clock import EPOCH, Clock
+from ...stamping import restated
 from ...world import TimerId
 from ..links.codec import message_decoder, size_received
 from ..links.interface import BUFFER_LIMIT
@@ -117,6 +118,7 @@ class LocalNode:
         self._synced = synced
         self._notes: list[bytes] = []
         self._emitted = -1  # the file of what it has emitted, once there is some
+        self._reading, self._read_in = 0, -1  # the last reading of its monotonic clock, and the turn that took it
         self.pending_at = 0  # when it last emitted Pending
         folder.mkdir(parents=True, exist_ok=True)
         self._map: mmap.mmap | None = None
@@ -295,9 +297,17 @@ class LocalNode:
             self._append("marks", self._notes)
             self._notes.clear()
 
-    def emit(self, events: Iterable[Any]) -> None:
-        """Write the events emitted at the root to a file before anything else the node does, so that none is lost."""
+    def emit(self, emitted: Iterable[tuple[int | None, Any]]) -> None:
+        """Write the events emitted at the root to a file before anything else the node does, so that none is lost.
+
+        Each comes with the reading of the node's clock that its times are relative to, if it has any.
+        """
         now = monotonic_ns()
+        shown = self.clock.monotonic(now)
+        events = [
+            event if reading is None else restated(event, reading, self.clock.true_delay(shown - reading))
+            for reading, event in emitted
+        ]
         if any(type(event) is Pending for event in events):
             self.pending_at = now
         if self._emitted < 0:
@@ -356,7 +366,14 @@ class LocalNode:
 
     def monotonic_of(self, node: str) -> int:
         """See :class:`bench.runtime.engine.World`."""
-        return self.clock.monotonic(monotonic_ns())
+        self._reading = reading = self.clock.monotonic(monotonic_ns())
+        self._read_in = 0 if self.engine is None else self.engine.turn
+        return reading
+
+    def last_reading_of(self, node: str) -> int:
+        """What the node's monotonic clock showed when it last read it in this turn; the present time if it has not."""
+        read = self.engine is not None and self.engine.turn == self._read_in
+        return self._reading if read else self.monotonic_of(node)
 
     def wall_of(self, node: str) -> int:
         """See :class:`bench.runtime.engine.World`."""

@@ -301,13 +301,13 @@ class Stage:
                     except Exception as error:
                         self._failed(node, error)
                 elif kind == EMIT:
-                    node.emit((value,))
+                    node.emit(((what, value),))
                 elif kind == FENCE:
                     node.save_notes()  # it may be fencing itself
                     self.events.put_nowait(Event("fence", what, node.name))
 
     def _hand_out(self, node: LocalNode, outs: list[tuple[int, Any, Any]]) -> None:
-        if emitted := [value for kind, _, value in outs if kind == EMIT]:
+        if emitted := [(reading, value) for kind, reading, value in outs if kind == EMIT]:
             node.emit(emitted)
         for kind, what, value in outs:
             if kind == REPLY:

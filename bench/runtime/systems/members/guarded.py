@@ -12,7 +12,7 @@ from secrets import token_hex
 from typing import Any
 
 from protocols.events import Accessed, Granted, Released
-from protocols.requests import Update
+from protocols.requests import Inspect, Update
 
 from ...ray.machine.hostclock import monotonic_ns
 from ..interface import Refused
@@ -99,6 +99,13 @@ class Worker:
         if self.dead:
             raise Refused("the client died before it wrote")
 
+    async def ask(self, request: Update | Inspect) -> tuple[int | None, int, int]:
+        """Update what a lock guards, or read it without the lock."""
+        if isinstance(request, Update):
+            return await self.update(request)
+        value = self._guarded.read(request.key)
+        return None, value, value
+
     async def update(self, request: Update) -> tuple[int, int, int]:
         """See :class:`protocols.requests.Update`. One client does one thing at a time under one lock.
 
@@ -107,8 +114,10 @@ class Worker:
         """
         asked, lock, owner = monotonic_ns(), request.key, f"{self._name}/{token_hex(8)}"
         async with self._turns.setdefault(lock, asyncio.Lock()):
-            token, lasts = await self._taken(lock, owner, asked + round(self._wait_s * 1e9))
-            self._guarded.say(self._name, Granted(lock, token, monotonic_ns() - asked, lasts))
+            token, until = await self._taken(lock, owner, asked + round(self._wait_s * 1e9))
+            now = monotonic_ns()
+            granted = Granted(lock, token, now - asked, None if until is None else until - now)
+            self._guarded.told.append((now, self._name, granted))
             try:
                 seen = self._guarded.read(lock, token)
                 await asyncio.sleep(self.work_s)
@@ -120,11 +129,13 @@ class Worker:
                     await self._give(lock, owner)
 
     async def _taken(self, lock: str, owner: str, deadline: int) -> tuple[int, int | None]:
+        """The token, and when the hold ends by itself: a pause of the client does not put that off."""
         while monotonic_ns() < deadline:
             await self._goes_on()
             held = await self._take(lock, owner)
+            until = None if held is None or held[1] is None else monotonic_ns() + held[1]
             await self._goes_on()
             if held is not None and (held[1] is None or held[1] > 0):
-                return held
+                return held[0], until
             await asyncio.sleep(POLL_S)
         raise Refused("the lock was not to be had in time")
