@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Any, Protocol
+from typing import TYPE_CHECKING, Any, Literal, Protocol
 
 import msgspec
 
@@ -12,6 +12,11 @@ from .node import Node
 
 if TYPE_CHECKING:
     from random import Random
+
+Reads = Literal["current", "any", "opaque"]
+"""What a read says about earlier writes. ``current``: it reaches a copy of every acknowledged write, so a write that it
+misses is gone. ``any``: it may reach a replica that is behind. ``opaque``: it does not return what was written, so no
+harm can be counted."""
 
 
 class Invariant(Protocol):
@@ -178,6 +183,13 @@ class Family:
             judged by its events rests so much longer before it ends.
         clock_error: for protocols that assume bounded clocks: seconds by which each may be off the true time with these
             server parameters (None: by any amount). Torture trials and ``--nemesis`` stay within it.
+        background: parameters in seconds that no client ever waits for, such as how long a key is retained. The time
+            allowed for liveness and the clients' timeouts are derived from all others whose names end in ``_s``.
+        backpressure: the mark that a server makes when it refuses an operation because a bounded buffer is full. After
+            that it owes no service during a partition, only after the heal.
+        reads: (server config, client config, servers) -> :data:`Reads`. None: ``current`` of one server, else ``any``.
+        allows: (server config, client config, servers, kind of workload) -> for each harm that these parameters allow,
+            the reason as a clause that follows "because" and names the setting.
     """
 
     name: str
@@ -209,6 +221,10 @@ class Family:
     beyond: tuple[str, ...] = ()
     lingers: Callable[[Any], float] = lambda config: 0.0
     clock_error: Callable[[Any], float | None] | None = None
+    background: tuple[str, ...] = ()
+    backpressure: str = ""
+    reads: Callable[[Any, Any, int], Reads] | None = None
+    allows: Callable[[Any, Any, int, str], Mapping[str, str]] | None = None
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

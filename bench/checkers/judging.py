@@ -378,6 +378,7 @@ def _linearizable(operations: Sequence[Operation], name: str, budget_s: float, o
 
 
 def _workload(history: Any, name: str, budget_s: float, options: Options) -> Verdict:
+    from .harm import promised
     from .object import bags, jepsen, offsets, query
     from .transactions import bank, longfork, shop
 
@@ -400,6 +401,8 @@ def _workload(history: Any, name: str, budget_s: float, options: Options) -> Ver
             return jepsen.check_unique_ids(history, budget_s)
         case "shop":
             return shop.check(history, budget_s)
+        case "no-lost-updates":
+            return promised.check(history)
         case "bank":
             return bank.check(history, budget_s, total=options.total)
         case _:

@@ -103,6 +103,12 @@ _SHOP: Final[dict[str, tuple[Test, Test]]] = {
     ),
     "supply": ((_are(int, str, int), "number, article, pieces"), ANY),
 }
+_ACCOUNTS: Final[Test] = (
+    lambda value: isinstance(value, tuple) and all(map(_are(str, int), value)),
+    "[account, balance] of each account",
+)
+_TRANSFER: Final[Test] = (_are(str, str, int), "source, target, amount")
+_UPDATED: Final[Test] = (_are(object, int, int), "token, value read, value replaced")
 _REGISTER: Final[dict[str, tuple[Test, Test]]] = {"read": (ANY, ANY), "write": (THING, ANY)}
 _SWAPS: Final[dict[str, tuple[Test, Test]]] = {"cas": (PAIR, ANY)}
 
@@ -128,6 +134,9 @@ SHAPES: Final[dict[str, Shapes]] = {
     "query-complete": _QUERY,
     "bank": {"read": (ANY, BALANCES), "transfer": (ANY, ANY), "txn": (MICRO, MICRO)} | _SHOP,
     "shop": {"read": (ANY, BALANCES)} | _SHOP,
+    "no-lost-updates": {"read": (ANY, _ACCOUNTS), "transfer": (_TRANSFER, ANY)}
+    | dict.fromkeys(("update", "inspect"), (ANY, _UPDATED))
+    | _SHOP,
     "long-fork": {"read": (ANY, KEYED), "write": (ANY, ANY), "txn": (MICRO, MICRO)},
 }
 SESSIONS: Final[Shapes] = _REGISTER | _SWAPS | {"get": (ANY, ANY), "put": (THING, ANY)}

@@ -66,6 +66,8 @@ _MODELS = (
     Model("bank", "transfers keep the total; no balance below 0", "workload", "either", ("total",)),
     Model("shop", "orders took effect wholly or not at all, once, as soon as nothing is under way", "workload",
           "operations"),
+    Model("no-lost-updates", "every acknowledged update under a lock, or transfer, is in the final value", "workload",
+          "operations"),
     Model("long-fork", "no two reads see two writes in opposite orders", "workload", "either", ("group_size",)),
     Model("list-append", "transactions that append to lists and read them; see --level", "isolation", "transactions",
           ("level", "closed")),
@@ -115,7 +117,7 @@ _MODELS = (
             ("mutual-exclusion", "events: no two nodes hold a lock at a time, and its tokens grow"),
             ("coordination", "events: one leader or writer, barriers hold, watches in order; or :exclusion ..."),
             ("fencing", "events: no resource accepts an older token after a newer one"),
-            ("effects", "events: each request took effect exactly once; or :at-least-once, :at-most-once, :order"),
+            ("effects", "events: each request took effect once; or :at-least-once, :at-most-once, :order, :within=60s"),
         )
     ),
     Model("none", "nothing is asked", "", "either"),

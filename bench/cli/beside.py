@@ -15,7 +15,7 @@ from .build import RunOptions, build_trial
 from .execute import Output
 from .progress import progress
 from .store import check_runs, keep
-from .summary import console, duration, number, verdict_line
+from .summary import closing_line, console, duration, number
 from .systems import DURATION, for_system, is_system, random_faults
 
 COLUMNS = ("", "operations/s", "p50", "p99", "unavailable", "writes again", "verdict")
@@ -62,7 +62,9 @@ def run_beside(names: Sequence[str], given: dict[str, Any], output: Output) -> i
     for result, _ in results:
         for violation in result.violations:
             out.print(f"{result.protocol}: {violation.name}: {violation.reason}", markup=False)
-    return worst_exit([result.exit_code() for result, _ in results])
+        if result.harmful and result.verdict != "invalid":
+            out.print(f"{result.protocol}: {closing_line(result).plain}", markup=False)
+    return worst_exit([result.exit_code(output.fail_on_harm) for result, _ in results])
 
 
 def _table(results: Sequence[tuple[Result, float | None]]) -> Table:
@@ -79,6 +81,6 @@ def _table(results: Sequence[tuple[Result, float | None]]) -> Table:
             duration(result.latency_s.p99),
             outage,
             duration(back) if result.faults else "",
-            verdict_line(result),
+            closing_line(result, short=True),
         )
     return table

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -13,8 +12,13 @@ from ..options import NUMBER, SectionedCommand, option
 
 if TYPE_CHECKING:
     from ..checkers.verdict import Verdict
+    from ..history.readers import Recorded
 
 HELP = """Judge the recorded history in HISTORY: a file, the folder of a run, or part of its name in runs/.
+
+A run is judged as it was when it ran: by what its protocol promises, from its history and its events, and with its
+harm. Its invariants and liveness cannot be checked again, and are printed as recorded. With --model, only that model
+is checked.
 
 \b
 Examples:
@@ -26,7 +30,7 @@ Examples:
   bench check 1a2b3c4d --model virtual-synchrony    what the nodes of that run emitted
 
 \b
-Exit codes: 0 valid, 1 violation, 2 wrong input, 3 unknown.
+Exit codes: 0 valid, 1 violation, 2 wrong input, 3 unknown, 4 harm (with --fail-on-harm).
 """
 
 
@@ -57,6 +61,7 @@ class CheckCommand(SectionedCommand):
 @option("Options", "--time-unit", metavar="UNIT", help="Of its times: ns, us, ms or s.  [default: ns]")
 @option("Options", "--budget", type=NUMBER, default=20.0, help="Seconds for each checker.  [default: 20]")
 @option("Options", "--json", "as_json", is_flag=True, help="Print the verdicts as JSON.")
+@option("Options", "--fail-on-harm", is_flag=True, help="Exit with code 4 if a run is valid but did harm.")
 @option("Options", "--html", metavar="FILE", help="Write a page with the drawing of what is wrong.")
 @option(
     "Model",
@@ -112,19 +117,16 @@ class CheckCommand(SectionedCommand):
 )
 def command(
     history: str, model: str | None, format_: str | None, encoding: str | None, time_unit: str | None, budget: float,
-    as_json: bool, html: str | None, **told: Any
+    as_json: bool, html: str | None, fail_on_harm: bool = False, **told: Any
 ) -> int:  # fmt: skip
     """Read the history, run the checks of the model, and say what came out."""
-    import msgspec
-
-    from ..checkers.judging import judge, model_of, shaped
-    from ..checkers.options import flag, refuse_idle
+    from ..checkers.judging import shaped
+    from ..checkers.options import refuse_idle
     from ..checkers.registry import model_named
-    from ..checkers.verdict import merge
-    from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
+    from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
     from ..history.readers import read
-    from ..units import format_duration, plural
-    from . import store
+    from . import checked, store
+    from .rechecking import Rechecked, stored_run
 
     if budget <= 0:
         raise UsageError(f"--budget {budget:g} is out of range: seconds, above 0")
@@ -140,6 +142,57 @@ def command(
     recorded = read(path, format_, encoding=encoding, time_unit=time_unit)
     for note in recorded.notes:
         click.echo(f"note: {note}", err=True)
+    if find is store.find_events and fail_on_harm and not Path(history).is_file():
+        run = stored_run(history, path, read(store.find_history(history)).history)
+    else:
+        run = stored_run(history, path, recorded.history)
+    if fail_on_harm and (run is None or run.family is None):
+        raise UsageError(
+            f"--fail-on-harm needs the folder of a run whose protocol is installed, and {history} is none: "
+            "harm is counted against the final read of a run"
+        )
+    as_run = run is not None and model is None and not given
+    if run is not None and as_run and run.family is not None:
+        found = run.recheck(budget)
+    else:
+        name, verdicts = _by_one_model(recorded, path, model, budget, options, told, given, time_unit)
+        found = Rechecked({name: verdicts}, run.recorded_beside(verdicts) if run is not None and as_run else [])
+    if run is not None and as_run:
+        checked.note_what_is_missing(run)
+    harm, reason = ({}, "") if run is None else run.harm()
+    reason = reason if as_run and found.word != "invalid" else ""
+    if html is not None:
+        from ..report.checked import write_page
+
+        name, verdicts = checked.drawn(found)
+        shown = read(store.find_events(history)) if as_run and model_named(name).kind == "events" else recorded
+        seen = replace(shown, history=shaped(shown.history, name, path))
+        write_page(Path(html), seen, name, verdicts, options, budget, harm=harm, harm_reason=reason)
+    if as_json:
+        checked.print_json(recorded, found, harm, reason)
+    else:
+        checked.print_all(recorded, found, harm, guessed=model is None)
+        if html is not None:
+            click.echo(f"drawn in {html}")
+        click.echo(checked.last_line(found, harm, reason, of_run=as_run))
+    if found.word == "valid" and fail_on_harm and any(each.count for each in harm.values()):
+        return EXIT_THRESHOLD
+    return {"valid": EXIT_VALID, "invalid": EXIT_VIOLATION}.get(found.word, EXIT_UNKNOWN)
+
+
+def _by_one_model(
+    recorded: Recorded, path: Path, model: str | None, budget: float, options: Any, told: dict[str, Any],
+    given: list[str], time_unit: str | None
+) -> tuple[str, list[Verdict]]:  # fmt: skip
+    """The model that was named or that the content suggests, and its verdicts."""
+    import msgspec
+
+    from ..checkers.judging import judge, model_of
+    from ..checkers.options import flag, refuse_idle
+    from ..checkers.registry import model_named
+    from ..errors import UsageError
+    from ..units import format_duration
+
     name = model or model_of(recorded.history, path)
     if model is None:
         refuse_idle(given, name, guessed=True)
@@ -163,33 +216,7 @@ def command(
         reason = f"it looks stale, but {recorded.may_be_keys[0]!r} may say which object it was done to"
         reason += ": each read saw what was written under the same; name that column key, or take it out"
         verdicts = [msgspec.structs.replace(each, verdict="unknown", reason=reason, rows=()) for each in verdicts]
-    word = merge(verdict.verdict for verdict in verdicts)
-    if html is not None:
-        from ..report.checked import write_page
-
-        seen = replace(recorded, history=shaped(recorded.history, name, path))
-        write_page(Path(html), seen, name, verdicts, options, budget)
-    if as_json:
-        report = {
-            "operations": len(recorded.history),
-            "model": name,
-            "format": recorded.format,
-            "verdict": word,
-            "checks": verdicts,
-        }
-        sys.stdout.buffer.write(msgspec.json.format(msgspec.json.encode(report), indent=2) + b"\n")
-    else:
-        what = "transaction" if hasattr(recorded.history, "transaction_of") else "operation"
-        what = "event" if recorded.format == "node-events" else what
-        how = "" if recorded.format == "parquet" else f", format {recorded.format}"
-        guessed = "" if model is not None or recorded.format == "parquet" else " (told by its content)"
-        click.echo(f"{plural(len(recorded.history), what)}{how}, model {name}{guessed}")
-        for verdict in verdicts:
-            _print(verdict)
-        if html is not None:
-            click.echo(f"drawn in {html}")
-        click.echo(word.upper() if verdicts else "VALID: this model checks nothing")
-    return {"valid": EXIT_VALID, "invalid": EXIT_VIOLATION}.get(word, EXIT_UNKNOWN)
+    return name, verdicts
 
 
 def _too_short(history: Any) -> bool:
@@ -244,16 +271,3 @@ def _value(text: str) -> Any:
         return None if text == "nil" else frozen(msgspec.json.decode(text))
     except msgspec.DecodeError:
         return text
-
-
-def _print(verdict: Verdict) -> None:
-    click.echo(f"{verdict.name}: {verdict.verdict}" + (f": {verdict.reason}" if verdict.reason else ""))
-    for words in verdict.explanations:
-        if words != verdict.reason:
-            click.echo(f"  {words}")
-    figures = [f"{name} {value:,g}" for name, value in verdict.figures.items() if name != "transactions"]
-    if figures:
-        click.echo(f"  measured: {', '.join(figures)}")
-    for label, names in (("satisfied", verdict.satisfied), ("violated", verdict.violated)):
-        if names:
-            click.echo(f"  {label}: {', '.join(names)}")

@@ -49,7 +49,7 @@ DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [defa
 @option(TRIAL, "--seed", type=int, help="Of everything random.  [default: 1]")
 @option(TRIAL, "--duration", metavar="TIME", help="Of the load.  [default: 1 in sim, 5 with faults; 10 live]")
 @option(TRIAL, "--warmup", metavar="TIME", help="At the start, checked but not measured.  [default: 0]")
-@option(TRIAL, "--liveness", metavar="TIME", help="Granted after the heal to serve again.  [default: 10]")
+@option(TRIAL, "--liveness", metavar="TIME", help="Time to serve again after the heal.  [default: 10, or as needed]")
 @option(TRIAL, "--param", multiple=True, metavar="NAME=VALUE", help="A parameter of the protocol; repeatable.")
 @option(TRIAL, "--mutant", metavar="NAME", help="Run this classic mistake instead of the real protocol.")
 @option(
@@ -118,6 +118,7 @@ DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [defa
 @option(OUTPUT, "--no-store", is_flag=True, help="Do not keep the run under runs/.")
 @option(OUTPUT, "--shrink", is_flag=True, help="Make a violation small, and keep it as a script beside the run (sim).")
 @option(OUTPUT, "--quiet", is_flag=True, help="Print the verdict only.")
+@option(OUTPUT, "--fail-on-harm", is_flag=True, help="Exit with code 4 if the run is valid but did harm.")
 @option(OUTPUT, "--baseline", metavar="RUN", help="Compare with an earlier run; exit code 4 for a regression.")
 @option(
     OUTPUT,
@@ -156,10 +157,13 @@ def command(
     baseline: str | None,
     tolerate: tuple[str, ...],
     force: bool,
+    fail_on_harm: bool = False,
     **given: Any,
 ) -> int:
     """Validate everything, run, keep, show."""
     if given["protocol"].endswith(".py"):
+        if fail_on_harm:
+            raise click.UsageError("a scenario says itself what it expects: leave --fail-on-harm out")
         return _script(given, json_to, quiet)
     from .systems import for_system, is_system
 
@@ -169,7 +173,7 @@ def command(
         from .beside import run_beside
         from .execute import Output
 
-        shown = Output(json_to=json_to, store=not no_store, quiet=quiet, shrink=shrink)
+        shown = Output(json_to=json_to, store=not no_store, quiet=quiet, shrink=shrink, fail_on_harm=fail_on_harm)
         return run_beside((given["protocol"], *others), given, shown)
     if is_system(given["protocol"]):
         given = for_system(given)
@@ -181,7 +185,7 @@ def command(
 
     options = RunOptions(**given)
     trial = build_trial(options)
-    output = Output(json_to=json_to, store=not no_store, quiet=quiet, shrink=shrink, force=force)
+    output = Output(json_to, not no_store, quiet, force=force, shrink=shrink, fail_on_harm=fail_on_harm)
     if baseline is None and (tolerate or force):
         raise UsageError(f"--{'tolerate' if tolerate else 'force'} is of a comparison: give --baseline RUN too")
     if baseline is not None:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from ..checkers.verdict import Verdict, merge
 from ..errors import UsageError, unknown_name
 from ..history import History
 from ..history.readers.text import json_text
@@ -20,6 +21,26 @@ if TYPE_CHECKING:
 
 RUNS = Path("runs")
 RESULT, TRIAL, HISTORY = "result.json", "trial.json", "history.parquet"
+OBSERVED = "checks.json"
+
+
+class Observed(msgspec.Struct, frozen=True):
+    """The verdict of each check of a run, and why the run is void, if it is.
+
+    Invariants and liveness cannot be recomputed from a history, so they are evidence too, and have a file beside it.
+    """
+
+    checks: list[Verdict]
+    void_reason: str = ""
+
+
+def observed(result: Result) -> Observed:
+    """What a result says of its checks."""
+    reasons = {each.name: each.reason for each in reversed(result.violations)}
+    checks = [
+        Verdict(name=name, verdict=merge([word]), reason=reasons.get(name, "")) for name, word in result.checks.items()
+    ]
+    return Observed(checks, result.void_reason or "")
 
 
 def check_writable(path: Path) -> None:
@@ -84,6 +105,7 @@ def keep(
         write_events(events_of(record).rows, folder / STORED)
     if record is not None and (traced := spans_of(record)):
         spans.write_spans(traced, folder / spans.STORED)
+    (folder / OBSERVED).write_bytes(msgspec.json.encode(observed(result)) + b"\n")
     (folder / RESULT).write_bytes(encode(result))
     (folder / (HISTORY + UNFINISHED)).unlink(missing_ok=True)
     return result, folder

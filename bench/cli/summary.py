@@ -10,11 +10,13 @@ from datetime import datetime
 from rich.console import Console
 from rich.text import Text
 
+from ..checkers import harm
 from ..faults.notation import exact_duration
 from ..report.matters import beyond_clock_bound, matters
 from ..stats.bias import doubts
 from ..trial import ClockReport, Latency, Result, Trial
 from ..trial.mutation import brought, load_family
+from ..trial.promises import caveat
 from ..units import NS_PER, format_duration
 from .command import param_options
 
@@ -80,7 +82,7 @@ def _outage(result: Result) -> str:
         return "-"
     text = duration(result.unavailable_s)
     if result.unavailable_censored:
-        text += ", and not over when the load ended"
+        text += " or more: it had not recovered when the load ended"
     if result.unavailable_resolution_s is not None:
         text += f" (resolution {duration(result.unavailable_resolution_s)})"
     parts = [(name, getattr(result.recovery_s, name)) for name in ("detect", "elect", "commit")]
@@ -148,6 +150,8 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
             yield "", note
         yield from _liars(result)
     yield from matters(result)
+    for place, line in enumerate(harm.lines(result.harm)):
+        yield "" if place else "harm", line
     if result.coverage:
         yield "marks", _marks(result.coverage)
     if result.floor is not None:
@@ -226,11 +230,21 @@ def print_summary(out: Console, result: Result, kept: str | None) -> None:
         out.print(_line("trace", f"{result.trace_hash} ({number(result.events)} events in {duration(result.took_s)})"))
     if kept is not None:
         out.print(_line("kept in", kept))
-    out.print(verdict_line(result))
+    out.print(closing_line(result))
+
+
+def closing_line(result: Result, *, short: bool = False) -> Text:
+    """The last line: the verdict, and the harm that it does not show; ``short``: for a cell of a table."""
+    line = verdict_line(result)
+    if result.verdict == "valid" and (more := caveat(result.harm, result.harm_reason, result.checks)):
+        return Text("VALID" + (more.partition(":")[0] if short else more), "yellow")
+    if result.verdict == "unknown" and result.harmful and not short:
+        line.append(f"; with harm: {harm.told(result.harm)}")
+    return line
 
 
 def verdict_line(result: Result) -> Text:
-    """The last line: what to believe."""
+    """The verdict alone, as ``--quiet`` prints it."""
     word = Text(result.verdict.upper(), _WORD_STYLE[result.verdict])
     if result.error is not None:
         return Text.assemble(("HARNESS FAILED", "bold red"), f": {result.error}")

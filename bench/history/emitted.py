@@ -3,8 +3,8 @@
     {"at":1200000,"node":"n1","name":"Delivered","fields":{"message":"m7"}}
 
 ``at`` is ns from the start of the load. The lines of each node stand in its order; those of several nodes need not.
-Events go by the name of their class (:mod:`protocols.events`). Three names are the recorder's own: a node ``booted``,
-it ``crashed``, and the run ``ended``, see :class:`Ended`.
+Events go by the name of their class (:mod:`protocols.events`). Four names are the recorder's own: a node ``booted``,
+it ``crashed``, a fault ``stepped`` its clock, and the run ``ended``, see :class:`Ended`.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from protocols.events import EVENTS
 
 STORED = "events.jsonl.gz"
 """In the folder of a run whose nodes emitted anything."""
-BOOTED, CRASHED, ENDED = "booted", "crashed", "ended"
+BOOTED, CRASHED, STEPPED, ENDED = "booted", "crashed", "stepped", "ended"
 _STANDARD = {kind.__name__: kind for kind in EVENTS}
 _encoder = msgspec.json.Encoder()
 

@@ -8,7 +8,7 @@ from ..trial import Detection, Result
 from ..units import format_duration
 from .results.grid import axis_title, in_seconds
 
-_HOLDS = {"valid": "held all the same", "invalid": "violated", "unknown": "not decided"}
+_HOLDS = {"valid": "not violated", "invalid": "violated", "unknown": "not decided"}
 OTHERS = 8
 """Further figures, at most."""
 _TOLD = (
@@ -27,7 +27,7 @@ _TOLD = (
 
 def matters(result: Result) -> list[tuple[str, str]]:
     """(name, text) of each thing that the protocol is about and that was measured."""
-    beyond = {model: word for model, word in result.measured.items() if model != "effects"}  # its counts say more
+    beyond = {model: word for model, word in result.measured.items() if _says_something(model, word, result)}
     found = [
         ("detection", _detection(result.detection)),
         ("clock skew", _skew(result.figures)),
@@ -40,6 +40,14 @@ def matters(result: Result) -> list[tuple[str, str]]:
         ("measured", "; ".join(_others(result.figures))),
     ]
     return [(name, text) for name, text in found if text]
+
+
+def _says_something(model: str, word: str, result: Result) -> bool:
+    """Whether the verdict of a model that is not promised is worth a mention."""
+    if model in ("mutual-exclusion", "fencing") and model not in result.spec.measure:
+        # Exclusion ends a hold with its time, so it can hold while every hold overlaps another.
+        return word == "invalid" or (word == "valid" and not result.harmful)
+    return model != "effects"  # its counts say more
 
 
 def _time(seconds: float) -> str:

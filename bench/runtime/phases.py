@@ -16,9 +16,12 @@ from ..faults.spec import Partition
 from ..network.telling import long_delay
 from ..trial import Trial
 from ..trial.record import QUIET
+from ..trial.remedies import remedy
+from ..trial.timing import WAITS, Timing, timing_of
+from .readback import Reader, comes_first, read_back
 
 SETTLE = 5_000_000_000
-"""ns that a cluster may take to elect its first leader; then the load starts without one."""
+"""ns that a cluster may take to elect its first leader, or more with long timeouts (:func:`settling`)."""
 PROBES = 2
 """Operations that each client must complete, one after the other."""
 CALM = 1_000_000_000
@@ -27,17 +30,15 @@ MOVED = ("membership", "lose-disk")
 """Faults after which a majority of the servers need not be a majority of the members that know what was written."""
 HOPS = 4
 """Messages, one after the other, that may still follow the answer to the last client."""
+EVENTUAL = ("atomic-commitment", "broadcast", "effects")
+"""Models that say what has to have happened by the end of a run."""
 
 SHAPES: tuple[Literal["one-way", "isolate", "bridge"], ...] = ("one-way", "isolate", "bridge")
 """Partitions that leave a majority of the servers connected."""
 
 
-class Ground(Protocol):
+class Ground(Reader, Protocol):
     """What the liveness phase needs of a world. Times are ns."""
-
-    @property
-    def stopped(self) -> bool:
-        """Whether the run is over: a violation was found."""
 
     @property
     def fired(self) -> Sequence[Mapping[str, Any]]:
@@ -46,17 +47,22 @@ class Ground(Protocol):
     def heal(self) -> None:
         """Undo every fault."""
 
-    def rest(self, length: int) -> None:
-        """Let the system run for so long."""
-
     def split(self, fault: Partition) -> None:
         """Partition the servers now; clients still reach all of them."""
 
     def unserved(self) -> int:
-        """How many clients did not complete :data:`PROBES` operations within ``Trial.liveness``."""
+        """How many clients did not complete :data:`PROBES` operations within the time for liveness."""
+
+    def marked(self, name: str) -> bool:
+        """Whether a server has made that mark; asked only where the family names one for its backpressure."""
 
     def settle_opinions(self) -> None:
         """Let every server find out who is up."""
+
+
+def settling(timing: Timing) -> int:
+    """ns to wait for the first leader; then the load starts without one."""
+    return max(SETTLE, WAITS * timing.wait)
 
 
 def owes_service_apart(trial: Trial, family: Family, server_config: Any, fired: Sequence[Mapping[str, Any]]) -> bool:
@@ -76,22 +82,32 @@ def liveness(ground: Ground, trial: Trial, family: Family, server_config: Any) -
     It has to serve twice. First, if it owes that (:func:`owes_service_apart`), with every node up and under a single
     fault: one server cut off from the others, wholly or one way, or two halves that share a server. That leaves a
     majority of servers connected, and clients connected to all of them, and a majority that can talk must serve. Then
-    with everything healed.
+    with everything healed. The final read comes before both, or after them (:mod:`.readback`).
     """
+    allowed = timing_of(trial, family).liveness
+
+    def unserved(late: int, although: str) -> str:
+        told = f"{late} of {trial.workload.clients} clients were not served within {allowed / 1e9:g} s"
+        return f"{told} although {although}{remedy(trial, family)}"
+
     ground.heal()
+    if comes_first(trial, family) and not read_back(ground, trial, family):
+        return unserved(trial.workload.clients, "every node was up and connected")
     if owes_service_apart(trial, family, server_config, ground.fired):
         rng = Random(f"{trial.seed}/liveness")
         shape = rng.choice(SHAPES)
         target = rng.choice(("leader", "random"))
         ground.rest(CALM)
-        ground.split(Partition(at=0, shape=shape, target=target, length=trial.liveness + 1))
+        ground.split(Partition(at=0, shape=shape, target=target, length=allowed + 1))
         late = ground.unserved()
         ground.heal()
-        if late:
-            return f"{_late(late, trial)} although a majority was up and connected ({ground.fired[-1]['detail']})"
+        if late and not (family.backpressure and ground.marked(family.backpressure)):
+            return unserved(late, f"a majority was up and connected ({ground.fired[-1]['detail']})")
     late = 0 if ground.stopped else ground.unserved()
     if late:
-        return f"{_late(late, trial)} although every node was up and connected"
+        return unserved(late, "every node was up and connected")
+    if not comes_first(trial, family):
+        read_back(ground, trial, family)
     if family.opinions is not None and not ground.stopped:
         ground.settle_opinions()
     return ""
@@ -102,32 +118,48 @@ def last_rest(trial: Trial, lingers_s: float) -> int:
     return QUIET + max(QUIET, HOPS * long_delay(trial.network)) + round(lingers_s * 1e9)
 
 
+def retries_rest(trial: Trial, timing: Timing) -> int:
+    """ns for servers with long timeouts to finish what they retry in silence, as a participant that is in doubt.
+
+    A live run pays for every second, so it waits for a retry and its consequences only, unless retries can be lost.
+    """
+    if timing.server_wait <= QUIET:
+        return 0
+    return timing.server_wait * (WAITS if trial.runtime == "sim" or trial.network.loss else 2)
+
+
 def end_quietly(
     ground: Ground,
     trial: Trial,
     models: Iterable[str],
     lingers_s: float = 0.0,
     pending: Callable[[int], bool] = lambda within: False,
+    timing: Timing | None = None,
+    *,
+    always: bool = False,
 ) -> bool:
-    """Let messages under way arrive, where a model judges events: a log that ends earlier never shows a loss.
+    """Let messages under way arrive, ``always`` or where a model judges events: an earlier end never shows a loss.
 
     The run goes on, up to its time for liveness, while ``pending`` says that a node has reported work to come
-    (:class:`protocols.events.Pending`) within so many ns.
+    (:class:`protocols.events.Pending`) within so many ns. ``timing``: the trial's derived times, if it has any.
 
     Returns:
         Whether there was time for that.
     """
     from ..checkers.registry import model_named
 
-    if ground.stopped or not any(model_named(name).kind == "events" for name in (*models, *trial.measure)):
+    judging = (*models, *trial.measure)
+    if ground.stopped or not (always or any(model_named(name).kind == "events" for name in judging)):
         return False
-    ground.rest(last_rest(trial, lingers_s))
-    for _ in range(0, trial.liveness, QUIET):
+    allowed = trial.liveness if timing is None else timing.liveness
+    rest, enough = last_rest(trial, lingers_s), True
+    if timing is not None and any(name.partition(":")[0] in EVENTUAL for name in judging):
+        wanted = retries_rest(trial, timing)
+        rest = max(rest, min(wanted, allowed))
+        enough = rest >= min(wanted, timing.server_wait)  # else what is missing may be yet to come
+    ground.rest(rest)
+    for _ in range(0, allowed, QUIET):
         if ground.stopped or not pending(2 * QUIET):
             break
         ground.rest(QUIET)
-    return not ground.stopped
-
-
-def _late(clients: int, trial: Trial) -> str:
-    return f"{clients} of {trial.workload.clients} clients were not served within {trial.liveness / 1e9:g} s"
+    return enough and not ground.stopped

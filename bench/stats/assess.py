@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Literal
@@ -20,16 +19,16 @@ from ..history.history import CAS, READ, WRITE
 from ..network.replay import Replays
 from ..runtime import opinions
 from ..trial import ClockReport, Floor, Latency, Messages, Operations, Recovery, Result, Trial
+from ..trial.claims import allowed_because
+from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
-from ..trial.mutation import find_mutant, load_family
-from ..trial.params import build_configs
 from ..trial.record import RunRecord, events_of
 from ..units import seconds, were
 from ..workload.loads import answered, beyond, figures, kind_of
-from ..workload.loads import promised as models_of
 from ..workload.spec import Workload
 from . import recovery, summary
 from .bias import project
+from .judgement import harm_of, timed, verdicts_of
 from .steady import steady_from
 
 Check = Callable[[History, float], Verdict]
@@ -86,6 +85,8 @@ def assess(
         gap = summary.followed_to_its_end(gap, history, end, faults, boots)
     if trial.workload.script and trial.workload.kind == "lock":
         gap = None  # the time between a few scripted holds is their work, not an outage
+    word = _verdict(verdicts, unproven=reason is not None or _unproven(trial, history, family))
+    harm = harm_of(trial, family, history, lambda: events_of(record))
     return Result(
         protocol=trial.protocol,
         runtime=trial.runtime,
@@ -114,9 +115,11 @@ def assess(
         messages_per_operation=per_operation,
         trial="void" if reason else "complete",
         void_reason=reason,
-        verdict=_verdict(verdicts, unproven=reason is not None or _unproven(trial, history, family)),
+        verdict=word,
         checks=_by_name(verdicts),
         violations=tuple(verdict for verdict in verdicts if verdict.verdict == "invalid"),
+        harm=harm,
+        harm_reason="" if word == "invalid" else allowed_because(trial, family, harm),
         floor=record.floor,
         harness_bound=harness_bound(rate, _all_messages(record, acknowledged), record.floor, trial.link),
         trace_hash=record.trace_hash,
@@ -186,25 +189,9 @@ def _clock(record: RunRecord) -> ClockReport | None:
 # --- verdicts -------------------------------------------------------------------------------------------------------
 
 
-def promised(trial: Trial, family: Family) -> tuple[str, ...]:
-    """The models that every history of the trial has to satisfy; names of :mod:`bench.checkers.registry`.
-
-    Raises:
-        UsageError: the trial's parameters cannot be.
-    """
-    kind = kind_of(trial.workload, family).name
-    configs: tuple[Any, Any] = (None, None)
-    if any(map(callable, (family.model, *family.kinds.values()))):
-        params = dict(trial.params)
-        if trial.mutant is not None:
-            params = {**find_mutant(load_family(trial.protocol), trial.mutant).params, **params}
-        configs = build_configs(family, params, trial.nodes)
-    return models_of(trial.workload, family, family.models(*configs, trial.nodes, kind))
-
-
 def _run_checks(trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None) -> list[Verdict]:
     if checks is not None:
-        return [verdict for check in checks for verdict in _timed(_alone(check, record.history, trial.check_budget_s))]
+        return [verdict for check in checks for verdict in timed(_alone(check, record.history, trial.check_budget_s))]
     return [verdict for model in promised(trial, family) for verdict in judged(record, model, trial.check_budget_s)]
 
 
@@ -214,19 +201,7 @@ def _alone(check: Check, history: History, budget_s: float) -> Callable[[], list
 
 def judged(record: RunRecord, model: str, budget_s: float) -> list[Verdict]:
     """What a model says of a run: of what its clients saw, or of what its nodes emitted."""
-    # Checkers bring graph libraries with them: paid for when a history is judged, not when the command starts.
-    from ..checkers import judging
-    from ..checkers.table import model_named
-
-    events = model_named(model).kind == "events"
-    return _timed(lambda: judging.judge(events_of(record) if events else record.history, model, budget_s))
-
-
-def _timed(judge: Callable[[], list[Verdict]]) -> list[Verdict]:
-    began = time.perf_counter()
-    found = judge()
-    took_s = time.perf_counter() - began
-    return [each if each.took_s else msgspec.structs.replace(each, took_s=took_s) for each in found]
+    return verdicts_of(record.history, lambda: events_of(record), model, budget_s)
 
 
 def _figures(verdicts: Iterable[Verdict], record: RunRecord) -> dict[str, float]:

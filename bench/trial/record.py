@@ -11,7 +11,7 @@ import msgspec
 from ..checkers.verdict import Verdict
 from ..faults.spec import FaultRecord
 from ..history import OK, History
-from ..history.emitted import BOOTED, CRASHED, ENDED, Emitted, Ended, Events
+from ..history.emitted import BOOTED, CRASHED, ENDED, STEPPED, Emitted, Ended, Events
 from ..history.history import NEVER, READ
 from ..history.spans import MARK, Span
 from . import Bias, ClockReport, Floor, NodeCost
@@ -107,6 +107,8 @@ QUIET = 500_000_000
 """ns without an event at the end of a run, after which nothing more is expected to happen."""
 KILLS = ("crash", "power-loss", "zone-loss")
 """Kinds of faults that end a client's life; those of servers are in ``lives``."""
+STEPS = ("clock-jump", "clock-error", "leap-second")
+"""Kinds of faults that may set a wall clock back, when they begin or end."""
 
 
 def events_of(record: RunRecord) -> Events:
@@ -115,7 +117,13 @@ def events_of(record: RunRecord) -> Events:
     rows: list[Emitted] = []
     for fault in record.faults:
         if fault.kind in KILLS:
-            rows += [Emitted(fault.start, node, CRASHED) for node in fault.targets if node.startswith("c")]
+            clients = [node for node in fault.targets if node.startswith("c")]
+            rows += [Emitted(fault.start, node, CRASHED) for node in clients]
+            if fault.end is not None:
+                rows += [Emitted(fault.end, node, BOOTED, {"client": True}) for node in clients]
+        elif fault.kind in STEPS:
+            times = [at for at in (fault.start, fault.end) if at is not None]
+            rows += [Emitted(at, node, STEPPED) for node in fault.targets for at in times]
         elif fault.kind == "lose-disk":
             lost |= dict.fromkeys(fault.targets, fault.start)
     for at, node, up in record.lives:

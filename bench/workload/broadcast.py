@@ -11,6 +11,8 @@ from typing import Any, ClassVar
 
 from protocols.requests.broadcast import Publish
 
+from ..checkers.harm import Harms
+from ..checkers.harm.evidence import Evidence
 from .kind import Draws, Kind, Mix
 
 
@@ -21,6 +23,8 @@ class Broadcast(Kind):
     about = "messages to a whole group: who delivers which, in which order?"
     requests: ClassVar[Mapping[str, type]] = {"broadcast": Publish}
     mixes: ClassVar[Mapping[str, Mix]] = {"broadcast": (("broadcast", 1.0),)}
+    harms = ("lost_effects", "duplicated_effects")
+    settles = True
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """A value that nobody else sends."""
@@ -37,6 +41,12 @@ class Broadcast(Kind):
     def vacuous(self, done: Mapping[str, int]) -> str | None:
         """An order needs two messages."""
         return None if done.get("broadcast", 0) > 1 else "fewer than two messages were delivered, so none was reordered"
+
+    def harm(self, run: Evidence) -> Harms:
+        """Messages that a member never delivered, or did twice."""
+        from ..checkers.harm import effects
+
+        return effects.of_broadcasts(run)
 
 
 KIND = Broadcast()

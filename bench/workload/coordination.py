@@ -10,6 +10,8 @@ from typing import Any, ClassVar
 
 from protocols.requests.coordination import Block, Elect, FindLeader, LockAs, Meet, Pass, SetWatched
 
+from ..checkers.harm import Harms
+from ..checkers.harm.evidence import Evidence
 from .kind import Draws, Kind, Mix
 
 PARTIES = 3
@@ -36,6 +38,7 @@ class Coordination(Kind):
         "read-write-lock": (("read-lock", 0.75), ("write-lock", 0.25)),
         "barriers": (("block", 0.2), ("pass", 0.5), ("meet", 0.3)),
     }
+    harms = ("double_holds",)
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """A key, with a value for ``watch``; for ``meet`` the number of a double barrier and of its parties."""
@@ -68,6 +71,12 @@ class Coordination(Kind):
         if done and set(done) <= {"leader", "pass", "read-lock"}:
             return "nobody led, wrote, or set a barrier"
         return super().vacuous(done)
+
+    def harm(self, run: Evidence) -> Harms:
+        """Two leaders, or a writer beside another holder."""
+        from ..checkers.harm import holds
+
+        return holds.count(run.events())
 
 
 KIND = Coordination()

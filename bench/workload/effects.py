@@ -11,6 +11,8 @@ from typing import Any, ClassVar
 
 from protocols.requests.effects import Submit
 
+from ..checkers.harm import Harms
+from ..checkers.harm.evidence import Evidence
 from .kind import Draws, Kind, Mix
 
 
@@ -21,6 +23,8 @@ class Effects(Kind):
     about = "requests that are to take effect once, counted where they do"
     requests: ClassVar[Mapping[str, type]] = {"submit": Submit}
     mixes: ClassVar[Mapping[str, Mix]] = {"effects": (("submit", 1.0),)}
+    harms = ("lost_effects", "duplicated_effects")
+    settles = True
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """An account, and the number of the request."""
@@ -37,6 +41,12 @@ class Effects(Kind):
     def beyond(self, functions: tuple[str, ...]) -> tuple[str, ...]:
         """Exactly once: lost and duplicated requests are counted whatever is promised."""
         return ("effects",)
+
+    def harm(self, run: Evidence) -> Harms:
+        """Requests without an effect, or with several."""
+        from ..checkers.harm import effects
+
+        return effects.of_requests(run)
 
 
 KIND = Effects()

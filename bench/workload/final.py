@@ -1,31 +1,48 @@
 """The final read of a run: without one, what was written last could be lost unseen.
 
-It follows the probes of the liveness phase, in what is left of their time. If that does not suffice, no promise is
-broken: less is judged.
+It has as much time as the liveness phase. If that does not suffice, no promise is broken: less is judged.
 """
 
 from __future__ import annotations
 
 from collections import deque
-from typing import Any
+from typing import Any, Literal
 
+import msgspec
+
+from ..checkers.harm import done
+from ..checkers.harm.evidence import Evidence
 from .generator import Load
-from .loads import KindLoad
+from .kind import Kind
 
 Target = tuple[str, int]
-"""A function that takes no argument, and the number of its object."""
+"""A function, and the number of the object that it reads."""
+Seen = Literal["nothing", "loss", "answers"]
+"""How a final read went: no read was answered; some write seems to be lost; neither."""
 PATIENCE = 5
 """Equal results in a row after which an object is given up, as a partition behind an open transaction."""
+MOST = 2_000
+"""Objects that are read. Of more, an even sample is: reading them all could take as long as the load did."""
+
+
+class Order(msgspec.Struct, frozen=True):
+    """One final read: within ``limit`` ns, ``copies`` times each object; ``compare``: look for missing writes."""
+
+    limit: int
+    copies: int = 1
+    compare: bool = False
 
 
 class FinalRead:
     """The objects that are left, dealt out to clients: each reads one to its end, then takes the next."""
 
-    def __init__(self, load: KindLoad) -> None:
+    def __init__(self, load: Load, copies: int = 1) -> None:
         self._load = load
-        self._left = deque(load.unread())
+        targets = load.unread()
+        self._left = deque(target for target in targets[:: -(-len(targets) // MOST)] for _ in range(copies))
         self._spare = self._left[0]
         self._reading: dict[int, tuple[Target, list[Any]]] = {}  # by client, with the results so far
+        self._answered = False
 
     def probe(self, client: int, now: int) -> tuple[int, Any]:
         """The client's next read; any, if nothing is left for it."""
@@ -35,6 +52,7 @@ class FinalRead:
 
     def goes_on(self, client: int, result: Any) -> bool:
         """Take the result of the client's read; whether it has more to read."""
+        self._answered = True
         if client in self._reading:
             results = self._reading[client][1]
             results.append(result)
@@ -42,7 +60,14 @@ class FinalRead:
                 del self._reading[client]
         return client in self._reading or bool(self._left)
 
+    def seen(self, order: Order, kind: Kind, healed: int) -> Seen:
+        """How it went, once it is over; ``healed``: the ns at which the load ended."""
+        if not self._answered:
+            return "nothing"
+        harm = done(kind.harm(Evidence(self._load.history(), healed))) if order.compare else {}
+        return "loss" if "lost_writes" in harm or "resurrected_deletes" in harm else "answers"
 
-def final_read(load: Load) -> FinalRead | None:
+
+def final_read(load: Load, copies: int = 1) -> FinalRead | None:
     """The final read of what a load has written; None if its kind has none."""
-    return FinalRead(load) if isinstance(load, KindLoad) and load.unread() else None
+    return FinalRead(load, copies) if load.unread() else None

@@ -123,6 +123,7 @@ class Load:
         "_rows",
         "_script",
         "_seen",
+        "_served",
         "_step",
         "_time",
         "_value",
@@ -155,6 +156,7 @@ class Load:
         """
         part = part or Part(0, 1, 0, workload.clients)
         other = f"/{part.number}" if part.number else ""
+        self._served = functions
         self._mix(workload, functions)
         self._all_clients = workload.clients
         self._mine = range(part.first, part.first + part.clients)
@@ -264,6 +266,21 @@ class Load:
         code = self._probe_codes[self._probes % len(self._probe_codes)]
         self._probes += 1
         return self._make(code, client, now, now)
+
+    def unread(self) -> list[tuple[str, int]]:
+        """The reads that show what became of all operations so far, as (function, object); see :mod:`.final`."""
+        columns = self.builder.columns
+        written = np.unique(np.array(columns["key"])[np.array(columns["function"]) != READ])
+        return [("read", key) for key in written.tolist()] if "read" in self._served else []
+
+    def read(self, target: tuple[str, int], client: int, now: int) -> tuple[int, Any]:
+        """Begin one of them: (operation id, request)."""
+        return self._ask(READ, target[1], NOTHING, NOTHING, client, now, now)
+
+    def has_more(self, value: Any) -> bool:
+        """Whether such a read has yet to reach the end of its object: never, of a register."""
+        del value
+        return False
 
     def _call(self, call: Call, client: int, intended: int, now: int) -> tuple[int, Request]:
         """The next operation of the script."""

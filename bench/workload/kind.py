@@ -16,6 +16,8 @@ from random import Random
 from typing import TYPE_CHECKING, Any, ClassVar
 
 if TYPE_CHECKING:
+    from ..checkers.harm import Harms
+    from ..checkers.harm.evidence import Evidence
     from ..history.operations import Operation
 
 Mix = tuple[tuple[str, float], ...]
@@ -51,6 +53,10 @@ class Kind:
         mixes: named mixes of its functions, the usual one first; ``--workload`` takes their names, and the kind's.
         names: what the history calls a function, where the checkers have another word for it.
         needs: function -> another one, without which a protocol does not serve it.
+        harms: the names of those that :meth:`harm` can count.
+        overwrites: whether a write hides what became of earlier ones, so that the final read has to come before the
+            writes of the liveness phase.
+        settles: whether its harm shows only once nothing is under way, so that a run has to rest at its end.
     """
 
     name: ClassVar[str]
@@ -59,6 +65,9 @@ class Kind:
     mixes: ClassVar[Mapping[str, Mix]]
     names: ClassVar[Mapping[str, str]] = {}
     needs: ClassVar[Mapping[str, str]] = {}
+    harms: ClassVar[tuple[str, ...]] = ()
+    overwrites: ClassVar[bool] = False
+    settles: ClassVar[bool] = False
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """The next operation: the number of the object that it is done to (None: several, or there is but one), and
@@ -81,6 +90,16 @@ class Kind:
         """The reads, as (function, object), that show at the end of a run what became of this operation."""
         del function, key, argument
         return ()
+
+    def final_read(self, function: str, number: int, keys: int) -> tuple[int | None, Any]:
+        """One of those reads, as :meth:`draw` gives an operation; ``keys``: how many the workload has."""
+        del function, keys
+        return number, None
+
+    def harm(self, run: Evidence) -> Harms:
+        """What the clients of a run lost; a harm that the run does not show either way is left out."""
+        del run
+        return {}
 
     def has_more(self, value: Any) -> bool:
         """Whether a final read that ended in an ``Ok`` of this value has yet to reach the end of its object."""

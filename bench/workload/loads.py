@@ -163,7 +163,7 @@ def make_load(
 class KindLoad(Load):
     """Operations that no row of integers can hold: the row has a number, under which ``details`` says the rest."""
 
-    __slots__ = ("_draws", "_functions", "_kind", "_served", "_unread", "details")
+    __slots__ = ("_draws", "_functions", "_kind", "_unread", "details")
 
     def __init__(
         self,
@@ -178,7 +178,6 @@ class KindLoad(Load):
     ) -> None:
         self._kind = kind
         self._functions = tuple(kind.requests)
-        self._served = functions
         self._unread: set[tuple[str, int]] = set()
         self.details: dict[int, Detail] = {}
         super().__init__(workload, seed, duration, functions, max_open=max_open, part=part)
@@ -220,12 +219,13 @@ class KindLoad(Load):
         return operation, self._kind.request(function, key, argument)
 
     def unread(self) -> list[tuple[str, int]]:
-        """The reads that show what became of all operations so far; see :mod:`.final`."""
+        """See :meth:`Load.unread`."""
         return sorted(each for each in self._unread if each[0] in self._served)
 
     def read(self, target: tuple[str, int], client: int, now: int) -> tuple[int, Any]:
-        """Begin one of them: (operation id, request)."""
-        return self._begin(*target, None, client, now, now)
+        """See :meth:`Load.read`."""
+        function, number = target
+        return self._begin(function, *self._kind.final_read(function, number, self._draws.keys), client, now, now)
 
     def has_more(self, value: Any) -> bool:
         """See :meth:`Kind.has_more`."""

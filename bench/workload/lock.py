@@ -6,12 +6,13 @@ clients are told follows how many changes were lost.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, ClassVar
 
-from protocols.requests import Update
+from protocols.requests import Inspect, Update
 
-from ..history import OK
+from ..checkers.harm import Harms, updates
+from ..checkers.harm.evidence import Evidence
 from ..history.operations import Operation
 from .kind import Draws, Kind, Mix
 
@@ -21,16 +22,17 @@ class Lock(Kind):
 
     name = "lock"
     about = "take a lock, change what it guards, and give it back"
-    requests: ClassVar[Mapping[str, type]] = {"update": Update}
+    requests: ClassVar[Mapping[str, type]] = {"update": Update, "inspect": Inspect}
     mixes: ClassVar[Mapping[str, Mix]] = {"lock": (("update", 1.0),)}
+    harms = ("lost_writes", "duplicated_effects", "double_holds")
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """A lock, and what to write."""
-        return draws.key(), draws.fresh()
+        return draws.key(), draws.fresh() if function == "update" else None
 
-    def request(self, function: str, key: int | None, argument: Any) -> Update:
-        """Change what it guards."""
-        return Update(f"k{key}", argument)
+    def request(self, function: str, key: int | None, argument: Any) -> Update | Inspect:
+        """Change what it guards, or read that."""
+        return Update(f"k{key}", argument) if function == "update" else Inspect(f"k{key}")
 
     def told(self, function: str, argument: Any, value: Any) -> Any:
         """The token of the hold, the value that was read under it, and the value that was replaced."""
@@ -42,24 +44,31 @@ class Lock(Kind):
 
     def figures(self, operations: Sequence[Operation]) -> Mapping[str, float]:
         """The share of the acknowledged updates that are lost, those of the liveness phase included."""
-        done = [each for each in operations if each.outcome == OK]
-        return {"lost": len(lost(done)) / len(done)} if done else {}
+        harm = updates.count(operations).get("lost_writes")
+        return {} if harm is None else {"lost": harm.count / harm.of}
+
+    def probes(self, functions: tuple[str, ...]) -> tuple[str, ...]:
+        """Updates: an inspection takes no lock."""
+        return ("update",)
+
+    def final_reads(self, function: str, key: int | None, argument: Any) -> Iterable[tuple[str, int]]:
+        """What the lock guards."""
+        return [("inspect", key)] if function == "update" and key is not None else ()
+
+    def harm(self, run: Evidence) -> Harms:
+        """Lost updates, and holds that overlapped."""
+        from ..checkers.harm import holds
+
+        return updates.count(run.operations) | holds.count(run.events())
+
+    def vacuous(self, done: Mapping[str, int]) -> str | None:
+        """Something has to be updated."""
+        return None if done.get("update") else "nothing was acknowledged"
 
 
 def lost(done: Sequence[Operation]) -> list[Operation]:
-    """The acknowledged updates on which the final value does not build: had each added to a set, they would be missing.
-
-    One late write loses all updates since its read. What a write without an answer replaced is not known, and counts
-    as kept. Updates without a lock tell counts instead of values: one is lost for each that did not raise the count.
-    """
-    uncounted = [each for each in done if each.result[0] is None and each.result[1] < each.result[2]]
-    written = {(each.key, each.argument): each for each in done if each.result[0] is not None}
-    replaced = {(each.key, each.result[2]) for each in written.values()}
-    for last in written.keys() - replaced:
-        kept = written.pop(last, None)
-        while kept is not None:
-            kept = written.pop((kept.key, kept.result[1]), None)
-    return [*written.values(), *uncounted]
+    """The acknowledged updates on which the final value does not build; see :func:`..checkers.harm.updates.lost`."""
+    return [done[row] for row, _ in updates.lost(done)]
 
 
 KIND = Lock()

@@ -7,6 +7,8 @@ from typing import Any, ClassVar
 
 from protocols.requests.log import Consume, Counts, Process, Produce, Transact
 
+from ..checkers.harm import Harms
+from ..checkers.harm.evidence import Evidence
 from ..history.details import frozen
 from .kind import Draws, Kind, Mix
 
@@ -34,6 +36,7 @@ class Log(Kind):
         "log-plain": (("produce", 0.6), ("consume", 0.4)),
         "log-windows": (("produce", 0.5), ("process", 0.3), ("counts", 0.2)),
     }
+    harms = ("lost_writes", "lost_effects", "duplicated_effects", "partial_reads")
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """A partition, with a value for a producer; for a transaction its records, and whether to commit."""
@@ -71,6 +74,12 @@ class Log(Kind):
         if not (done.get("consume") or done.get("counts")):
             return "nothing was consumed, so nothing wrong could have been seen"
         return None
+
+    def harm(self, run: Evidence) -> Harms:
+        """Records that are lost, skipped or doubled, and reads of what was not committed wholly."""
+        from ..checkers.harm import partitions
+
+        return partitions.count(run)
 
 
 KIND = Log()

@@ -5,12 +5,14 @@ Answers are rows, and what judges them (:mod:`bench.checkers.object.query`) take
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, ClassVar
 
 from protocols.requests import Write
 from protocols.requests.query import ORIGINAL, SIZE, Amend, Find, Join, Scan
 
+from ..checkers.harm import Harms
+from ..checkers.harm.evidence import Evidence
 from .kind import Draws, Kind, Mix
 
 LONGEST = 100
@@ -28,6 +30,8 @@ class Query(Kind):
         "ycsb-e": (("scan", 0.95), ("put", 0.05)),
         "joins": (("join", 0.5), ("amend", 0.5)),
     }
+    harms = ("lost_writes", "stale_reads")
+    overwrites = True
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """A record and its new value; an attribute; a first and a last key; nothing for a join."""
@@ -80,6 +84,22 @@ class Query(Kind):
         if not (done.get("find") or done.get("scan")):
             return "no query was answered, so nothing wrong could have been seen"
         return None if done.get("put") else "nothing was put, so there was nothing to be found"
+
+    def final_reads(self, function: str, key: int | None, argument: Any) -> Iterable[tuple[str, int]]:
+        """The scan of the range that has the record, or a join."""
+        if function == "put" and key is not None:
+            return [("scan", key // LONGEST)]
+        return [("join", 0)] if function == "amend" else ()
+
+    def final_read(self, function: str, number: int, keys: int) -> tuple[int | None, Any]:
+        """That range."""
+        return None, None if function == "join" else (number * LONGEST, min(keys, (number + 1) * LONGEST) - 1)
+
+    def harm(self, run: Evidence) -> Harms:
+        """Changes that are gone, and answers that lack one."""
+        from ..checkers.harm import queries
+
+        return queries.count(run)
 
 
 def _records(rows: Any) -> tuple[tuple[int, int], ...]:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, ClassVar
 
 from protocols.requests import Dequeue, Enqueue
 
+from ..checkers.harm import Harms
+from ..checkers.harm.evidence import Evidence
 from ..history import OK
 from ..history.operations import Operation
 from .kind import Draws, Kind, Mix
@@ -19,6 +21,7 @@ class Queue(Kind):
     about = "first in, first out: enqueue unique elements, dequeue the first"
     requests: ClassVar[Mapping[str, type]] = {"enqueue": Enqueue, "dequeue": Dequeue}
     mixes: ClassVar[Mapping[str, Mix]] = {"queue": (("enqueue", 0.5), ("dequeue", 0.5))}
+    harms = ("lost_writes", "duplicated_effects")
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """A queue, and an element for it."""
@@ -42,6 +45,20 @@ class Queue(Kind):
         if not done.get("enqueue"):
             return "nothing was enqueued, so nothing could have been lost"
         return None if done.get("dequeue") else "nothing was dequeued, so nothing wrong could have been seen"
+
+    def final_reads(self, function: str, key: int | None, argument: Any) -> Iterable[tuple[str, int]]:
+        """Empty the queue."""
+        return [("dequeue", key)] if function == "enqueue" and key is not None else ()
+
+    def has_more(self, value: Any) -> bool:
+        """Whether an element came out."""
+        return value is not None
+
+    def harm(self, run: Evidence) -> Harms:
+        """Elements that never came out, or did twice."""
+        from ..checkers.harm import effects
+
+        return effects.of_queues(run)
 
 
 KIND = Queue()

@@ -7,6 +7,8 @@ from typing import ClassVar
 
 from protocols.requests import Cas, Delete, Read, Write
 
+from ..checkers.harm import Harms
+from ..checkers.harm.evidence import Evidence
 from .kind import Kind, Mix
 from .spec import PRESETS
 
@@ -18,6 +20,14 @@ class Register(Kind):
     about = "read, write, compare-and-set and delete of each key"
     requests: ClassVar[Mapping[str, type]] = {"read": Read, "write": Write, "cas": Cas, "delete": Delete}
     mixes: ClassVar[Mapping[str, Mix]] = PRESETS
+    harms = ("lost_writes", "stale_reads", "resurrected_deletes")
+    overwrites = True
+
+    def harm(self, run: Evidence) -> Harms:
+        """Lost writes, stale reads and undone deletes."""
+        from ..checkers.harm import registers
+
+        return registers.count(run.history, run.healed, run.current)
 
 
 KIND = Register()

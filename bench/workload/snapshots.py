@@ -6,14 +6,16 @@ timestamps alone. The history is one of list-append transactions (:mod:`.transac
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, ClassVar
 
 from protocols.requests.snapshots import Extend, Snapshot
 from protocols.requests.transactions import SIZE
 
+from ..checkers.harm import Harms
+from ..checkers.harm.evidence import Evidence
 from .kind import Draws, Kind, Mix
-from .transactions import APPENDS, LONGEST
+from .transactions import APPENDS, LONGEST, appended
 
 
 class Snapshots(Kind):
@@ -24,6 +26,7 @@ class Snapshots(Kind):
     requests: ClassVar[Mapping[str, type]] = {"extend": Extend, "snapshot": Snapshot}
     mixes: ClassVar[Mapping[str, Mix]] = {"snapshots": (("extend", 0.5), ("snapshot", 0.5))}
     names: ClassVar[Mapping[str, str]] = {"extend": "txn", "snapshot": "txn"}
+    harms = ("lost_writes", "duplicated_effects", "stale_reads", "partial_reads")
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """The steps of a transaction: one append, or reads of up to four lists."""
@@ -53,6 +56,20 @@ class Snapshots(Kind):
     def beyond(self, functions: tuple[str, ...]) -> tuple[str, ...]:
         """Whether snapshots agree on one order."""
         return ("serializable",)
+
+    def final_reads(self, function: str, key: int | None, argument: Any) -> Iterable[tuple[str, int]]:
+        """A snapshot of the list."""
+        return [("snapshot", number) for number in appended(argument)]
+
+    def final_read(self, function: str, number: int, keys: int) -> tuple[int | None, Any]:
+        """Its one step."""
+        return None, (("r", f"k{number}", None),)
+
+    def harm(self, run: Evidence) -> Harms:
+        """Appends that are gone, and snapshots that lack one."""
+        from ..checkers.harm import lists
+
+        return lists.count(run)
 
 
 def _elements(held: bytes) -> tuple[int, ...]:

@@ -10,12 +10,14 @@ and parcels apart can promise at best that all is right once nothing is under wa
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Any, ClassVar
 
 from protocols.requests import Balances, Order, Supply, Transaction, Transfer
 from protocols.requests.transactions import balances, lists
 
+from ..checkers.harm import Harms, total
+from ..checkers.harm.evidence import Evidence
 from ..checkers.table import model_named
 from ..history import OK
 from ..history.operations import Operation
@@ -62,6 +64,7 @@ class Transactions(Kind):
     }
     names: ClassVar[Mapping[str, str]] = {"balances": "read", "books": "read"}
     needs: ClassVar[Mapping[str, str]] = {"balances": "transfer"}  # a shop has no accounts of a bank
+    harms = ("lost_writes", "duplicated_effects", "stale_reads", "partial_reads")
 
     def draw(self, function: str, draws: Draws) -> tuple[int | None, Any]:
         """One to four steps; a transfer between two accounts; all accounts; an order of a few pieces, or new ones."""
@@ -71,10 +74,8 @@ class Transactions(Kind):
             return None, (draws.fresh(), f"buyer{buyer}", f"article{article}", pieces, rng.random() >= RETURNED)
         if function == "supply":
             return None, (draws.fresh(), f"article{draws.key()}", SUPPLIED)
-        if function == "books":
-            return None, tuple(f"{name}{number}" for name in ACCOUNTS for number in range(draws.keys))
-        if function == "balances":
-            return None, tuple(f"a{number}" for number in range(draws.keys))
+        if function in ("books", "balances"):
+            return None, _accounts(function, draws.keys)
         if function == "transfer":
             source = draws.key()
             target = (source + 1 + int(rng.random() * (draws.keys - 1))) % draws.keys
@@ -111,14 +112,14 @@ class Transactions(Kind):
         return tuple((name, key, next(seen) if name == "r" else written) for name, key, written in argument)
 
     def models(self, functions: tuple[str, ...], promised: tuple[str, ...]) -> tuple[str, ...]:
-        """Lists are held to the level that is promised; totals, if it has snapshots; a shop to ``shop``, if it has them
-        or that is what is promised; what nodes emit, always."""
+        """Lists are held to the level that is promised; totals and the last balances, if it has snapshots; a shop to
+        ``shop``, if it has them or that is what is promised; what nodes emit, always."""
         if "txn" in functions:
             return promised
         events = tuple(name for name in promised if model_named(name).kind == "events")
         whole = bool(SNAPSHOTS.intersection(promised))
         shop = ("shop",) * ("order" in functions and (whole or "shop" in promised))
-        return ("bank",) * whole + shop + events
+        return ("bank",) * whole + ("no-lost-updates",) * (whole and "transfer" in functions) + shop + events
 
     def beyond(self, functions: tuple[str, ...]) -> tuple[str, ...]:
         """Whether it was serializable; whether money was lost, or seen on its way."""
@@ -140,6 +141,32 @@ class Transactions(Kind):
         if not done.get("transfer") and not done.get("order"):
             return "no transaction that writes was acknowledged, so nothing could have been lost"
         return None if done.get("read") else "no account was read, so nothing wrong could have been seen"
+
+    def final_reads(self, function: str, key: int | None, argument: Any) -> Iterable[tuple[str, int]]:
+        """Each list that it appends to, or all accounts."""
+        if function == "txn":
+            return [("txn", number) for number in appended(argument)]
+        return {"transfer": [("balances", 0)], "order": [("books", 0)], "supply": [("books", 0)]}.get(function, ())
+
+    def final_read(self, function: str, number: int, keys: int) -> tuple[int | None, Any]:
+        """A transaction that reads that list, or the accounts."""
+        return None, (("r", f"k{number}", None),) if function == "txn" else _accounts(function, keys)
+
+    def harm(self, run: Evidence) -> Harms:
+        """Updates that are gone, and reads that are stale or saw a part of a transaction."""
+        from ..checkers.harm import accounts, lists
+
+        return total((lists.count(run), accounts.count(run)))
+
+
+def _accounts(function: str, keys: int) -> tuple[str, ...]:
+    """Those that ``books`` or ``balances`` reads."""
+    return tuple(f"{name}{number}" for name in (ACCOUNTS if function == "books" else ("a",)) for number in range(keys))
+
+
+def appended(steps: Iterable[tuple[str, str, int | None]]) -> list[int]:
+    """The numbers of the lists that these steps append to; a script may name lists otherwise, and reads them itself."""
+    return [int(key[1:]) for step, key, _ in steps if step == "append" and key[:1] == "k" and key[1:].isdecimal()]
 
 
 KIND = Transactions()

@@ -36,11 +36,11 @@ class Audited(Node):
     def took_effect(self, ctx: Context, request: str) -> None:
         """Record one effect of the request."""
         ctx.append("audit", [request])
-        self._emit(ctx, request)
+        self._emit(ctx, request, ctx.wall())
 
-    def _emit(self, ctx: Context, request: str) -> None:
+    def _emit(self, ctx: Context, request: str, wall: int | None = None) -> None:
         self.effects += 1
-        ctx.emit(Applied(request, f"{ctx.id}/{self.effects}"))
+        ctx.emit(Applied(request, f"{ctx.id}/{self.effects}", wall))
 
     def inspect(self) -> View:
         """See :class:`View`."""

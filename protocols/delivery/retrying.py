@@ -61,15 +61,19 @@ class RetryConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         """Whether the last retry arrives so soon after the first try."""
         return sum(self.wait_s(tried) for tried in range(1, self.tries)) + MARGIN_S <= window_s
 
-    def models(self, *, no_loss: bool, no_duplicates: bool, order: bool = False) -> tuple[str, ...]:
-        """The models that judge a protocol with these guarantees."""
+    def models(
+        self, *, no_loss: bool, no_duplicates: bool, order: bool = False, window_s: float = 0.0
+    ) -> tuple[str, ...]:
+        """The models that judge a protocol with these guarantees; ``window_s``: for so long it detects duplicates."""
         if self.demand != "promised":
             return (f"effects:{self.demand}",)
-        if not no_loss and not no_duplicates:
-            return ()
         if no_loss and no_duplicates:
             return ("effects:order" if order else "effects",)
-        return (f"effects:{'at-least-once' if no_loss else 'at-most-once'}{',order' * order}",)
+        asked = ["at-least-once"] * no_loss + ["at-most-once"] * no_duplicates
+        asked += ["order"] * (order and bool(asked))
+        if window_s and not no_duplicates:
+            asked.append(f"within={window_s:.9f}".rstrip("0").rstrip(".") + "s")
+        return (f"effects:{','.join(asked)}",) if asked else ()
 
 
 class Call(msgspec.Struct):

@@ -7,6 +7,18 @@ from .invariants import invariants
 from .mutants import MUTANTS
 from .server import Server, View, differing
 
+
+def allows(server: GossipConfig, client: object, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    spread = "gossip promises only that the replicas become equal in the end"
+    lost = "the greater timestamp wins, whichever write came later"
+    if server.anti_entropy == "off":
+        lost += ", and rumors may miss a replica (anti_entropy=off)"
+    forgotten = f"death certificates are dropped after {server.certificate_s:g} s (certificate_s)"
+    undone = forgotten if server.certificate_s else lost
+    return {"stale_reads": spread, "lost_writes": lost, "resurrected_deletes": undone}
+
+
 family = Family(
     name="gossip",
     summary="a replicated table spread by epidemics: anti-entropy and rumor mongering",
@@ -18,9 +30,11 @@ family = Family(
     invariants=invariants,
     mutants=MUTANTS,
     model="none",
+    allows=allows,
     functions=("read", "write", "delete"),
     tolerates=lambda n: n - 1,
     timescale=lambda config: config.anti_entropy_s,
+    background=("certificate_s",),
     converged=differing,
     converges=lambda config: config.anti_entropy != "off",
     variants=(

@@ -13,6 +13,7 @@ family = Family(
     client_config=ClientConfig,
     invariants=list,
     model="none",
+    reads=lambda server, client, nodes: "opaque",
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

@@ -9,7 +9,7 @@ from __future__ import annotations
 from typing import get_args
 
 from .branches import Branch, Finish
-from .lock import Update
+from .lock import Inspect, Update
 from .membership import Act, IsUp
 from .namespace import ServiceCall
 from .query import Amend, Find, Join, Scan
@@ -36,6 +36,7 @@ __all__ = [
     "Executable",
     "Find",
     "Finish",
+    "Inspect",
     "IsUp",
     "Join",
     "Order",

@@ -15,3 +15,12 @@ class Update(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
     key: str
     value: int
+
+
+class Inspect(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """Read what the lock ``key`` guards, without taking it. A run ends with this.
+
+    ``Ok`` of (None, value, value), as of an :class:`Update` that changed nothing.
+    """
+
+    key: str

@@ -65,8 +65,8 @@ class AskingConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         if self.coordinator not in ("first", "any", *names):
             raise ValueError(f"coordinator {self.coordinator!r} is unknown: first, any, or a server, n1 to n{nodes}")
         for name in ("answer_s", "operation_timeout_s", "backoff_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
 
 
 class Attempt(msgspec.Struct):

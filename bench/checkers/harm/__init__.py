@@ -56,6 +56,13 @@ def told(harm: Mapping[str, Harm]) -> str:
     return ", ".join(f"{each.count:,} of {each.of:,} {WORDS[name]}" for name, each in done(harm).items())
 
 
+def lines(harm: Mapping[str, Harm]) -> list[str]:
+    """A line with an example for each harm that happened, and one for all that were measured and did not."""
+    found = [f"{told({name: each})}: {each.example}" for name, each in done(harm).items()]
+    spared = ", ".join(f"0 of {each.of:,} {WORDS[name]}" for name, each in harm.items() if not each.count)
+    return [*found, spared] if spared else found
+
+
 def total(harms: Iterable[Mapping[str, Harm]]) -> Harms:
     """The sum over several runs, each harm with its first example."""
     found: Harms = {}

@@ -17,7 +17,7 @@ from protocols import events as told
 
 from ...errors import HarnessError, UsageError, unknown_name
 from ...history.deliveries import BROADCAST, DELIVER, Deliveries
-from ...history.emitted import BOOTED, CRASHED, ENDED, Emitted, Ended, Events
+from ...history.emitted import BOOTED, CRASHED, ENDED, STEPPED, Emitted, Ended, Events
 from ...history.history import NEVER
 from ...history.naming import Codes
 from ...history.operations import Operation
@@ -45,7 +45,7 @@ def judge(log: Events, model: str, asked: Sequence[str], budget_s: float, path: 
     if model not in MODELS:
         raise HarnessError(f"nothing judges the model {model} of bench/checkers/table.py: it needs a reader here")
     reader, kinds = MODELS[model]
-    verdict, origin = reader(_Told(log, path), tuple(asked), budget_s)
+    verdict, origin = reader(Told(log, path), tuple(asked), budget_s)
     rows = tuple(sorted({origin[row] for row in verdict.rows}))
     verdict = msgspec.structs.replace(verdict, name=model, log="events", rows=rows)
     if verdict.verdict == "valid" and not origin:
@@ -72,20 +72,22 @@ def operations_of(log: Events) -> list[Operation]:
     ]
 
 
-class _Told:
+class Told:
     """A log as it is read: which node emitted what in which of its lives, and which nodes are down for good.
 
     Attributes:
         lives: how often each node has booted so far.
         down: nodes that have crashed and not come back with their disk since.
+        clients: nodes whose boots say that they are clients, and so no members of a group.
         end: how the run ended.
     """
 
-    def __init__(self, log: Events, path: Path | str) -> None:
+    def __init__(self, log: Events, path: Path | str = "events") -> None:
         self.log = log
         self.path = path
         self.lives: defaultdict[str, int] = defaultdict(int)
         self.down: set[str] = set()
+        self.clients: set[str] = set()
         ends = [row for row, each in enumerate(log.rows) if each.name == ENDED]
         self.end: Ended = self._typed(ends[-1], Ended) if ends else Ended(quiet=False)
 
@@ -103,6 +105,8 @@ class _Told:
         for row, each in enumerate(self.log.rows):
             if each.name == BOOTED:
                 self.lives[each.node] += 1
+                if each.fields.get("client"):
+                    self.clients.add(each.node)
                 if not each.fields.get("lost"):  # without its disk it is not the node that it was
                     self.down.discard(each.node)
                 yield row, each.at, each.node, BOOTED
@@ -136,7 +140,7 @@ class _Table:
 class _Once:
     """Tells an event that a node repeats after a restart from one that it emits twice."""
 
-    def __init__(self, log: _Told) -> None:
+    def __init__(self, log: Told) -> None:
         self._log = log
         self._said: dict[tuple[str, str, str], int] = {}
 
@@ -145,10 +149,10 @@ class _Once:
         return self._said.setdefault(key, self._log.lives[node]) < self._log.lives[node]
 
 
-def _broadcast(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
+def _broadcast(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     nodes, messages, table, once = Codes(), Codes(), _Table(3), _Once(log)
     for row, _, node, event in log.events(told.Broadcast, told.Delivered):
-        if event == CRASHED:
+        if event == CRASHED or (event == BOOTED and node in log.clients):
             continue
         code = nodes[node]  # a node that boots belongs to the group, even if it never delivers anything
         if event == BOOTED or once.again(node, event):
@@ -160,7 +164,7 @@ def _broadcast(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     return broadcast.check(columns, budget_s, properties=asked or broadcast.TOTAL_ORDER), table.origin
 
 
-def _views(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
+def _views(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     """A node that crashed may not have emitted all its deliveries, so it does not go from that view to the next one."""
     nodes, messages, table, once = Codes(), Codes(), _Table(4), _Once(log)
     identifiers: list[int] = []
@@ -193,7 +197,7 @@ def _views(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     return membership.check(columns, budget_s, properties=asked or membership.VIRTUAL_SYNCHRONY), table.origin
 
 
-def _commitment(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
+def _commitment(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     _allow(asked, ("nonblocking",))
     nodes, transactions, table = Codes(), Codes(), _Table(4)
     taking_part = _Table(4)
@@ -212,6 +216,8 @@ def _commitment(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
             table.add(row, transactions[event.transaction], nodes[node], kind, at)
         elif event != BOOTED:
             table.add(row, transactions[event.transaction], nodes[node], commitment.FAILURE, at)
+    # Logs of older releases lack the boots of clients. Only a node that has a part in a transaction can hold it up.
+    log.down &= {each.node for each in log.log.rows if each.name != CRASHED}
     transaction, who, kinds, when = np.concatenate((taking_part.columns(), table.columns()), axis=1)
     columns = commitment.Commitments(
         transaction,
@@ -228,7 +234,7 @@ def _commitment(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     return verdict, [*taking_part.origin, *table.origin] if transactions else []
 
 
-def _holds(log: _Told, locks: Codes) -> tuple[fencing.Holds, list[int]]:
+def _holds(log: Told, locks: Codes) -> tuple[fencing.Holds, list[int]]:
     holders = Codes()
     holds: dict[tuple[str, str, int], list[int]] = {}  # lock, holder, token, asked, granted, released, expires, died
     every: list[list[int]] = []  # a server that lost its counter may grant a holder the same token again
@@ -254,19 +260,19 @@ def _holds(log: _Told, locks: Codes) -> tuple[fencing.Holds, list[int]]:
     return fencing.Holds(lock, holder, token, asked, granted, released, expires, slack, *names, died), origin
 
 
-def _exclusion(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
+def _exclusion(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     _allow(asked, ())
     holds, origin = _holds(log, Codes())
     return fencing.check(holds, budget_s), origin
 
 
-def _coordination(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
+def _coordination(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     rows = list(log.events(*coordination.READS))
     verdict = coordination.check([row[1:] for row in rows], log.end.slack, asked or coordination.PROPERTIES)
     return verdict, [row[0] for row in rows] if any(isinstance(row[3], coordination.READS) for row in rows) else []
 
 
-def _fencing(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
+def _fencing(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     _allow(asked, ())
     locks, resources, holders, table = Codes(), Codes(), Codes(), _Table(6)
     holds, _ = _holds(log, locks)
@@ -279,8 +285,9 @@ def _fencing(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     return fencing.check_accesses(columns, holds if len(holds) else None, budget_s), table.origin
 
 
-def _effects(log: _Told, asked: tuple[str, ...], budget_s: float) -> Judged:
-    return requests.judge(log.events(*requests.EVENTS), asked, settled=log.end.quiet)
+def _effects(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
+    steps = [(each.node, each.at) for each in log.log.rows if each.name == STEPPED]
+    return requests.judge(log.events(*requests.EVENTS), asked, settled=log.end.quiet, clock_steps=steps)
 
 
 def _allow(asked: tuple[str, ...], known: tuple[str, ...]) -> None:
@@ -289,7 +296,7 @@ def _allow(asked: tuple[str, ...], known: tuple[str, ...]) -> None:
             raise unknown_name("property", each, known)
 
 
-MODELS: dict[str, tuple[Callable[[_Told, tuple[str, ...], float], Judged], tuple[type[msgspec.Struct], ...]]] = {
+MODELS: dict[str, tuple[Callable[[Told, tuple[str, ...], float], Judged], tuple[type[msgspec.Struct], ...]]] = {
     "broadcast": (_broadcast, (told.Broadcast, told.Delivered)),
     "virtual-synchrony": (_views, (told.Installed, told.Broadcast, told.Delivered)),
     "atomic-commitment": (_commitment, (told.Begun, told.Voted, told.Decided, told.TimedOut)),

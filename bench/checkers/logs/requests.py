@@ -1,6 +1,6 @@
 """The way of each request from its client to its effect, read from events: the model ``effects``.
 
-:mod:`.effects` counts effects. This adds the property ``order``, and figures:
+:mod:`.effects` counts effects. This adds the properties ``order`` and ``within=TIME`` (:mod:`.window`), and figures:
 
 ==============  ====================================================================================
 ``arrived``     copies of requests that reached a consumer
@@ -26,7 +26,7 @@ from ...errors import UsageError, unknown_name
 from ...history.history import FAIL, INFO, OK
 from ...history.naming import Codes
 from ..verdict import Verdict
-from . import effects
+from . import effects, window
 from .properties import Doubt, Violation, conclude
 
 EVENTS = (Requested, Attempted, Sequenced, Arrived, Applied)
@@ -35,29 +35,38 @@ _OUTCOMES = {"ok": OK, "fail": FAIL, "info": INFO}
 
 
 def judge(
-    events: Iterable[tuple[int, int, str, Any]], asked: Sequence[str], *, settled: bool
+    events: Iterable[tuple[int, int, str, Any]],
+    asked: Sequence[str],
+    *,
+    settled: bool,
+    clock_steps: Sequence[tuple[str, int]] = (),
 ) -> tuple[Verdict, list[int]]:
     """The verdict, and the event behind each row that it may name.
 
     Args:
         events: (row, ns, node, event).
-        asked: at most one of :data:`.effects.DEMANDS`, by default ``exactly-once``; and perhaps ``order``.
+        asked: at most one of :data:`.effects.DEMANDS`, and perhaps ``order`` and ``within=TIME``. Without a demand and
+            a window, ``exactly-once``.
         settled: whether nothing was under way when the log ended.
+        clock_steps: (node, ns) whenever a fault stepped a clock.
 
     Raises:
         UsageError: something else is asked.
     """
     began = perf_counter()
-    demand = _demand(asked)
+    within, others = window.split(asked)
+    demand = _demand(others)
+    demanded = within is None or demand in others
+    applied: list[window.Effect] = []
     names = Codes()
     rows: list[tuple[int, int, int, int]] = []  # event, kind, request, outcome
     requested: dict[str, tuple[int, int]] = {}  # event, ns
     first: dict[str, tuple[int, int]] = {}  # of the first effect: place in rows, ns
     answered: set[str] = set()
-    known: set[Applied] = set()
+    known: set[tuple[str, str]] = set()
     places: dict[str, Sequenced] = {}
     arrivals: list[Arrived] = []
-    for row, at, _, event in events:
+    for row, at, node, event in events:
         if type(event) is Requested:
             requested.setdefault(event.request, (row, at))
         elif type(event) is Attempted:
@@ -67,14 +76,18 @@ def judge(
             places.setdefault(event.request, event)
         elif type(event) is Arrived:
             arrivals.append(event)
-        elif type(event) is Applied and not (event.effect and event in known):
-            known.add(event)
+        elif type(event) is Applied and not (event.effect and (event.request, event.effect) in known):
+            known.add((event.request, event.effect))
+            applied.append(window.Effect(len(rows), at, node, event))
             first.setdefault(event.request, (len(rows), at))
             rows.append((row, effects.EFFECT, names[event.request], OK))
     rows += [(row, effects.ATTEMPT, names[name], INFO) for name, (row, _) in requested.items() if name not in answered]
     origin, kind, request, outcome = np.array(rows, np.int64).reshape(-1, 4).T
     found, figures = effects.examine(effects.Effects(kind, request, outcome, settled, tuple(names)), demand)
     figures |= _arrivals(arrivals)
+    found = found if demanded else []
+    if within is not None:
+        found += window.duplicates(applied, {name: at for name, (_, at) in requested.items()}, within, clock_steps)
     if not settled and figures["lost"]:
         figures["pending"] = figures["lost"]
     if lags := [(at - requested[name][1]) / 1e9 for name, (_, at) in first.items() if name in requested]:
@@ -84,14 +97,15 @@ def judge(
         figures["reordered"] = float(len(late))
     if ORDER in asked:
         found += late[:1] if places else [Doubt(ORDER, "no node gave a request a place in a stream (Sequenced)")]
-    return conclude(effects.NAME, began, (demand, *[ORDER] * (ORDER in asked)), found, figures), origin.tolist()
+    properties = (*[demand] * demanded, *[window.NAME] * (within is not None), *[ORDER] * (ORDER in asked))
+    return conclude(effects.NAME, began, properties, found, figures), origin.tolist()
 
 
 def _demand(asked: Sequence[str]) -> str:
     demands = [each for each in asked if each != ORDER]
     for each in demands:
         if each not in effects.DEMANDS:
-            raise unknown_name("demand", each, (*effects.DEMANDS, ORDER))
+            raise unknown_name("demand", each, (*effects.DEMANDS, ORDER, "within=TIME"))
     if len(demands) > 1:
         raise UsageError(f"model effects can be asked one of {', '.join(effects.DEMANDS)}, not {', '.join(demands)}")
     return demands[0] if demands else "exactly-once"

@@ -34,7 +34,9 @@ REPEATS = ("duplicate", "reprocessed", "miscounted")
 Record = tuple[int, ...]
 
 
-class _Anomaly(NamedTuple):
+class Anomaly(NamedTuple):
+    """One of the anomalies above, in words, with the operations that show it."""
+
     name: str
     words: str
     rows: tuple[int, ...]
@@ -60,7 +62,7 @@ class _Audit:
         self.writer: dict[tuple[Hashable, int], int] = {}  # (partition, value) -> row
         self.reader: dict[tuple[Hashable, int], int] = {}  # the same, of the read that ended first
 
-    def anomalies(self) -> Iterator[_Anomaly]:
+    def anomalies(self) -> Iterator[Anomaly]:
         for row in sorted(range(len(self.history)), key=lambda row: self.history[row].completed):
             yield from self._collect(row, self.history[row])
         for label, partitions in (("partition", self.inputs), ("output", self.outputs)):
@@ -72,8 +74,8 @@ class _Audit:
         for key in self.outputs:
             yield from self._counts(key)
 
-    def _collect(self, row: int, each: Operation) -> Iterator[_Anomaly]:
-        written = _written(each)
+    def _collect(self, row: int, each: Operation) -> Iterator[Anomaly]:
+        written = written_by(each)
         self.writer.update(dict.fromkeys(written, row))
         if each.outcome != OK or each.result in (MISSING, None):
             return
@@ -82,7 +84,7 @@ class _Audit:
             last: dict[Hashable, int] = {}
             for (key, value), offset in zip(written, offsets, strict=False):
                 if offset < last.get(key, 0):
-                    yield _Anomaly("reordered", f"value {value} precedes an earlier one of its transaction", (row,))
+                    yield Anomaly("reordered", f"value {value} precedes an earlier one of its transaction", (row,))
                 last[key] = offset
                 self.inputs[key].acknowledged.append((offset, row))
                 yield from _place(self.inputs[key], offset, (value,), row)
@@ -100,7 +102,7 @@ class _Audit:
             self.reader.setdefault((each.key, value), row)
             yield from _place(self.inputs[each.key], offset, (value,), row)
 
-    def _gaps(self, name: str, partition: _Partition) -> Iterator[_Anomaly]:
+    def _gaps(self, name: str, partition: _Partition) -> Iterator[Anomaly]:
         """Committed records that a fetch passed over; it also finds how far the partition was read."""
         offsets = sorted(partition.records)
         missed: dict[int, int] = {}
@@ -110,41 +112,41 @@ class _Audit:
                 partition.covered = max(partition.covered, stop)
             got = [record[0] for record in found]
             if any(one >= other for one, other in pairwise((start - 1, *got, stop))):
-                yield _Anomaly("reordered", f"a fetch of {name} from {start} to {stop} has offsets {got[:9]}", (row,))
+                yield Anomaly("reordered", f"a fetch of {name} from {start} to {stop} has offsets {got[:9]}", (row,))
             for offset in sorted({*offsets[bisect_left(offsets, start) : bisect_left(offsets, stop)]} - {*got}):
                 missed.setdefault(offset, row)
         for offset, row in missed.items():
             words = f"a consumer passed over the committed record at offset {offset} of {name}"
-            yield _Anomaly("lost", words, (partition.records[offset][1], row))
+            yield Anomaly("lost", words, (partition.records[offset][1], row))
 
-    def _real_time(self, name: str, partition: _Partition) -> Iterator[_Anomaly]:
+    def _real_time(self, name: str, partition: _Partition) -> Iterator[Anomaly]:
         """Offsets and high watermarks below an offset that was acknowledged before."""
         times = [self.history[row].completed for _, row in partition.acknowledged]
         highest = [(-1, -1), *accumulate(partition.acknowledged, max)]
         for offset, row in partition.acknowledged:
             before, other = highest[bisect_left(times, self.history[row].invoked)]
             if 0 <= offset < before:
-                yield _Anomaly("reordered", f"{name} assigned offset {offset} after offset {before}", (other, row))
+                yield Anomaly("reordered", f"{name} assigned offset {offset} after offset {before}", (other, row))
         for row in partition.fetches:
             before, other = highest[bisect_left(times, self.history[row].invoked)]
             if 0 <= (end := self.history[row].result[2]) <= before:
-                yield _Anomaly("lost", f"{name} ends at {end} after offset {before} was acknowledged", (other, row))
+                yield Anomaly("lost", f"{name} ends at {end} after offset {before} was acknowledged", (other, row))
 
-    def _origins(self) -> Iterator[_Anomaly]:
+    def _origins(self) -> Iterator[Anomaly]:
         for (key, value), row in self.reader.items():
             writer = self.writer.get((key, value))
             if writer is None or self.history[writer].invoked > self.history[row].completed:
-                yield _Anomaly("phantom", f"value {value} was read, and not produced to partition {key} before", (row,))
-            elif _aborted(self.history[writer]):
-                yield _Anomaly("aborted-read", f"value {value} was read, and never committed", (writer, row))
+                yield Anomaly("phantom", f"value {value} was read, and not produced to partition {key} before", (row,))
+            elif aborted(self.history[writer]):
+                yield Anomaly("aborted-read", f"value {value} was read, and never committed", (writer, row))
         for key, partition in self.inputs.items():
             first: dict[Record, int] = {}
             for offset, (record, row) in sorted(partition.records.items()):
                 if (other := first.setdefault(record, offset)) != offset:
                     words = f"value {record[0]} is at offsets {other} and {offset} of partition {key}"
-                    yield _Anomaly("duplicate", words, (partition.records[other][1], row))
+                    yield Anomaly("duplicate", words, (partition.records[other][1], row))
 
-    def _torn(self) -> Iterator[_Anomaly]:
+    def _torn(self) -> Iterator[Anomaly]:
         """Transactions of unknown outcome: once a part is read, all of it is below every later high watermark."""
         history = self.history
         whole = {
@@ -153,7 +155,7 @@ class _Audit:
             if (rows := [row for row in partition.fetches if history[row].result[2] <= partition.covered])
         }
         for row, each in enumerate(history):
-            written = () if each.outcome == OK or _aborted(each) else _written(each)
+            written = () if each.outcome == OK or aborted(each) else written_by(each)
             if not (readers := [self.reader[record] for record in written if record in self.reader]):
                 continue
             first = min(readers, key=lambda row: history[row].completed)
@@ -161,9 +163,9 @@ class _Audit:
                 later = key in whole and history[whole[key]].invoked > history[first].completed
                 if later and (key, value) not in self.reader:
                     words = f"a part of a transaction was read, and partition {key} lacks its value {value}"
-                    yield _Anomaly("torn", words, (row, first, whole[key]))
+                    yield Anomaly("torn", words, (row, first, whole[key]))
 
-    def _counts(self, key: Hashable) -> Iterator[_Anomaly]:
+    def _counts(self, key: Hashable) -> Iterator[Anomaly]:
         """The output, as far as it was read without a gap, against the input."""
         output = self.outputs[key]
         counted: dict[int, int] = {}
@@ -174,24 +176,24 @@ class _Audit:
                 break
             where = f"offset {offset} of partition {key}"
             if offset in counted:
-                yield _Anomaly("reprocessed", f"{where} was counted twice", (counted[offset], row))
+                yield Anomaly("reprocessed", f"{where} was counted twice", (counted[offset], row))
                 continue
             if offset < latest:
-                yield _Anomaly("reordered", f"{where} was counted after offset {latest}", (counted[latest], row))
+                yield Anomaly("reordered", f"{where} was counted after offset {latest}", (counted[latest], row))
             counted[offset], latest = row, max(latest, offset)
             windows[value // WINDOW] += 1
             if count != (due := windows[value // WINDOW]):
-                yield _Anomaly("miscounted", f"{where} is record {due} of its window, not {count}", (row,))
+                yield Anomaly("miscounted", f"{where} is record {due} of its window, not {count}", (row,))
         for offset, (_, row) in self.inputs[key].records.items():
             if offset < latest and offset not in counted:
                 words = f"offset {offset} of partition {key} was not counted, and offset {latest} was"
-                yield _Anomaly("skipped", words, (row, counted[latest]))
+                yield Anomaly("skipped", words, (row, counted[latest]))
 
     def figures(self) -> dict[str, float]:
         """Records read and unread, and the seconds from the call of ``produce`` to the first read of its record."""
         history = self.history
         committed = [
-            each for each, row in self.writer.items() if history[row].outcome == OK and not _aborted(history[row])
+            each for each, row in self.writer.items() if history[row].outcome == OK and not aborted(history[row])
         ]
         waits = [
             (history[self.reader[each]].completed - history[row].invoked) / 1e9
@@ -202,27 +204,34 @@ class _Audit:
         return figures | ({"visible_s": median(waits), "visible_max_s": max(waits)} if waits else {})
 
 
-def _written(each: Operation) -> tuple[tuple[Hashable, int], ...]:
+def written_by(each: Operation) -> tuple[tuple[Hashable, int], ...]:
+    """The (partition, value) of each record that an operation produces."""
     if each.function == "transact":
         return tuple(each.argument[0])
     return ((each.key, each.argument),) if each.function == "produce" else ()
 
 
-def _aborted(each: Operation) -> bool:
+def aborted(each: Operation) -> bool:
+    """Whether its records must never be read."""
     return each.outcome == FAIL or (each.function == "transact" and each.argument[1] == "abort")
 
 
-def _place(partition: _Partition, offset: int, record: Record, row: int) -> Iterator[_Anomaly]:
+def _place(partition: _Partition, offset: int, record: Record, row: int) -> Iterator[Anomaly]:
     other, told = partition.records.setdefault(offset, (record, row))
     if other != record:
-        yield _Anomaly("inconsistent-offset", f"offset {offset} holds {list(other)} and {list(record)}", (told, row))
+        yield Anomaly("inconsistent-offset", f"offset {offset} holds {list(other)} and {list(record)}", (told, row))
+
+
+def anomalies(history: Sequence[Operation]) -> Iterator[Anomaly]:
+    """Every anomaly of a history."""
+    return _Audit(history).anomalies()
 
 
 def check(history: Sequence[Operation], name: str = NAME) -> Verdict:
     """The verdict of ``log`` or ``log-at-least-once``, in O(n log n) of the records that were written and read."""
     audit = _Audit(history)
     counts: Counter[str] = Counter()
-    first: dict[str, _Anomaly] = {}
+    first: dict[str, Anomaly] = {}
     for each in audit.anomalies():
         counts[each.name] += 1
         if name == NAME or each.name not in REPEATS:

@@ -46,13 +46,13 @@ def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
     began, deadline = perf_counter(), monotonic() + budget_s
     if problems := [*_strange(history), *_unjoined(history)]:
         return _invalid(NAME, problems, began)
-    singles = _Singles(history)
+    singles = Singles(history)
     try:
         doubtful = np.flatnonzero(np.isin(singles.columns.key, undecided(singles.columns))).tolist()
         found = judge(steps_by_key(singles.columns, doubtful), singles, deadline)
     except ValueError as error:  # an operation ended before it began: clocks cannot be trusted
         return Verdict(name=NAME, verdict="unknown", reason=f"{error}", took_s=perf_counter() - began)
-    figures = {"missing": float(len(_missed(history)))} if _answers(history, "find") else {}
+    figures = {"missing": float(len(missed_records(history)))} if _answers(history, "find") else {}
     rows = tuple(sorted({singles.rows[row] for row in found.rows if row >= 0}))
     took_s = perf_counter() - began
     return Verdict(name=NAME, verdict=found.word, reason=found.reason, rows=rows, took_s=took_s, figures=figures)
@@ -62,7 +62,7 @@ def check_complete(history: Sequence[Operation], budget_s: float = 20.0) -> Verd
     """Whether look-ups have all that they must have: *query-complete*. ``budget_s`` is not needed."""
     del budget_s
     began = perf_counter()
-    if problems := [_words_of_missed(history, *missed) for missed in _missed(history)]:
+    if problems := [_words_of_missed(history, *missed) for missed in missed_records(history)]:
         return _invalid(COMPLETE, problems, began)
     return Verdict(name=COMPLETE, verdict="valid", took_s=perf_counter() - began)
 
@@ -100,7 +100,7 @@ def _at(history: Sequence[Operation], row: int, more: str = "") -> str:
 # --- every row is a read ---------------------------------------------------------------------------------------------
 
 
-class _Singles:
+class Singles:
     """Reads and writes of single records, with the ``rows`` of the history that they come from, and words for them."""
 
     def __init__(self, history: Sequence[Operation]) -> None:
@@ -227,7 +227,7 @@ def _words_of_missed(history: Sequence[Operation], row: int, put: int) -> Proble
     return f"{words} {_at(history, put)}", (row, put)
 
 
-def _missed(history: Sequence[Operation]) -> list[tuple[int, int]]:
+def missed_records(history: Sequence[Operation]) -> list[tuple[int, int]]:
     """Look-ups without a record that surely had the attribute from their beginning to their end: (look-up, a put).
 
     Surely, if a put that gave it the attribute had ended before, and each put that gave it another one had ended before

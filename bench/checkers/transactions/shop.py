@@ -23,8 +23,9 @@ from numpy.typing import NDArray
 from protocols.requests import Order, Supply
 from protocols.requests.transactions import Changes, opening
 
-from ...history.history import NEVER, OK
+from ...history.history import FAIL, NEVER, OK
 from ...history.operations import MISSING, Operation
+from ..truth import apart
 from ..verdict import Verdict
 
 NAME = "shop"
@@ -33,7 +34,7 @@ _SHOWN = 12
 Ints = NDArray[np.int64]
 
 
-class _Change(NamedTuple):
+class Change(NamedTuple):
     """What one order does to an account: in the end, and at the least and the most until then."""
 
     row: int
@@ -51,27 +52,60 @@ class _Read(NamedTuple):
     balance: int
 
 
-def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
-    """Whether all balances that were read are explained by the orders. ``budget_s`` is not needed: O(n log n)."""
-    del budget_s
-    began = perf_counter()
-    changes: defaultdict[str, list[_Change]] = defaultdict(list)
+class Unexplained(NamedTuple):
+    """A balance that a read saw, and the least and the most that it could have seen."""
+
+    row: int
+    account: str
+    balance: int
+    least: int
+    most: int
+
+    @property
+    def allowed(self) -> str:
+        """What it could have seen, in words."""
+        return f"{self.least}" if self.least == self.most else f"{self.least} to {self.most}"
+
+
+def changes_by_account(history: Sequence[Operation]) -> defaultdict[str, list[Change]]:
+    """What each order, supply and transfer does to each account."""
+    changes: defaultdict[str, list[Change]] = defaultdict(list)
+    for row, each in enumerate(history):
+        if each.function in ("order", "supply", "transfer"):
+            for account, change in _changes(row, each):
+                changes[account].append(change)
+    return changes
+
+
+def _reads(history: Sequence[Operation]) -> defaultdict[str, list[_Read]]:
     reads: defaultdict[str, list[_Read]] = defaultdict(list)
     for row, each in enumerate(history):
         if each.function == "read" and each.outcome == OK and each.result not in (MISSING, None):
             pairs = each.result.items() if isinstance(each.result, Mapping) else each.result
             for account, balance in pairs:
                 reads[account].append(_Read(row, each.invoked, each.completed, balance))
-        elif each.function in ("order", "supply"):
-            for account, change in _changes(row, each):
-                changes[account].append(change)
+    return reads
+
+
+def unexplained(history: Sequence[Operation]) -> list[Unexplained]:
+    """The balances that were read and that the orders, or the transfers of a bank, do not explain; by account."""
+    changes = changes_by_account(history)
+    return [
+        Unexplained(seen[at].row, account, seen[at].balance, least, most)
+        for account, seen in sorted(_reads(history).items())
+        for at, least, most in _unexplained(opening(account), changes[account], seen)
+    ]
+
+
+def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
+    """Whether all balances that were read are explained by the orders. ``budget_s`` is not needed: O(n log n)."""
+    del budget_s
+    began = perf_counter()
     wrong: dict[int, tuple[str, str]] = {}
-    for account, seen in sorted(reads.items()):
-        for at, least, most in _unexplained(opening(account), changes.get(account, []), seen):
-            read = seen[at]
-            can = f"{least}" if least == most else f"{least} to {most}"
-            words = f"read {read.row + 1} saw {account}: {read.balance}, and by the orders it must be {can}"
-            wrong.setdefault(read.row, (account, words))
+    for each in unexplained(history):
+        words = f"read {each.row + 1} saw {each.account}: {each.balance}, and by the orders it must be {each.allowed}"
+        wrong.setdefault(each.row, (each.account, words))
+    reads = _reads(history)
     rows = {read.row for seen in reads.values() for read in seen}
     figures = {"reads": float(len(rows)), "wrong_reads": float(len(wrong))}
     verdict = Verdict(name=NAME, verdict="valid", took_s=perf_counter() - began, figures=figures)
@@ -82,17 +116,23 @@ def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
     first = min(wrong)
     account, words = wrong[first]
     reason = f"{len(wrong)} of {len(rows)} reads are wrong; first: {words}"
-    shown = _shown(first, changes[account], reads[account])
+    shown = _shown(first, changes_by_account(history)[account], reads[account])
     return msgspec.structs.replace(verdict, verdict="invalid", reason=reason, rows=shown)
 
 
-def _changes(row: int, each: Operation) -> Iterator[tuple[str, _Change]]:
-    """What an order or a supply does to each account."""
+def _changes(row: int, each: Operation) -> Iterator[tuple[str, Change]]:
+    """What an order, a supply or a transfer does to each account."""
     known = each.outcome == OK and each.result is not MISSING
     completed = each.completed if known else NEVER
     whole: Changes
     if each.function == "supply":
         whole = final = Supply(*each.argument).changes
+    elif each.function == "transfer":
+        if each.outcome == FAIL:
+            return
+        source, target, amount = each.argument
+        whole = ((source, -amount), (target, amount)) if source != target else ()
+        final = whole if known and apart(each.result) != apart(False) else ()
     else:
         order = Order(*each.argument)
         whole = order.changes("sent")
@@ -100,10 +140,10 @@ def _changes(row: int, each: Operation) -> Iterator[tuple[str, _Change]]:
     ended = dict(final)
     for account, amount in whole:
         bounds = min(amount, 0), max(amount, 0)
-        yield account, _Change(row, each.invoked, completed, ended.get(account, 0), *bounds)
+        yield account, Change(row, each.invoked, completed, ended.get(account, 0), *bounds)
 
 
-def _unexplained(begin: int, changes: Sequence[_Change], reads: Sequence[_Read]) -> Iterator[tuple[int, int, int]]:
+def _unexplained(begin: int, changes: Sequence[Change], reads: Sequence[_Read]) -> Iterator[tuple[int, int, int]]:
     """The reads that saw too little or too much, each with what it could have seen."""
     invoked, completed = (np.array([each[at] for each in changes], np.int64) for at in (1, 2))
     final, least, most = (np.array([each[at] for each in changes], np.int64) for at in (3, 4, 5))
@@ -125,7 +165,7 @@ def _unexplained(begin: int, changes: Sequence[_Change], reads: Sequence[_Read])
         yield at, int(low[at]), int(high[at])
 
 
-def _shown(wrong: int, changes: Sequence[_Change], reads: Sequence[_Read]) -> tuple[int, ...]:
+def _shown(wrong: int, changes: Sequence[Change], reads: Sequence[_Read]) -> tuple[int, ...]:
     """The wrong read, the one before it, and the last orders between the two."""
     read = next(each for each in reads if each.row == wrong)
     earlier = [each for each in reads if each.completed < read.invoked and each.row != wrong]

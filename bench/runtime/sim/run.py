@@ -23,9 +23,11 @@ from ...faults.spec import AnyFault, Partition
 from ...faults.targets import zones_of
 from ...trial import Trial
 from ...trial.record import RunRecord
-from ...workload.final import FinalRead, final_read
+from ...trial.remedies import remedy
+from ...trial.timing import timing_of
+from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
-from ..phases import PROBES, SETTLE, end_quietly, liveness
+from ..phases import PROBES, end_quietly, liveness, settling
 from .faults import Injector
 from .machine import Machine
 from .recording import record_of
@@ -50,6 +52,7 @@ class Simulation:
         self.family = family
         self.server_config = server_config
         self.models = family.models(server_config, client_config, trial.nodes, kind_of(trial.workload, family).name)
+        self.timing = timing_of(trial, family)
         self.started = 0
         self.load = make_load(trial.workload, trial.seed, trial.duration, family)
         self.world = make_world(
@@ -107,7 +110,8 @@ class Simulation:
         load_end = world.now - start
         equal = None if world.stopped else self._converge()
         dead = "" if world.stopped else liveness(self, trial, self.family, self.server_config)
-        rested = end_quietly(self, trial, self.models, self.family.lingers(self.server_config), self._pending)
+        lingers_s, settles = self.family.lingers(self.server_config), kind_of(trial.workload, self.family).settles
+        rested = end_quietly(self, trial, self.models, lingers_s, self._pending, self.timing, always=settles)
         self.load.abandon(world.now - start)
         record = record_of(self, load_end, dead, equal, time.perf_counter() - began)
         record.rested = rested
@@ -127,10 +131,10 @@ class Simulation:
         if self.family.leader is None:
             world.run(step)
             return
-        ready = self.family.recovery[2]
-        while world.now < SETTLE and not world.stopped:
-            world.run(world.now + step)
-            if any(mark.name == ready for mark in world.marks):
+        limit = settling(self.timing)
+        while world.now < limit and not world.stopped:
+            world.advance(step, limit)
+            if self.marked(self.family.recovery[2]):
                 return
 
     def _start_load(self) -> None:
@@ -225,9 +229,12 @@ class Simulation:
             views = {each.name: each.engine.node.inspect() for each in world.servers if each.engine is not None}
             apart = differing(views)
             waited = world.now - began
-            if not apart or waited >= self.trial.liveness or world.stopped:
+            if not apart or waited >= self.timing.liveness or world.stopped:
                 break
-            world.run(world.now + (CONVERGED_GRAIN if waited < 100 * CONVERGED_GRAIN else 10 * CONVERGED_GRAIN))
+            if waited < 100 * CONVERGED_GRAIN:
+                world.run(world.now + CONVERGED_GRAIN)
+            else:
+                world.advance(10 * CONVERGED_GRAIN, began + self.timing.liveness)
         world.weighing = False
         self.figures = {
             "convergence.messages": float(self._between_servers() - sent),
@@ -238,6 +245,7 @@ class Simulation:
         if world.stopped or not self.family.converges(self.server_config):
             return None
         reason = f"after {waited / 1e9:g} s without operations and faults, {apart}" if apart else ""
+        reason += remedy(self.trial, self.family) if apart else ""
         return Verdict(name="convergence", verdict="invalid" if apart else "valid", reason=reason)
 
     def _between_servers(self) -> int:
@@ -256,6 +264,10 @@ class Simulation:
     def fired(self) -> list[dict[str, Any]]:
         """The faults so far."""
         return self.injector.records
+
+    def marked(self, name: str) -> bool:
+        """Whether a node has made that mark."""
+        return any(mark.name == name for mark in self.world.marks)
 
     def heal(self) -> None:
         """Undo every fault."""
@@ -291,17 +303,20 @@ class Simulation:
             views = [machine.engine.node.inspect() for machine in world.servers if machine.engine is not None]
             if all(set(opinions.down(view)) == down for view in views):
                 break
-            world.run(min(limit, world.now + step))
+            world.advance(step, limit)
         if not world.stopped:
             self.quiet.append((world.now, True))
 
     def unserved(self) -> int:
         """How many clients did not complete some operations, each after the other, within the time granted."""
-        deadline = self.world.now + self.trial.liveness
-        late = self._probe(deadline, None)
-        if not late and not self.stopped and (final := final_read(self.load)):
-            self._probe(deadline, final)
-        return late
+        return self._probe(self.world.now + self.timing.liveness, None)
+
+    def read_back(self, order: Order) -> Seen:
+        """Have the clients read everything that was written."""
+        if (final := final_read(self.load, order.copies)) is None:
+            return "answers"
+        self._probe(self.world.now + order.limit, final)
+        return final.seen(order, kind_of(self.trial.workload, self.family), self.trial.duration)
 
     def _probe(self, deadline: int, final: FinalRead | None) -> int:
         world = self.world
@@ -312,7 +327,7 @@ class Simulation:
         for client in self._wanted:
             self._again(client)
         while world.now < deadline and not world.stopped and any(left > 0 for left in self._wanted.values()):
-            world.run(min(deadline, world.now + 20_000_000))
+            world.advance(20_000_000, deadline)
         late = sum(left > 0 for left in self._wanted.values())
         self._wanted = dict.fromkeys(self._wanted, 0)
         return 0 if world.stopped else late

@@ -15,12 +15,12 @@ from collections.abc import AsyncIterator, Mapping
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from protocols.requests import Cas, Read, Write
+from protocols.requests import Cas, Inspect, Read, Update, Write
 
 from ...errors import HarnessError, UsageError
 from .interface import Asked, Client, Group, Refused, Unsure
 from .members.guarded import Guarded
-from .members.holders import LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
+from .members.holders import LOCK_ALLOWS, LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
 from .members.servers import REQUEST_TIMEOUT, LocalGroup, settings_of
 
 if TYPE_CHECKING:
@@ -66,6 +66,7 @@ class Etcd:
         **LOCK_EXPLAINS,
         "lock_recheck": "whether a client that is granted a lock checks that its key still exists",
     }
+    requests = (Read, Write, Cas, Update, Inspect)
     links: Links | None = None
     front: Links | None = None
     machines: Machines | None = None
@@ -73,6 +74,10 @@ class Etcd:
     def kinds(self, settings: Any) -> Mapping[str, tuple[str, ...]]:
         """See :class:`.interface.System`."""
         return {"lock": lock_promises(settings)}
+
+    def allows(self, settings: Any, kind: str) -> Mapping[str, str]:
+        """See :class:`.interface.Asked`."""
+        return LOCK_ALLOWS if kind == "lock" else {}
 
     def missing(self) -> str | None:
         """See :class:`.interface.System`."""

@@ -49,6 +49,8 @@ class Asked(Protocol):
     - ``kinds(settings)``, the kinds of workload that it serves beside registers, with the models that it promises;
       ``register`` is among them where its settings decide whether it promises less than ``System.promises``, which is
       measured all the same;
+    - ``allows(settings, kind)``, why each harm that these settings allow in a kind of workload breaks no promise
+      (:attr:`protocols.family.Family.allows`);
     - ``links``, initially None. If a trial needs a proxy between members, it is set to one
       (:class:`.members.links.Links`): members then advertise the ports that it opens, and can be partitioned;
     - ``no_links``, instead of it: why nothing can be put between members, as "whose gossip goes over UDP";

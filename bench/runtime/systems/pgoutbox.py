@@ -83,6 +83,10 @@ class PgOutbox:
         promise = {"pending": "exactly-once,order", "cursor": "at-most-once,order", "xmin": "exactly-once"}
         return {self.kind: (f"effects:{promise[settings.reads]}",)}
 
+    def allows(self, settings: Any, kind: str) -> Mapping[str, str]:
+        """See :class:`.interface.Asked`."""
+        return {"lost_effects": "the relay's cursor passes rows that commit late (reads=cursor)"}
+
     def missing(self) -> str | None:
         """See :class:`.interface.System`. One of the brokers is enough."""
         return Postgres().missing() or (brokers.missing("rabbitmq") and brokers.missing("nats"))

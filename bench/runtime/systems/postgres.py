@@ -18,12 +18,13 @@ from pathlib import Path
 from secrets import token_hex
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from protocols.requests import Balances, Cas, Order, Read, Supply, Transaction, Transfer, Update, Write
+from protocols.requests import Balances, Cas, Inspect, Order, Read, Supply, Transaction, Transfer, Update, Write
 from protocols.requests.transactions import Changes, balances_as, lists_as, opening
 
+from ...checkers.harm import WORDS
 from .interface import Asked, Group, Refused, Unsure
 from .members.guarded import Guarded
-from .members.holders import LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
+from .members.holders import LOCK_ALLOWS, LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
 from .members.servers import REQUEST_TIMEOUT, LocalGroup, check_choices, check_single, settings_of
 
 if TYPE_CHECKING:
@@ -79,7 +80,7 @@ class Postgres:
         **LOCK_EXPLAINS,
     }
     nodes = 1
-    requests = (Read, Write, Cas, Transaction, Transfer, Balances, Order, Supply, Update)
+    requests = (Read, Write, Cas, Transaction, Transfer, Balances, Order, Supply, Update, Inspect)
     machines: Machines | None = None
     front: Links | None = None
 
@@ -89,6 +90,14 @@ class Postgres:
         if not settings.synchronous_commit:  # no promise holds through a crash; the models are only measured
             return {"register": ("read-consistency", "bounded-staleness"), "transactions": (), "lock": lock}
         return {"register": (self.promises,), "transactions": PROMISES[settings.isolation], "lock": lock}
+
+    def allows(self, settings: Any, kind: str) -> Mapping[str, str]:
+        """See :class:`.interface.Asked`."""
+        if kind == "lock":
+            return LOCK_ALLOWS
+        if not settings.synchronous_commit:
+            return dict.fromkeys(WORDS, "a crash loses the last commits (synchronous_commit=false)")
+        return dict.fromkeys(WORDS, f"the isolation level allows it (isolation={settings.isolation})")
 
     def missing(self) -> str | None:
         """See :class:`.interface.System`."""

@@ -16,15 +16,16 @@ from secrets import token_hex
 from typing import TYPE_CHECKING, Any, ClassVar
 
 from protocols.locking.setnx.config import valid_until
-from protocols.requests import Balances, Cas, Dequeue, Enqueue, Read, Transaction, Transfer, Update, Write
+from protocols.requests import Balances, Cas, Dequeue, Enqueue, Inspect, Read, Transaction, Transfer, Update, Write
 from protocols.requests.queue import SIZE
 from protocols.requests.transactions import OPENING, balances_as, lists_as, opening
 
+from ...checkers.harm import WORDS
 from ..ray.machine.hostclock import monotonic_ns
 from .interface import Asked, Group, Refused, Unsure
 from .members.connection import Connection, Reconnecting
 from .members.guarded import PATIENCE_S, Guarded, Worker
-from .members.holders import LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
+from .members.holders import LOCK_ALLOWS, LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
 from .members.servers import REQUEST_TIMEOUT, LocalGroup, check_choices, check_single, settings_of
 
 if TYPE_CHECKING:
@@ -102,7 +103,7 @@ class Redis:
     }
     nodes = 1
     clock_jumps = True
-    requests = (Read, Write, Cas, Enqueue, Dequeue, Transaction, Transfer, Balances, Update)
+    requests = (Read, Write, Cas, Enqueue, Dequeue, Transaction, Transfer, Balances, Update, Inspect)
     machines: Machines | None = None
     front: Links | None = None
 
@@ -118,6 +119,13 @@ class Redis:
             "transactions": ("strict-serializable",),
             "lock": ("mutual-exclusion", *fence) if settings.lock == "script" else fence,
         }
+
+    def allows(self, settings: Any, kind: str) -> Mapping[str, str]:
+        """See :class:`.interface.Asked`."""
+        if kind == "lock":
+            return LOCK_ALLOWS
+        crash = f"a crash loses what is not on disk yet (persistence={settings.persistence})"
+        return {} if settings.persistence == DURABLE else dict.fromkeys(WORDS, crash)
 
     def missing(self) -> str | None:
         """See :class:`.interface.System`."""
@@ -277,8 +285,8 @@ class RedisClient:
 
     async def ask(self, request: Any) -> Any:
         """See :class:`.interface.Asked`."""
-        if isinstance(request, Update):
-            return await self.worker.update(request)
+        if isinstance(request, Update | Inspect):
+            return await self.worker.ask(request)
         connection = await self._connection.get()
         try:
             return await _do(connection.command, request)

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from protocols.requests import Update
+from protocols.requests import Inspect, Update
 
 from .interface import Asked, Group
-from .members.holders import LOCK_DEFAULTS, Holder, Library, lacking, lock_promises
+from .members.holders import LOCK_ALLOWS, LOCK_DEFAULTS, Holder, Library, lacking, lock_promises
 from .members.servers import check_choices, settings_of
 from .redis import PERSISTENCE, Redis, RedisGroup
 
@@ -33,7 +33,7 @@ class RedisRedlock:
     explains: ClassVar[Mapping[str, str]] = {name: Redis.explains[name] for name in defaults}
     nodes = 5
     kind = "lock"
-    requests = (Update,)
+    requests = (Update, Inspect)
     clock_jumps = True
     links: Links | None = None  # servers never talk to each other: a partition shows only in whom clients reach
     front: Links | None = None
@@ -41,6 +41,10 @@ class RedisRedlock:
     def kinds(self, settings: Any) -> Mapping[str, tuple[str, ...]]:
         """See :class:`.interface.System`."""
         return {"lock": lock_promises(settings)}
+
+    def allows(self, settings: Any, kind: str) -> Mapping[str, str]:
+        """See :class:`.interface.Asked`."""
+        return LOCK_ALLOWS
 
     def missing(self) -> str | None:
         """See :class:`.interface.System`."""

@@ -57,6 +57,10 @@ class Temporal:
         """See :class:`.interface.System`."""
         return {self.kind: ("shop",)}
 
+    def allows(self, settings: Any, kind: str) -> Mapping[str, str]:
+        """See :class:`.interface.Asked`."""
+        return {"partial_reads": "a saga commits each step separately, and promises no isolation"}
+
     def missing(self) -> str | None:
         """See :class:`.interface.System`."""
         if importlib.util.find_spec("temporalio") is None:

@@ -16,13 +16,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from protocols.requests import Cas, Read, Write
+from protocols.requests import Cas, Inspect, Read, Update, Write
 
 from ...errors import UsageError
 from .interface import Asked, Group, Refused, Unsure
 from .members.connection import Connection, Reconnecting
 from .members.guarded import Guarded
-from .members.holders import LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
+from .members.holders import LOCK_ALLOWS, LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
 from .members.servers import LOOPBACK, REQUEST_TIMEOUT, LocalGroup, check_choices, settings_of
 
 if TYPE_CHECKING:
@@ -76,12 +76,18 @@ class ZooKeeper:
         "lock_ttl_s": "session timeout of a lock's client; a session expires at the next tick after it",
         **LOCK_EXPLAINS,
     }
+    requests = (Read, Write, Cas, Update, Inspect)
     links: Links | None = None
     front: Links | None = None
 
     def kinds(self, settings: Any) -> Mapping[str, tuple[str, ...]]:
         """See :class:`.interface.System`."""
         return {"register": READS[settings.reads], "lock": lock_promises(settings)}
+
+    def allows(self, settings: Any, kind: str) -> Mapping[str, str]:
+        """See :class:`.interface.Asked`."""
+        stale = f"a server answers reads from its own copy, which may be behind (reads={settings.reads})"
+        return LOCK_ALLOWS if kind == "lock" else {"stale_reads": stale}
 
     def missing(self) -> str | None:
         """See :class:`.interface.System`."""

@@ -6,6 +6,14 @@ from .config import ClientConfig, ServerConfig, clock_error, of_registers, of_sn
 from .mutants import MUTANTS
 from .server import Server, View
 
+
+def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    setting = "demand=any-skew" if client.demand == "any-skew" else f"clock={server.clock}"
+    order = f"timestamps need not follow real time ({setting})"
+    return dict.fromkeys(("lost_writes", "stale_reads", "partial_reads"), order)
+
+
 family = Family(
     name="mvcc",
     summary="a sharded multi-version store read at timestamps: of wall clocks, Lamport's, hybrid ones or TrueTime",
@@ -17,12 +25,14 @@ family = Family(
     invariants=list,
     mutants=MUTANTS,
     model=of_registers,
+    allows=allows,
     functions=("read", "write"),
     kinds={"snapshots": of_snapshots},
     beyond=("register", "causal"),
     tolerates=lambda n: 0,
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,
+    background=("poll_s",),
     clock_error=clock_error,
     variants=(
         {},

@@ -66,7 +66,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
-        _within(self, 0.0001, 3600, "retry_s", "operation_timeout_s")
+        _within(self, 0.0001, 86400, "retry_s", "operation_timeout_s")
 
 
 def _within(config: msgspec.Struct, least: float, most: float, *names: str) -> None:

@@ -61,4 +61,15 @@ def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[st
         no_loss=client.acks and server.dedup != "bloom",
         no_duplicates=remembers or server.operation == "ledger",
         order=server.dedup == "sequence",
+        window_s=server.window_s if server.dedup == "window" else 0.0,
     )
+
+
+def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    lost = "a Bloom filter takes some new ids for known ones (dedup=bloom)"
+    twice = f"ids are remembered for {server.window_s:g} s only (window_s), and retries came later"
+    return {
+        "lost_effects": lost if client.acks else "the producer does not wait for acknowledgements (acks=false)",
+        "duplicated_effects": twice if server.dedup == "window" else "the consumer does not deduplicate (dedup=none)",
+    }

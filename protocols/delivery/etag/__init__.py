@@ -2,7 +2,7 @@
 
 from ...family import Family
 from .client import Client
-from .config import ClientConfig, ServerConfig, promises
+from .config import ClientConfig, ServerConfig, allows, promises
 from .mutants import MUTANTS
 from .server import Server
 
@@ -20,6 +20,7 @@ family = Family(
     functions=(),
     kind="effects",
     kinds={"effects": promises},
+    allows=allows,
     tolerates=lambda n: 0,
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,

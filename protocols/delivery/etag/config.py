@@ -39,3 +39,8 @@ class ClientConfig(RetryConfig, frozen=True, kw_only=True):
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:
     """The models that hold: a repeated PUT never adds twice, and an unconditional one may add nothing."""
     return client.models(no_loss=client.if_match, no_duplicates=True)
+
+
+def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    return {"lost_effects": "writes are unconditional (if_match=false)"}

@@ -27,7 +27,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value is out of range."""
-        within(self, 0, YEAR_S, "work_s", "expiry_s")
+        within(self, 0, YEAR_S, "work_s")
+        within(self, 0, 10 * YEAR_S, "expiry_s")
         within(self, 0, 1, "declines")
         within(self, 0, round(1 - self.declines, 12), "errors")
 
@@ -56,4 +57,10 @@ def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[st
     """The models that hold. Once a key has expired, a late copy may carry out even a request that was refused."""
     remembers = client.ends_within(server.expiry_s)
     refuses = server.declines > 0 or client.key_bits < UUID_BITS
-    return client.models(no_loss=remembers or not refuses, no_duplicates=remembers)
+    return client.models(no_loss=remembers or not refuses, no_duplicates=remembers, window_s=server.expiry_s)
+
+
+def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    expiry = f"keys are stored for {server.expiry_s:g} s only (expiry_s), and retries came later"
+    return {"lost_effects": expiry, "duplicated_effects": expiry}

@@ -57,3 +57,9 @@ class ClientConfig(RetryConfig, frozen=True, kw_only=True):
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:
     """At least once, whatever the timeout: a worker may crash between the effect and the delete."""
     return client.models(no_loss=True, no_duplicates=False)
+
+
+def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    again = f"a job that is not deleted within {server.visibility_s:g} s runs again (visibility_s)"
+    return {"duplicated_effects": again}

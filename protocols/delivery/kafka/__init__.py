@@ -15,6 +15,14 @@ def promise(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str
 
 _SOON = {"transaction_timeout_s": 0.5, "scan_s": 0.1}
 
+
+def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    reasons = ["retried records are appended again (idempotence=false)"] * (not client.idempotence)
+    reasons += ["offsets are committed last (processing=at-least-once)"] * (client.processing != "exactly-once")
+    return {"duplicated_effects": " and ".join(reasons)}
+
+
 family = Family(
     name="kafka",
     summary="a model of Kafka's idempotent and transactional producer, on partitions that are Raft groups",
@@ -29,9 +37,11 @@ family = Family(
     functions=(),
     kind="log",
     kinds={"log": promise},
+    allows=allows,
     tolerates=lambda n: (min(n, 3) - 1) // 2,  # any two servers may be two of a group's three
     lives_partitioned=lambda config: False,  # a majority of servers need not hold one of every group
     timescale=lambda config: config.election_timeout_s[0],
+    background=("transaction_timeout_s", "scan_s"),
     variants=(
         {},
         _SOON | {"groups": 2, "batch_records": 1, "settle_s": 0.0},

@@ -30,8 +30,8 @@ class ServerConfig(StoreServerConfig, frozen=True, kw_only=True, forbid_unknown_
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
         for name in ("transaction_timeout_s", "scan_s", "retry_s"):
-            if not 0.001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.001 to 3600 seconds")
+            if not 0.001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.001 to 86400 seconds")
 
 
 class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -64,5 +64,5 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
             )
         if not 1 <= self.batch_records <= 100_000:
             raise ValueError(f"batch_records {self.batch_records} is out of range: 1 to 100000")
-        if not 0 <= self.work_s <= 3600:
-            raise ValueError(f"work_s {self.work_s:g} is out of range: 0 to 3600 seconds")
+        if not 0 <= self.work_s <= 86400:
+            raise ValueError(f"work_s {self.work_s:g} is out of range: 0 to 86400 seconds")

@@ -3,7 +3,7 @@
 from ...family import Family
 from ..retrying import RetryConfig
 from .client import Client
-from .config import ServerConfig, promises
+from .config import ServerConfig, allows, promises
 from .mutants import MUTANTS
 from .server import Server, backlog
 
@@ -21,6 +21,7 @@ family = Family(
     functions=(),
     kind="effects",
     kinds={"effects": promises},
+    allows=allows,
     tolerates=lambda n: 0,
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,

@@ -33,8 +33,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value is out of range."""
-        within(self, 0.001, 3600, "poll_s", "retry_s")
-        within(self, 0, 3600, "transaction_s")
+        within(self, 0.001, 86400, "poll_s", "retry_s")
+        within(self, 0, 86400, "transaction_s")
         within(self, 1, 100_000, "batch")
 
 
@@ -42,3 +42,11 @@ def promises(server: ServerConfig, client: RetryConfig, nodes: int) -> tuple[str
     """The models that hold with these parameters. Order is that of the commits of one account."""
     complete = server.reads != "cursor"
     return client.models(no_loss=complete, no_duplicates=server.inbox, order=complete)
+
+
+def allows(server: ServerConfig, client: RetryConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    return {
+        "lost_effects": "the relay's cursor passes rows that commit late (reads=cursor)",
+        "duplicated_effects": "the consumer does not deduplicate (inbox=false)",
+    }

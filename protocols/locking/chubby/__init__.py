@@ -2,6 +2,7 @@
 
 from ...consensus.paxos import family as log
 from ...family import Family
+from ..claims import allows
 from ..service.config import VARIANTS, ServerConfig, promises
 from ..service.server import RECOVERY
 from .client import Client
@@ -23,6 +24,7 @@ family = Family(
     functions=(),
     kind="lock",
     kinds={"lock": promises, "coordination": ("coordination",)},
+    allows=allows,
     leader=log.leader,
     glance=log.glance,
     recovery=RECOVERY,

@@ -35,7 +35,7 @@ class ClientConfig(config.ClientConfig, frozen=True, kw_only=True, forbid_unknow
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
-        check_seconds("grace_s", self.timing.grace_s, 0, 3600)
+        check_seconds("grace_s", self.timing.grace_s, 0, 86400)
         check_seconds("lock_delay_s", self.timing.lock_delay_s, 0, LONGEST_LOCK_DELAY_S)
 
     @property

@@ -2,6 +2,7 @@
 
 from ...consensus.raft import family as log
 from ...family import Family
+from ..claims import allows
 from ..service.config import VARIANTS, ClientConfig, ServerConfig, promises
 from ..service.server import RECOVERY
 from .client import Client
@@ -22,6 +23,7 @@ family = Family(
     functions=(),
     kind="lock",
     kinds={"lock": promises, "coordination": ("coordination",)},
+    allows=allows,
     leader=log.leader,
     glance=log.glance,
     recovery=RECOVERY,

@@ -6,6 +6,7 @@ from typing import ClassVar
 
 import msgspec
 
+from ..claims import of_the_resource
 from ..setnx.config import ClientConfig
 
 
@@ -36,7 +37,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:
     """The models that always hold. Never exclusion: a primary that is cut off goes on granting locks."""
-    return ("fencing",) * server.fence
+    return of_the_resource(server, client)
 
 
 __all__ = ["ClientConfig", "ServerConfig", "promises"]

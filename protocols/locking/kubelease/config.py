@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from ..claims import of_the_resource
 from ..holder import HolderConfig
 from ..setnx.config import DRIFT
 
@@ -60,4 +61,4 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:
     """The models that always hold. The deadline begins one retry period after a renewal: both must fit in the lease."""
     exclusive = client.poll_s + client.renew_deadline_s <= client.lease_s * (1 - DRIFT)
-    return ("mutual-exclusion",) * exclusive + ("fencing",) * server.fence
+    return ("mutual-exclusion",) * exclusive + of_the_resource(server, client)

@@ -20,7 +20,8 @@ family = replace(
     client_config=Config,
     invariants=lambda: [CountedOnce()],
     mutants=MUTANTS,
-    kinds={"lock": ()},
+    kinds={"lock": ("no-lost-updates",)},
+    allows=None,
     variants=tuple(
         {"way": way, "work_s": 0.005, "operation_timeout_s": timeout_s}
         for way in ("cas", "single-writer", "idempotent", "merge")

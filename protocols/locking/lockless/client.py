@@ -9,10 +9,10 @@ import msgspec
 
 from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, Outcome, on, on_request, on_timer
 from ...partitioning.ring import natural
-from ...requests import Update
+from ...requests import Inspect, Update
 from ..guarded import guarding
 from .config import Config
-from .messages import Conflict, Counts, Load, Loaded, Store, Stored
+from .messages import Conflict, Counts, Load, Loaded, Store, Stored, total
 
 
 class Session(msgspec.Struct):
@@ -43,6 +43,7 @@ class Client(Node):
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
         self.number = ctx.rng.getrandbits(48)
         self.sessions: dict[str, Session] = {}
+        self.inspections: dict[int, tuple[int, str, int]] = {}  # number -> operation, key, deadline
 
     @on_request(Update)
     def request(self, ctx: Context, operation: int, request: Update) -> None:
@@ -84,6 +85,10 @@ class Client(Node):
     @on(Loaded, Stored, Conflict)
     def answered(self, ctx: Context, source: str, message: Loaded | Stored | Conflict) -> None:
         """Work after a read, end after a write, back off after a conflict."""
+        if isinstance(message, Loaded) and message.number in self.inspections:
+            ctx.cancel_timer("inspect", message.number)
+            ctx.reply(self.inspections.pop(message.number)[0], Ok((None, total(message.counts), total(message.counts))))
+            return
         key, session = message.key, self.sessions.get(message.key)
         if session is None or session.pending is None or session.pending.number != message.number:
             return
@@ -114,6 +119,25 @@ class Client(Node):
             self._end(ctx, key, Info("no answer in time"))
         else:
             self._end(ctx, key, Fail("not read in time"))
+
+    @on_request(Inspect)
+    def inspection(self, ctx: Context, operation: int, request: Inspect) -> None:
+        """Read a counter."""
+        self.number += 1
+        deadline = ctx.monotonic() + round(self.config.operation_timeout_s * SECOND)
+        self.inspections[self.number] = (operation, request.key, deadline)
+        self.inspect_again(ctx, self.number)
+
+    @on_timer("inspect")
+    def inspect_again(self, ctx: Context, number: int) -> None:
+        """Ask until the deadline."""
+        operation, key, deadline = self.inspections[number]
+        if ctx.monotonic() < deadline:
+            ctx.send(guarding(key, self.servers), Load(key, number))
+            ctx.set_timer("inspect", round(self.config.answer_s * SECOND), number)
+        else:
+            del self.inspections[number]
+            ctx.reply(operation, Fail("not read in time"))
 
     def _end(self, ctx: Context, key: str, outcome: Outcome) -> None:
         queue = self.sessions[key].queue

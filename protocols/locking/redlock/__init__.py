@@ -1,6 +1,7 @@
 """Redlock: a lock on a majority of stores that know nothing of each other."""
 
 from ...family import Family
+from ..claims import allows
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises
 from .mutants import MUTANTS
@@ -20,6 +21,7 @@ family = Family(
     functions=(),
     kind="lock",
     kinds={"lock": promises},
+    allows=allows,
     tolerates=lambda n: 0,  # the stores, a minority; what a lock guards is on one of the servers
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,

@@ -6,6 +6,7 @@ from typing import NamedTuple, TypeVar
 
 import msgspec
 
+from ..claims import of_the_resource
 from ..holder import HolderConfig
 
 T = TypeVar("T", bound=type)
@@ -40,8 +41,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         low, high = self.election_timeout_s
-        check_seconds("the minimum of election_timeout_s", low, 0.001, 3600)
-        check_seconds("the maximum of election_timeout_s", high, low, 3600)
+        check_seconds("the minimum of election_timeout_s", low, 0.001, 86400)
+        check_seconds("the maximum of election_timeout_s", high, low, 86400)
         if self.snapshot_entries < 1:
             raise ValueError(f"snapshot_entries {self.snapshot_entries} is out of range: at least 1")
 
@@ -79,12 +80,17 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
         super().validate(nodes)
         for name in ("session_s", "connection_timeout_s"):
             if getattr(self, name):
-                check_seconds(name, getattr(self, name), 0.01, 3600)
+                check_seconds(name, getattr(self, name), 0.01, 86400)
 
     @property
     def timing(self) -> Timing:
         """The times that these parameters stand for."""
         return Timing(self.session_s) if self.session_s else Timing()
+
+    @property
+    def effective(self) -> dict[str, float]:
+        """The seconds that apply, also where a parameter leaves them to a preset; see :mod:`bench.trial.durations`."""
+        return {name: value for name, value in self.timing._asdict().items() if name.endswith("_s")}
 
     @property
     def retries(self) -> tuple[float, float, float]:
@@ -94,7 +100,7 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
 
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:
     """The promise of a lock: no two holders within their sessions. Only a fence stops one that acts later."""
-    return ("mutual-exclusion",) + ("fencing",) * server.fence
+    return ("mutual-exclusion", *of_the_resource(server, client))
 
 
 VARIANTS: tuple[dict[str, object], ...] = (

@@ -1,6 +1,7 @@
 """A lock that is a key of one store: set if absent, with a time to live."""
 
 from ...family import Family
+from ..claims import allows
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises
 from .mutants import MUTANTS
@@ -20,6 +21,7 @@ family = Family(
     functions=(),
     kind="lock",
     kinds={"lock": promises},
+    allows=allows,
     tolerates=lambda n: 0,
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,

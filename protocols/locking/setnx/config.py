@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ...node import MILLISECOND, SECOND
+from ..claims import of_the_resource
 from ..holder import HolderConfig
 
 DRIFT = 0.01
@@ -94,4 +95,4 @@ def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[st
     """
     waits = server.keeps == "tokens" and server.quiet_s * (1 - DRIFT) >= client.ttl_s
     exclusive = server.clock == "monotonic" and (server.keeps == "all" or waits)
-    return ("mutual-exclusion",) * exclusive + ("fencing",) * server.fence
+    return ("mutual-exclusion",) * exclusive + of_the_resource(server, client)

@@ -22,6 +22,15 @@ def queries(server: TableConfig, client: ClientConfig, nodes: int) -> tuple[str,
     return ("query",) if client.index == "async" else ("query", "query-complete")
 
 
+def allows(server: TableConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    if client.salts > 1:
+        return dict.fromkeys(("stale_reads", "lost_writes"), f"a key is split into pieces (salts={client.salts})")
+    if client.cache_ttl_s:
+        return dict.fromkeys(("stale_reads", "lost_writes"), f"reads are cached (cache_ttl_s={client.cache_ttl_s:g})")
+    return {"stale_reads": "the index is maintained later (index=async)"} if client.index == "async" else {}
+
+
 family = Family(
     name="indexed",
     summary="a partitioned table with a secondary index, local or global, maintained at once or later",
@@ -33,6 +42,8 @@ family = Family(
     invariants=invariants,
     mutants=MUTANTS,
     model=model,
+    reads=lambda server, client, nodes: "opaque" if client.reads in ("query", "scan") else "any",
+    allows=allows,
     kinds={"query": queries},
     tolerates=lambda n: 0,  # one copy
     lives_partitioned=lambda config: False,

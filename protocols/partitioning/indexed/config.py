@@ -41,10 +41,10 @@ class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
             raise ValueError(f"partitions {self.partitions} is out of range: the number of servers, {nodes}, to 65536")
         if self.batch < 1:
             raise ValueError(f"batch {self.batch} is out of range: at least 1")
-        if not 0 <= self.flush_s <= 3600:
-            raise ValueError(f"flush_s {self.flush_s:g} is out of range: 0 to 3600 seconds")
-        if not 0.001 <= self.retry_s <= 3600:
-            raise ValueError(f"retry_s {self.retry_s:g} is out of range: 0.001 to 3600 seconds")
+        if not 0 <= self.flush_s <= 86400:
+            raise ValueError(f"flush_s {self.flush_s:g} is out of range: 0 to 86400 seconds")
+        if not 0.001 <= self.retry_s <= 86400:
+            raise ValueError(f"retry_s {self.retry_s:g} is out of range: 0.001 to 86400 seconds")
 
     @property
     def retry(self) -> int:
@@ -97,11 +97,11 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             raise ValueError("salts and cache_ttl_s are of reads 'primary' only")
         if self.hot < 0:
             raise ValueError(f"hot {self.hot} is out of range: at least 0")
-        if not 0 <= self.cache_ttl_s <= 3600:
-            raise ValueError(f"cache_ttl_s {self.cache_ttl_s:g} is out of range: 0 to 3600 seconds")
+        if not 0 <= self.cache_ttl_s <= 86400:
+            raise ValueError(f"cache_ttl_s {self.cache_ttl_s:g} is out of range: 0 to 86400 seconds")
         for name in ("operation_timeout_s", "ask_again_s", "backoff_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
 
 
 def check_table(config: TableConfig | ClientConfig) -> None:

@@ -56,8 +56,8 @@ class AskingConfig(ClientConfig, frozen=True, kw_only=True, forbid_unknown_field
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         _check_strategy(self.strategy)
-        if not 0.001 <= self.attempt_s <= 3600:
-            raise ValueError(f"attempt_s {self.attempt_s:g} is out of range: 0.001 to 3600 seconds")
+        if not 0.001 <= self.attempt_s <= 86400:
+            raise ValueError(f"attempt_s {self.attempt_s:g} is out of range: 0.001 to 86400 seconds")
         if not 1 <= self.attempts <= 10**6:
             raise ValueError(f"attempts {self.attempts} is out of range: 1 to {10**6}")
 

@@ -41,8 +41,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             raise ValueError(f"groups {self.groups} is out of range: 1 to 1024")
         if not 1 <= self.replicas <= min(9, max(nodes, REPLICAS)):
             raise ValueError(f"replicas {self.replicas} is out of range: 1 to the servers, {nodes}, and to 9")
-        if not 0 <= self.settle_s <= 3600:
-            raise ValueError(f"settle_s {self.settle_s:g} is out of range: 0 to 3600 seconds")
+        if not 0 <= self.settle_s <= 86400:
+            raise ValueError(f"settle_s {self.settle_s:g} is out of range: 0 to 86400 seconds")
         self.raft.validate(min(self.replicas, nodes))
 
     @property

@@ -70,13 +70,13 @@ class StoreConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         if self.catch_up < 0:
             raise ValueError(f"catch_up {self.catch_up} is out of range: at least 0")
         for name in ("move_every_s", "join_at_s", "pause_s", "report_s", "reshape_every_s"):
-            if not 0 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0 to 3600 seconds")
+            if not 0 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0 to 86400 seconds")
         if 0 < self.report_s < 0.001:
             raise ValueError(f"report_s {self.report_s:g} is out of range: at least 0.001 seconds, or 0 for none")
         self._validate_shaping()
-        if not 0.001 <= self.retry_s <= 3600:
-            raise ValueError(f"retry_s {self.retry_s:g} is out of range: 0.001 to 3600 seconds")
+        if not 0.001 <= self.retry_s <= 86400:
+            raise ValueError(f"retry_s {self.retry_s:g} is out of range: 0.001 to 86400 seconds")
 
     def _validate_shaping(self) -> None:
         for name in ("split_keys", "merge_keys", "split_rate", "merge_rate", "per_node"):
@@ -142,5 +142,5 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         if self.placement not in ("modulo", "hash", "range"):
             raise ValueError(f"placement {self.placement!r} is unknown: modulo, hash or range")
         for name in ("operation_timeout_s", "ask_again_s", "backoff_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")

@@ -18,6 +18,12 @@ def lives_partitioned(config: ServerConfig) -> bool:
     return not config.read_quorum and not config.write_quorum
 
 
+def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    weak = "quorums do not overlap, or reads do not write back (read_quorum, write_quorum, write_back)"
+    return {} if atomic(client, nodes) else {"stale_reads": weak, "lost_writes": weak}
+
+
 family = Family(
     name="abd",
     summary="an atomic register by quorums in two phases, without order, leader or log",
@@ -29,6 +35,7 @@ family = Family(
     invariants=invariants,
     mutants=MUTANTS,
     model=claimed,
+    allows=allows,
     functions=("read", "write"),
     lives_partitioned=lives_partitioned,
     variants=({}, {"fast_reads": False}, {"write_back": False}, {"operation_timeout_s": 0.4}),

@@ -48,8 +48,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         """Raise ``ValueError`` with one sentence if a value cannot be in a cluster of ``nodes``."""
         ServerConfig(read_quorum=self.read_quorum, write_quorum=self.write_quorum).validate(nodes)
         for name in ("operation_timeout_s", "retry_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
 
 
 def quorum(asked: int, n: int) -> int:

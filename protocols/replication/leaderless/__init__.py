@@ -2,7 +2,7 @@
 
 from ...family import Family
 from . import levels
-from .claims import claimed, converges, remembers
+from .claims import allows, claimed, converges, reads, remembers
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import differing, invariants
@@ -35,10 +35,13 @@ family = Family(
     invariants=invariants,
     mutants=MUTANTS,
     model=claimed,
+    reads=reads,
+    allows=allows,
     functions=("read", "write", "delete"),
     tolerates=lambda n: 1 if n >= 3 else 0,
     lives_partitioned=lives_partitioned,
     timescale=lambda config: config.request_timeout_s,
+    background=("hint_window_s", "grace_s"),
     converged=differing,
     converges=converges,
     variants=(

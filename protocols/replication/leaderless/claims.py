@@ -16,6 +16,8 @@ That takes two phases, versions above all that a quorum has seen and write-back:
 
 from __future__ import annotations
 
+from ...family import Reads
+from . import levels
 from .config import ClientConfig, ServerConfig
 
 
@@ -39,3 +41,31 @@ def remembers(server: ServerConfig) -> bool:
 def converges(server: ServerConfig) -> bool:
     """Whether servers that are all up and connected become equal without any further operation."""
     return server.anti_entropy_s > 0 and remembers(server)
+
+
+def reads(server: ServerConfig, client: ClientConfig, nodes: int) -> Reads:
+    """Strict quorums find every acknowledged write that has not lost to an older one with a greater timestamp."""
+    if client.deletes or client.cart:  # the history has a value where a tombstone or a set was written
+        return "opaque"
+    return "current" if _strict(server, client, nodes) and server.conflict == "lww" else "any"
+
+
+def _strict(server: ServerConfig, client: ClientConfig, nodes: int) -> bool:
+    return not server.sloppy and levels.strict(client.read_level, client.write_level, min(server.replicas, nodes))
+
+
+def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    order = f"the greater timestamp wins, whichever write came later (conflict=lww, clock={client.clock})"
+    if server.conflict != "lww":
+        order = f"a read returns one of several siblings (conflict={server.conflict})"
+    stale = lost = order
+    if server.sloppy:
+        stale = "stand-ins count towards quorums (sloppy=true)"
+    elif not _strict(server, client, nodes):
+        stale = f"quorums need not overlap (read_level={client.read_level}, write_level={client.write_level})"
+        lost = f"few replicas have a write when it is acknowledged (write_level={client.write_level}), or {order}"
+    elif server.read_repair != "blocking":
+        stale = f"{order}, or a read does not wait for its repair (read_repair={server.read_repair})"
+    undone = lost if remembers(server) else f"tombstones are removed after {server.grace_s:g} s (grace_s)"
+    return {"lost_writes": lost, "stale_reads": stale, "resurrected_deletes": undone}

@@ -85,8 +85,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: {least:g} to 1e8 seconds")
         for name in ("speculate_s", "anti_entropy_s", "grace_s"):
             value = getattr(self, name)
-            if value != 0 and not 0.0001 <= value <= 1e8:
-                raise ValueError(f"{name} {value:g} is out of range: 0.0001 to 1e8 seconds, or 0 for never")
+            if value != 0 and not 0.0001 <= value <= 1e9:
+                raise ValueError(f"{name} {value:g} is out of range: 0.0001 to 1e9 seconds, or 0 for never")
         if self.digests and self.read_from == "all" and self.read_repair == "none":
             raise ValueError("digests True does nothing here: set read_from quorum, or a read_repair")
 
@@ -158,10 +158,10 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             if level.startswith(("LOCAL_", "EACH_")) and not self.zones:
                 raise ValueError(f"{what} {level} needs zones: set zones=a,b,c")
         for name in ("operation_timeout_s", "retry_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
-        if not 0 <= self.grain_s <= 3600:
-            raise ValueError(f"grain_s {self.grain_s:g} is out of range: 0 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
+        if not 0 <= self.grain_s <= 86400:
+            raise ValueError(f"grain_s {self.grain_s:g} is out of range: 0 to 86400 seconds")
         if not 0 <= self.max_offset_s <= 1e8:
             raise ValueError(f"max_offset_s {self.max_offset_s:g} is out of range: 0 to 1e8 seconds")
         if not 0 <= self.deletes <= 1:

@@ -32,7 +32,7 @@ class VersionsRise(Ledgers):
         return None
 
 
-RUN_S = 3600.0
+RUN_S = 864_000.0
 """No simulated run lasts so long: tombstones that are kept for longer are never removed in one."""
 
 

@@ -1,6 +1,7 @@
 """Sagas without an orchestrator: services that act on each other's events."""
 
 from ...family import Family
+from ..claims import allows
 from ..saga.invariants import invariants, unsettled
 from ..saga.service import View
 from .client import Client
@@ -27,6 +28,7 @@ family = Family(
     model="none",
     functions=(),
     kind="transactions",
+    allows=allows,
     kinds={"transactions": shop},
     tolerates=lambda n: 0,  # one copy of each account
     lives_partitioned=lambda config: False,

@@ -45,8 +45,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         if self.readers == "leave" and self.work != "first":
             raise ValueError("readers=leave needs work=first: no lock may go while others are still asked for")
         for name in ("vote_s", "idle_s", "retry_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
 
     @property
     def retry(self) -> int:

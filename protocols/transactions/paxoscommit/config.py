@@ -39,8 +39,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         if not 0 <= self.faults <= 4:
             raise ValueError(f"faults {self.faults} is out of range: 0 to 4")
         for name in ("vote_s", "patience_s", "retry_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
 
     @property
     def retry(self) -> int:

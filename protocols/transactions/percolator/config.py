@@ -7,8 +7,8 @@ import msgspec
 
 def _check(config: msgspec.Struct, *names: str) -> None:
     for name in names:
-        if not 0.0001 <= getattr(config, name) <= 3600:
-            raise ValueError(f"{name} {getattr(config, name):g} is out of range: 0.0001 to 3600 seconds")
+        if not 0.0001 <= getattr(config, name) <= 86400:
+            raise ValueError(f"{name} {getattr(config, name):g} is out of range: 0.0001 to 86400 seconds")
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

@@ -24,8 +24,8 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
         for name in ("again_s", "abandoned_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
 
 
 __all__ = ["ClientConfig", "ServerConfig"]

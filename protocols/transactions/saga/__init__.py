@@ -1,6 +1,7 @@
 """Sagas with an orchestrator: a chain of local transactions, each with another that takes it back."""
 
 from ...family import Family
+from ..claims import allows
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import invariants, unsettled
@@ -27,6 +28,7 @@ family = Family(
     model="none",
     functions=(),
     kind="transactions",
+    allows=allows,
     kinds={"transactions": shop},
     tolerates=lambda n: 0,  # one copy of each account
     lives_partitioned=lambda config: False,

@@ -33,8 +33,8 @@ class ServiceConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
-        if not 0 <= self.work_s <= 3600:
-            raise ValueError(f"work_s {self.work_s:g} is out of range: 0 to 3600 seconds")
+        if not 0 <= self.work_s <= 86400:
+            raise ValueError(f"work_s {self.work_s:g} is out of range: 0 to 86400 seconds")
         if not 0 <= self.refusals <= 1:
             raise ValueError(f"refusals {self.refusals:g} is out of range: 0 to 1")
         if not 0 <= self.more <= 1000:
@@ -65,8 +65,8 @@ class ServerConfig(ServiceConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
-        if not 0 <= self.patience_s <= 3600:
-            raise ValueError(f"patience_s {self.patience_s:g} is out of range: 0 to 3600 seconds")
+        if not 0 <= self.patience_s <= 86400:
+            raise ValueError(f"patience_s {self.patience_s:g} is out of range: 0 to 86400 seconds")
         if self.recovery not in ("forward", "backward"):
             raise ValueError(f"recovery {self.recovery!r} is unknown: forward or backward")
 
@@ -89,8 +89,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         for name in ("cancel_s", "worry_s"):
-            if not 0 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0 to 3600 seconds")
+            if not 0 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0 to 86400 seconds")
         for name in ("operation_timeout_s", "ask_again_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")

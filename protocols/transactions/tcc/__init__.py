@@ -1,6 +1,7 @@
 """TCC: Try reserves, Confirm takes, Cancel gives back; and reservations that expire."""
 
 from ...family import Family
+from ..claims import allows
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import invariants, unsettled
@@ -20,6 +21,7 @@ family = Family(
     model="none",
     functions=(),
     kind="transactions",
+    allows=allows,
     kinds={"transactions": ("shop",)},
     tolerates=lambda n: 0,  # one copy of each account
     lives_partitioned=lambda config: False,

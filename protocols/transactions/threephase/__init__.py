@@ -16,6 +16,12 @@ def promised(server: Any, client: Any, nodes: int) -> tuple[str, ...]:
     return ("strict-serializable", "atomic-commitment:nonblocking") if server.synchronous else ()
 
 
+def allows(server: Any, client: Any, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    late = "participants may decide differently if a message is late (synchronous=false)"
+    return dict.fromkeys(("lost_writes", "duplicated_effects", "stale_reads", "partial_reads"), late)
+
+
 family = Family(
     name="threephase",
     summary="three-phase commit: participants decide without their coordinator, rightly if no message is late",
@@ -29,6 +35,7 @@ family = Family(
     model="none",
     functions=(),
     kind="transactions",
+    allows=allows,
     kinds={"transactions": promised},
     beyond=("atomic-commitment",),
     tolerates=lambda n: 0,  # one copy

@@ -22,8 +22,11 @@ from ....network.replay import Replays
 from ....trial import Trial
 from ....trial.harness import GENERATOR_BUSY
 from ....trial.record import Mark, RunRecord, spans_of
+from ....trial.timing import timing_of
+from ....workload.final import Order, Seen
+from ....workload.loads import kind_of
 from ...opinions import agreed
-from ...phases import PROBES, SETTLE, end_quietly, last_rest, liveness
+from ...phases import PROBES, end_quietly, last_rest, liveness, retries_rest, settling
 from ..machine.hostclock import monotonic_ns
 from ..orders import HostReport, LoadReport
 from ..workers.calls import answered, answers
@@ -73,6 +76,7 @@ class LiveRun:
         self.supervisor = supervisor
         self.progress = progress
         self.models = models
+        self.timing = timing_of(trial, family)
         zones = zones_of(trial.network, supervisor.servers, supervisor.clients)
         self.injector = Injector(supervisor, trial.seed, zones)
         self.faults = trial.faults
@@ -115,8 +119,9 @@ class LiveRun:
         """Let the cluster find its first leader: an outage before the load is not measured."""
         if self.family.leader is not None and not self.trial.early:
             self.progress("waiting for a leader")
-            self.watch.enter("waiting for a leader", SETTLE / 1e9)
-            self.supervisor.wait_for_mark(self.family.recovery[2], SETTLE / 1e9)
+            limit_s = settling(self.timing) / 1e9
+            self.watch.enter("waiting for a leader", limit_s)
+            self.supervisor.wait_for_mark(self.family.recovery[2], limit_s)
 
     def load(self) -> RunRecord:
         """The load with its faults, the heal, the liveness phase; then the record."""
@@ -141,10 +146,11 @@ class LiveRun:
         load_end = trial.duration  # the generator stops there by itself, even if the last fault took longer
         self.progress("liveness")
         lingers_s = self.family.lingers(self.server_config)
-        rest_s = last_rest(trial, lingers_s) / 1e9
-        self.watch.enter("the liveness phase", 3 * (trial.liveness / 1e9 + PROBE_MARGIN_S) + CREATE_S + rest_s)
+        rest_s = max(last_rest(trial, lingers_s), retries_rest(trial, self.timing)) / 1e9
+        self.watch.enter("the liveness phase", 5 * (self.timing.liveness / 1e9 + PROBE_MARGIN_S) + CREATE_S + rest_s)
         dead = self._liveness()
-        rested = end_quietly(self, trial, self.models, lingers_s, self._pending)
+        settles = kind_of(trial.workload, self.family).settles
+        rested = end_quietly(self, trial, self.models, lingers_s, self._pending, self.timing, always=settles)
         self.progress("collecting")
         self.watch.enter("collecting the results", 2 * ANSWER_S + CREATE_S)
         record = self._collect(start, load_end, dead)
@@ -187,6 +193,10 @@ class LiveRun:
         """The faults so far."""
         return self.injector.records
 
+    def marked(self, name: str) -> bool:
+        """Whether a server has made that mark."""
+        return self.supervisor.wait_for_mark(name, PROBE_MARGIN_S)
+
     def heal(self) -> None:
         """Undo every fault."""
         self.injector.heal()
@@ -206,19 +216,28 @@ class LiveRun:
         needed = round(opinions.settles(self.server_config, self.trial.nodes) * 1e9)
         since = monotonic_ns()
         if self.injector.records:
-            self.injector.run(since + min(needed, self.trial.liveness))
-        self._quiet.append((since, monotonic_ns(), not self.injector.records or needed <= self.trial.liveness))
+            self.injector.run(since + min(needed, self.timing.liveness))
+        self._quiet.append((since, monotonic_ns(), not self.injector.records or needed <= self.timing.liveness))
 
     def unserved(self) -> int:
         """How many clients did not complete some operations, each after the other, within the time granted."""
-        limit = self.trial.liveness
-        asked = self.supervisor.ask_generators("probe", limit)
+        limit = self.timing.liveness
+        return sum(map(len, self._ask_clients("probe", limit, limit, f"to complete {PROBES} operations a client")))
+
+    def read_back(self, order: Order) -> Seen:
+        """Have the clients of every generator read what they have written."""
+        seen = set(self._ask_clients("read_back", order, order.limit, "to read what was written", ANSWER_S))
+        return "loss" if "loss" in seen else "nothing" if seen == {"nothing"} else "answers"
+
+    def _ask_clients(self, call: str, given: Any, limit: int, what: str, margin_s: float = PROBE_MARGIN_S) -> list[Any]:
+        """The answers of the generators to a call that takes up to ``limit`` ns."""
+        asked = self.supervisor.ask_generators(call, given)
         end = monotonic_ns() + limit
         while monotonic_ns() < end and not answered(asked):
             self.injector.run(min(end, monotonic_ns() + LOOK))  # nodes go on fencing each other, and come back
-        found = answers(asked, PROBE_MARGIN_S, f"to complete {PROBES} operations a client")
+        found = answers(asked, margin_s, what)
         self.supervisor.wait(0)
-        return sum(len(names) for names in found.values())
+        return list(found.values())
 
     # --- the record --------------------------------------------------------------------------------------------------
 

@@ -15,9 +15,9 @@ from protocols.family import Family
 from protocols.node import Fail, Info, Ok, Outcome
 
 from ....trial import Trial
-from ....workload.final import FinalRead, final_read
+from ....workload.final import FinalRead, Order, Seen, final_read
 from ....workload.generator import MAX_OPEN, Part
-from ....workload.loads import make_load
+from ....workload.loads import kind_of, make_load
 from ...phases import PROBES
 from ..machine.alarm import Alarm
 from ..machine.hostclock import monotonic_ns
@@ -50,6 +50,7 @@ class Generator:
     ) -> None:
         most = MAX_OPEN // (part.of if part is not None else 1)
         self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, part=part)
+        self._kind = kind_of(trial.workload, family)
         self._closed_loop = trial.workload.closed
         self._threads = trial.workload.threads
         self._duration = trial.duration
@@ -184,11 +185,14 @@ class Generator:
 
     async def probe(self, limit: int) -> list[str]:
         """Have every client complete some operations; returns the names of those that did not within ``limit`` ns."""
-        deadline = monotonic_ns() + limit
-        late = await self._probe(limit, None)
-        if not late and (final := final_read(self.load)):
-            await self._probe(deadline - monotonic_ns(), final)
-        return late
+        return await self._probe(limit, None)
+
+    async def read_back(self, order: Order) -> Seen:
+        """Have the clients read everything that they have written."""
+        if (final := final_read(self.load, order.copies)) is None:
+            return "answers"
+        await self._probe(order.limit, final)
+        return final.seen(order, self._kind, self._duration)
 
     async def _probe(self, limit: int, final: FinalRead | None) -> list[str]:
         self._final = final

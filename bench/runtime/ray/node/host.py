@@ -22,6 +22,7 @@ from protocols.node import Drain
 
 from ....provenance import code_version
 from ....trial.mutation import load_family
+from ....workload.final import Order, Seen
 from ..links.interface import Hub, Nobody
 from ..links.link import Door
 from ..machine.alarm import Alarm
@@ -262,6 +263,11 @@ class Host:
         """Run the liveness phase: each client completes some operations; returns those not served in ``limit`` ns."""
         assert self.stage.generator is not None
         return await self.stage.generator.probe(limit)
+
+    async def read_back(self, order: Order) -> Seen:
+        """Run a final read."""
+        assert self.stage.generator is not None
+        return await self.stage.generator.read_back(order)
 
     async def load_report(self) -> bytes:
         """End the load; returns a :class:`bench.runtime.ray.orders.LoadReport`."""

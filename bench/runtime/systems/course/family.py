@@ -9,7 +9,7 @@ import msgspec
 
 from protocols.family import Family, Opinions
 from protocols.node import Context, Durable, Node, on, on_request
-from protocols.requests import EXECUTABLE, Executable, Update
+from protocols.requests import EXECUTABLE, Executable, Inspect, Update
 from protocols.requests.effects import Submit
 from protocols.requests.log import Consume, Counts, Process, Produce, Transact
 from protocols.requests.membership import Act, IsUp
@@ -47,6 +47,15 @@ class Client(Server):
 
     @on_request(Produce, Transact, Consume, Process, Counts)
     def log_request(self, ctx: Context, operation: int, request: Any) -> None:
+        """Never called."""
+        raise NotImplementedError
+
+
+class InspectingClient(Client):
+    """The stand-in of a system that also reads what a lock guards, which adapters need not know of."""
+
+    @on_request(Inspect)
+    def inspection(self, ctx: Context, operation: int, request: Inspect) -> None:
         """Never called."""
         raise NotImplementedError
 
@@ -107,7 +116,7 @@ def _kinds(system: System) -> dict[str, Callable[[Any, Any, int], tuple[str, ...
 def _client(system: System) -> type[Node]:
     """The stand-in for its clients. A system of transactions may serve only some of their workloads."""
     if getattr(system, "kind", "") != "transactions":
-        return Client
+        return InspectingClient if Inspect in getattr(system, "requests", ()) else Client
 
     class Some(Server):
         @on_request(*getattr(system, "requests", EXECUTABLE))
@@ -120,6 +129,7 @@ def _client(system: System) -> type[Node]:
 def family_of(system: System) -> Family:
     """The family for which a system stands in trials."""
     kinds, settles = _kinds(system), getattr(system, "settles", None)
+    allows = getattr(system, "allows", None)
     return Family(
         name=system.name,
         summary=system.about,
@@ -136,4 +146,5 @@ def family_of(system: System) -> Family:
         kinds=kinds,
         kind=getattr(system, "kind", "register"),
         opinions=None if settles is None else Opinions(down=lambda view: (), settles=settles),
+        allows=None if allows is None else lambda settings, client, nodes, kind: allows(settings, kind),
     )

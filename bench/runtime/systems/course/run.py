@@ -17,6 +17,8 @@ from ....errors import UsageError
 from ....faults.nemesis import generate
 from ....trial import Trial
 from ....trial.record import RunRecord
+from ....trial.timing import timing_of
+from ....workload.final import Order, Seen
 from ....workload.loads import kind_of, make_load
 from ...phases import liveness
 from ...ray.machine.alarm import Alarm
@@ -77,6 +79,7 @@ class SystemRun:
         self.system = system
         self.family = family
         self.settings = settings
+        self.allowed = timing_of(trial, family).liveness
         self.say = say
         self.machines = machines
         self.servers = tuple(f"n{number + 1}" for number in range(trial.nodes))
@@ -239,20 +242,30 @@ class SystemRun:
         """Never called: see ``lives_partitioned`` in :func:`.family.family_of`."""
         raise NotImplementedError
 
+    def marked(self, name: str) -> bool:
+        """False: real servers make no marks."""
+        return False
+
     def settle_opinions(self) -> None:
         """Let every server find out who is up, after faults, in the time that the system needs for it."""
         assert self.family.opinions is not None
         needed = round(self.family.opinions.settles(self.settings, self.trial.nodes) * 1e9)
         since = self.now()
         if self.fired:
-            self.rest(min(needed, self.trial.liveness))
-        self.quiet.append((since, self.now(), not self.fired or needed <= self.trial.liveness))
+            self.rest(min(needed, self.allowed))
+        self.quiet.append((since, self.now(), not self.fired or needed <= self.allowed))
 
     def unserved(self) -> int:
         """How many clients did not complete some operations, each after the other, within the time granted."""
-        late = len(self._wait(self.generator.probe(self.trial.liveness)))
+        late = len(self._wait(self.generator.probe(self.allowed)))
         self._check()
         return late
+
+    def read_back(self, order: Order) -> Seen:
+        """Have the clients read everything that was written."""
+        seen = self._wait(self.generator.read_back(order))
+        self._check()
+        return seen
 
 
 def run_system(

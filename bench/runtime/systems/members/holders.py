@@ -34,7 +34,14 @@ LOCK_EXPLAINS: Mapping[str, str] = {
 
 def lock_promises(settings: Any) -> tuple[str, ...]:
     """The models of a lock that a server can take from its holder unnoticed: exclusion is only measured."""
-    return ("fencing",) if settings.lock_fence else ()
+    return ("fencing", "no-lost-updates") if settings.lock_fence else ()
+
+
+LOCK_ALLOWS: Mapping[str, str] = {
+    "lost_writes": "the resource accepts late writes (lock_fence=false)",
+    "double_holds": "a holder works on after the server has taken its lock away",
+}
+"""Why such a lock may do harm; see :attr:`protocols.family.Family.allows`."""
 
 
 def lacking(package: str) -> str | None:
@@ -135,7 +142,7 @@ class Holder:
 
     async def ask(self, request: Any) -> Any:
         """See :class:`..interface.Asked`."""
-        return await self.worker.update(request)
+        return await self.worker.ask(request)
 
     async def close(self) -> None:
         """SIGKILL. Nothing is awaited, so that its death is recorded before the grant that follows from it."""

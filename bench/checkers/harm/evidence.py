@@ -1,0 +1,56 @@
+"""What harm is counted from. A stored run holds all of it, so ``bench check`` counts the same as the run did."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import cached_property
+
+import msgspec
+
+from ...history.emitted import Events
+from ...history.history import NEVER, History
+from ...history.operations import Operation
+from ...history.readers.columns import operations_of
+
+
+@dataclass(frozen=True)
+class Evidence:
+    """One run, as its clients saw it.
+
+    Attributes:
+        history: all operations, the final read included.
+        healed: ns from the start of the load to its end, when faults were undone. Later reads are final reads.
+        events: makes the log of what nodes emitted.
+        current: whether every read reaches a copy of every acknowledged write, so that a write that it misses is gone.
+    """
+
+    history: History
+    healed: int
+    events: Callable[[], Events] = lambda: Events(())
+    current: bool = False
+
+    @cached_property
+    def operations(self) -> list[Operation]:
+        """The history, with each interval widened by the error of the clock that recorded it."""
+        found = operations_of(self.history)
+        if self.history.slack is None:
+            return found
+        return [
+            msgspec.structs.replace(each, invoked=each.invoked - slack, completed=min(each.completed + slack, NEVER))
+            for each, slack in zip(found, self.history.slack.tolist(), strict=True)
+        ]
+
+    @cached_property
+    def after_healing(self) -> list[bool]:
+        """Whether each operation began after the load had ended."""
+        return (self.history.invoked >= self.healed).tolist()  # type: ignore[no-any-return]
+
+
+def at(ns: int) -> str:
+    """A moment of the run, for examples.
+
+    >>> at(1_234_567_890)
+    'at 1.235 s'
+    """
+    return f"at {ns / 1e9:,.3f} s"

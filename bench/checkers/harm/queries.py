@@ -1,0 +1,42 @@
+"""Harm to the users of queries: each row of an answer is a read of its record (:mod:`..object.query`)."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import numpy as np
+
+from ...history.history import NIL, NOTHING, OK
+from ..object.query import Singles, missed_records
+from . import Harm, Harms
+from .evidence import Evidence, at
+from .registers import Registers
+
+
+def count(run: Evidence) -> Harms:
+    """Answers with an outdated or missing row, and changes that the final scans and joins lack."""
+    history = run.operations
+    singles = Singles(history)
+    # The columns number the values; examples are to name them as clients saw them.
+    written = [each.argument if each.function == "write" else NOTHING for each in singles.operations]
+    seen = [NOTHING if each.function == "write" else each.result for each in singles.operations]
+    result = np.array([NIL if value is None else value for value in seen], np.int64)
+    registers = Registers(replace(singles.columns, argument=np.array(written, np.int64), result=result))
+
+    def name(row: int) -> str:
+        key = singles.operations[row].key
+        return f"k{key}" if isinstance(key, int) else str(key)
+
+    harm: Harms = {}
+    lost, judged, proofs = registers.lost(run.healed, run.current)
+    if len(judged):
+        gone, of = (len({singles.rows[row] for row in rows.tolist()}) for rows in (lost, judged))
+        harm["lost_writes"] = Harm(gone, of, registers.told_lost(lost, proofs, name))
+    if answers := sum(each.outcome == OK and each.function in ("scan", "find", "join") for each in history):
+        incomplete = [row for row, *_ in missed_records(history)]
+        example = registers.told_stale(name)
+        if incomplete and not example:
+            example = f"a look-up {at(history[incomplete[0]].invoked)} left out a record that had the attribute"
+        stale = {*incomplete, *(singles.rows[row] for row in registers.stale.tolist())}
+        harm["stale_reads"] = Harm(len(stale), answers, example)
+    return harm

@@ -1,0 +1,126 @@
+"""``bench check RUN``: a stored run, judged again by its protocol's promises, from its history and its events."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+
+import msgspec
+
+from protocols.family import Family
+
+from ..checkers.harm import Harms
+from ..checkers.table import model_named
+from ..checkers.verdict import Verdict, Word, merge
+from ..errors import UsageError
+from ..history import History
+from ..history.emitted import STORED, Events
+from ..history.readers import read
+from ..history.readers.text import json_text
+from ..stats.assess import vacuous
+from ..stats.judgement import harm_of, verdicts_of
+from ..trial import Result, Trial, claims
+from ..trial.mutation import load_family
+from . import store
+
+
+@dataclass(frozen=True)
+class Rechecked:
+    """What ``bench check`` found.
+
+    Attributes:
+        by_model: the verdicts of each model that it was held to, computed now.
+        recorded: of the checks that need more than the history and the events, as the run found them.
+        unproven: why the run proves nothing although no check failed; empty if it does.
+    """
+
+    by_model: dict[str, list[Verdict]]
+    recorded: list[Verdict] = field(default_factory=list)
+    unproven: str = ""
+
+    @property
+    def verdicts(self) -> list[Verdict]:
+        """Those of all models."""
+        return [each for some in self.by_model.values() for each in some]
+
+    @property
+    def word(self) -> Word:
+        """The verdict of the whole."""
+        return merge([*(each.verdict for each in (*self.verdicts, *self.recorded)), *["unknown"] * bool(self.unproven)])
+
+
+class StoredRun:
+    """The folder of a run, finished or not.
+
+    Raises:
+        UsageError: one of its files cannot be read.
+    """
+
+    def __init__(self, folder: Path, history: History) -> None:
+        self.folder = folder
+        self.history = history
+        stored = store.load(str(folder))
+        self.trial: Trial = stored.trial
+        self.result: Result | None = stored.result
+
+    @cached_property
+    def family(self) -> Family | None:
+        """The protocol; None if it is not installed here, as a plug-in may not be."""
+        try:
+            return load_family(self.trial.protocol)
+        except UsageError:
+            return None
+
+    @cached_property
+    def events(self) -> Events:
+        """What its nodes emitted; nothing if the run did not end."""
+        if not (self.folder / STORED).is_file():
+            return Events(())
+        found = read(self.folder / STORED).history
+        if not isinstance(found, Events):
+            raise UsageError(f"{self.folder / STORED} is not a log of events")
+        return found
+
+    @cached_property
+    def observed(self) -> store.Observed | None:
+        """What the run found beside its history and events; None if it did not end."""
+        if self.result is not None:
+            return store.observed(self.result)
+        path = self.folder / store.OBSERVED
+        try:
+            return msgspec.json.decode(json_text(path), type=store.Observed) if path.is_file() else None
+        except msgspec.DecodeError as error:
+            raise UsageError(f"{path} is not what a run wrote: {error}") from None
+
+    def harm(self) -> tuple[Harms, str]:
+        """What its clients lost, and why that breaks no promise."""
+        if self.family is None:
+            return {}, ""
+        harm = harm_of(self.trial, self.family, self.history, lambda: self.events)
+        return harm, claims.allowed_because(self.trial, self.family, harm)
+
+    def recheck(self, budget_s: float) -> Rechecked:
+        """Judge it by what its protocol promises."""
+        assert self.family is not None
+        by_model = {model: self._judged(model, budget_s) for model in claims.promised(self.trial, self.family)}
+        void = "" if self.observed is None else self.observed.void_reason
+        unproven = void or vacuous(self.history, self.family, self.trial.workload) or ""
+        return Rechecked(by_model, self.recorded_beside(Rechecked(by_model).verdicts), unproven)
+
+    def recorded_beside(self, verdicts: list[Verdict]) -> list[Verdict]:
+        """The recorded verdicts of the checks that are not among these."""
+        again = {each.name for each in verdicts}
+        return [] if self.observed is None else [each for each in self.observed.checks if each.name not in again]
+
+    def _judged(self, model: str, budget_s: float) -> list[Verdict]:
+        chosen = model_named(model)
+        if chosen.kind == "events" and not (self.folder / STORED).is_file():
+            return [Verdict(name=chosen.name, verdict="unknown", reason=f"the folder holds no {STORED}")]
+        return verdicts_of(self.history, lambda: self.events, model, budget_s)
+
+
+def stored_run(name: str, path: Path, history: object) -> StoredRun | None:
+    """The run that ``name`` means, whose history was read from ``path``; None if it means a file, or has no trial."""
+    is_run = not Path(name).is_file() and any((path.parent / each).is_file() for each in (store.RESULT, store.TRIAL))
+    return StoredRun(path.parent, history) if is_run and isinstance(history, History) else None

@@ -1,0 +1,46 @@
+"""What the history and the events of a run decide: the verdicts of the promised models, and the harm.
+
+A run and ``bench check`` of its folder both come through here, so they cannot disagree.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+
+import msgspec
+
+from protocols.family import Family
+
+from ..checkers.harm import Harms, total
+from ..checkers.harm.evidence import Evidence
+from ..checkers.verdict import Verdict
+from ..history import History
+from ..history.emitted import Events
+from ..trial import Trial, claims
+from ..workload.loads import kind_of
+
+
+def verdicts_of(history: History, events: Callable[[], Events], model: str, budget_s: float) -> list[Verdict]:
+    """What a model says of a run: of what its clients saw, or of what its nodes emitted."""
+    # Checkers bring graph libraries with them: paid for when a history is judged, not when the command starts.
+    from ..checkers import judging
+    from ..checkers.table import model_named
+
+    return timed(lambda: judging.judge(events() if model_named(model).kind == "events" else history, model, budget_s))
+
+
+def timed(judge: Callable[[], list[Verdict]]) -> list[Verdict]:
+    """The verdicts, each with the time that it took."""
+    began = time.perf_counter()
+    found = judge()
+    took_s = time.perf_counter() - began
+    return [each if each.took_s else msgspec.structs.replace(each, took_s=took_s) for each in found]
+
+
+def harm_of(trial: Trial, family: Family, history: History, events: Callable[[], Events]) -> Harms:
+    """What the clients of a run lost."""
+    reads = claims.reads(trial, family)
+    if reads == "opaque" or not len(history):
+        return {}
+    return total([kind_of(trial.workload, family).harm(Evidence(history, trial.duration, events, reads == "current"))])

@@ -1,0 +1,55 @@
+"""What a protocol claims with the parameters of a trial: its promises, how it reads, and the harm that it allows."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from protocols.family import Family, Reads
+
+from ..checkers.harm import Harm, done
+from ..workload.loads import kind_of
+from ..workload.loads import promised as models_of
+from . import Trial
+from .params import build_configs
+from .timing import timing_of
+
+GENERAL = {
+    "stale_reads": "reads are not promised to return the latest write",
+    "partial_reads": "transactions are not promised to be isolated",
+}
+"""Why a harm is allowed, where the protocol does not say."""
+
+
+def _configs(trial: Trial, family: Family) -> tuple[Any, Any]:
+    return build_configs(family, timing_of(trial, family).params, trial.nodes)
+
+
+def promised(trial: Trial, family: Family) -> tuple[str, ...]:
+    """The models that every history of the trial has to satisfy; names of :mod:`bench.checkers.registry`.
+
+    Raises:
+        UsageError: the trial's parameters cannot be.
+    """
+    kind = kind_of(trial.workload, family).name
+    depends = any(map(callable, (family.model, *family.kinds.values())))
+    server, client = _configs(trial, family) if depends else (None, None)
+    return models_of(trial.workload, family, family.models(server, client, trial.nodes, kind))
+
+
+def reads(trial: Trial, family: Family) -> Reads:
+    """What a read of the trial says about the writes before it."""
+    if family.reads is None:
+        return "current" if trial.nodes == 1 else "any"
+    return family.reads(*_configs(trial, family), trial.nodes)
+
+
+def allowed_because(trial: Trial, family: Family, harm: Mapping[str, Harm]) -> str:
+    """Why this harm breaks no promise, as a clause that names the setting if there is one; empty without harm."""
+    if not (names := done(harm)):
+        return ""
+    kind = kind_of(trial.workload, family).name
+    own = {} if family.allows is None else family.allows(*_configs(trial, family), trial.nodes, kind)
+    models = ", ".join(promised(trial, family))
+    otherwise = f"{trial.protocol} promises {f'only {models}' if models else 'nothing'} with these parameters"
+    return " and ".join(dict.fromkeys(own.get(name) or GENERAL.get(name, otherwise) for name in names))

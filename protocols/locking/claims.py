@@ -1,0 +1,25 @@
+"""What all locks promise of the resource that they guard, and why they may do harm."""
+
+from __future__ import annotations
+
+from typing import Any
+
+
+def of_the_resource(server: Any, client: Any) -> tuple[str, ...]:
+    """A fence refuses late writes. If it also sees reads, no write comes between a read and its write: none is lost."""
+    if not server.fence:
+        return ()
+    return ("fencing", "no-lost-updates") if getattr(client, "fence_reads", True) else ("fencing",)
+
+
+def allows(server: Any, client: Any, nodes: int, kind: str) -> dict[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    name = next(name for name in ("ttl_s", "lease_s", "session_s") if hasattr(client, name) or hasattr(server, name))
+    seconds = getattr(client if hasattr(client, name) else server, name)
+    holds = f"a lock excludes others only until it expires ({name}={seconds:g})"
+    if getattr(server, "keeps", "all") != "all" and client.work_s < seconds:
+        holds += f" or its store restarts (keeps={server.keeps})"
+    if hasattr(server, "failover_s"):
+        holds += " or a replica takes over"
+    writes = "the fence does not see reads (fence_reads=false)"
+    return {"lost_writes": writes if server.fence else "late writes are accepted (fence=false)", "double_holds": holds}
