@@ -17,9 +17,10 @@ from .plugins import protocol_names
 from .provenance import provenance
 from .stats.assess import assess, with_floor
 from .trial import Floor, Result, Trial
-from .trial.mutation import find_mutant, load_family
+from .trial.mutation import load_family
 from .trial.params import build_configs
 from .trial.record import RunRecord
+from .trial.timing import timing_of
 
 if TYPE_CHECKING:
     from .runtime.measure.station import Found
@@ -28,17 +29,14 @@ if TYPE_CHECKING:
 
 
 def prepare(trial: Trial) -> tuple[Family, Any, Any]:
-    """The protocol (mutated if the trial says so) and its validated parameters.
+    """The protocol (mutated if the trial says so) and its validated parameters, derived timeouts included.
 
     Raises:
         UsageError: the trial cannot be; nothing has been started or written.
     """
     trial.validate()
     family = load_family(trial.protocol, trial.mutant)
-    params = dict(trial.params)
-    if trial.mutant is not None:
-        params = {**find_mutant(load_family(trial.protocol), trial.mutant).params, **params}
-    server_config, client_config = build_configs(family, params, trial.nodes)
+    server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
     for fault in trial.faults:
         check_lie(fault, family, trial.runtime)
         if isinstance(fault, Membership) and not family.reconfigures:
@@ -144,6 +142,7 @@ def run_trial(
     family, server_config, client_config = prepare(trial)
 
     def judge(record: RunRecord) -> Result:
+        record.figures |= {f"derived.{name}": value for name, value in timing_of(trial, family).derived(trial).items()}
         where = {"workers": record.workers} if record.workers else {}
         return assess(trial, record, family, provenance() | where)
 

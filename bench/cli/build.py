@@ -28,6 +28,7 @@ from ..network.telling import shortest_round_trip
 from ..runtime.calibration import check_service, kept
 from ..trial import ServiceTimes, Trial
 from ..trial.clockbound import sparing_clocks
+from ..trial.durations import durations
 from ..trial.mutation import find_mutant, load_family
 from ..trial.params import build_configs, check_units, parse_params
 from ..units import NS_PER, check_seconds, format_duration, parse_duration
@@ -345,12 +346,14 @@ def build_trial(options: RunOptions) -> Trial:
             check_budget_s=options.check_budget,
         ),
     )
+    if options.liveness and trial.derives_liveness:
+        trial = msgspec.structs.replace(trial, default_liveness=None)
     trial.validate()
-    _check_reach(trial)
     _check_rest(trial)
     if options.mutant is not None:
         params = {**find_mutant(family, options.mutant).params, **params}
     build_configs(family, params, trial.nodes)
+    _check_reach(trial, family, params)
     return sparing_clocks(trial, family)
 
 
@@ -421,10 +424,12 @@ def _check_world(options: RunOptions) -> None:
             raise UsageError(f"--{'no-' if name == 'invariants' else ''}{name} is of simulated trials: leave it out")
 
 
-def _check_reach(trial: Trial) -> None:
+def _check_reach(trial: Trial, family: Family, params: dict[str, Any]) -> None:
     """Refuse a network on which nobody can be served in time: the verdict would blame the protocol for it."""
     trip = shortest_round_trip(trial.network)
-    if 0 < trial.liveness <= trip:
+    # Who has raised a timeout as well means a slow network, and gets the time that it needs.
+    raised = any(each.given and each.counted for each in durations(trial, family, params))
+    if 0 < trial.liveness <= trip and not (raised and trial.derives_liveness):
         raise UsageError(
             f"round trips take {format_duration(trip)}, and clients have to be served within --liveness "
             f"({format_duration(trial.liveness)}): are they ms, not s? Else raise --liveness"

@@ -17,7 +17,9 @@ from ..network.measured import is_file
 from ..network.presets import NETWORKS
 from ..network.spec import Network
 from ..trial import Trial
+from ..trial.mutation import load_family
 from ..trial.params import format_value
+from ..trial.timing import timing_of
 from ..units import seconds
 from ..workload.loads import REGISTER, other_mixes
 from ..workload.spec import Workload
@@ -78,7 +80,11 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
     yield from option("threads", workload.threads, usual.workload.threads)
     yield from ("--duration", _duration_text(trial.duration))
     yield from span("warmup", trial.warmup, usual.warmup)
-    yield from span("liveness", trial.liveness, usual.liveness)
+    if not trial.derives_liveness:
+        yield from ("--liveness", _duration_text(trial.liveness))
+    elif trial.liveness != usual.liveness:  # a torture trial's own default, which no option sets
+        family = load_family(trial.protocol, trial.mutant)
+        yield from ("--liveness", _duration_text(timing_of(trial, family).liveness))
     yield from option("rate", workload.rate, None)
     if workload.rate is not None:
         yield from option("arrival", workload.arrival, usual.workload.arrival)

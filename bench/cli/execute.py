@@ -17,6 +17,8 @@ from ..network.telling import told
 from ..run import real_system, run_trial
 from ..runtime.calibration import keep as keep_floor
 from ..trial import Result, Trial
+from ..trial.mutation import load_family
+from ..trial.remedies import notes
 from ..units import format_duration
 from . import Interrupted
 from .build import RunOptions
@@ -35,7 +37,7 @@ class Output:
     """Where results go: ``json_to`` a file or ``-``, ``store`` under ``runs/``, ``quiet`` for the verdict only.
 
     ``baseline``: to compare with, on other machines too if ``force``; a metric may be worse by what is ``tolerated``.
-    ``shrink``: a violation is made small at once.
+    ``shrink``: a violation is made small at once. ``fail_on_harm``: a valid run that did harm exits with code 4.
     """
 
     json_to: str | None = None
@@ -45,6 +47,7 @@ class Output:
     tolerated: Mapping[str, float] = field(default_factory=dict)
     force: bool = False
     shrink: bool = False
+    fail_on_harm: bool = False
 
     @property
     def json_path(self) -> Path | None:
@@ -58,10 +61,8 @@ def doubts(trial: Trial) -> Iterator[str]:
         numbers = [each for each in (value if isinstance(value, tuple | list) else (value,)) if type(each) is float]
         if name.endswith("_s") and numbers and min(numbers) * 1e9 > trial.duration:
             given = "..".join(f"{each:g}" for each in numbers)
-            late = min(numbers) * 1e9 >= trial.liveness
             yield (
-                f"{name}={given} is in seconds and longer than the trial ({format_duration(trial.duration)})"
-                f"{f' and than --liveness ({format_duration(trial.liveness)}), which must fail then' if late else ''}; "
+                f"{name}={given} is in seconds and longer than the trial ({format_duration(trial.duration)}); "
                 f"milliseconds are written {given.replace('..', 'ms..')}ms"
             )
 
@@ -87,7 +88,8 @@ LONG_S = 100
 def execute(options: RunOptions, trial: Trial, output: Output, address: str | None) -> int:
     """Run, keep, show; returns the exit code."""
     if not output.quiet:
-        for doubt in (*told(trial.network), *_places(options), *_long(options), *doubts(trial)):
+        derived = notes(trial, load_family(trial.protocol, trial.mutant))
+        for doubt in (*told(trial.network), *_places(options), *_long(options), *doubts(trial), *derived):
             console(to_stderr=True).print(f"note: {doubt}", soft_wrap=True, highlight=False)
     folder: Path | None = None
     try:
@@ -124,7 +126,7 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
         from .shrinking import shrink_and_write
 
         shrink_and_write(trial, result.violations[0].name, folder / "scenario.py", 60.0, output.quiet)
-    codes = [each.exit_code() for each in (result, *(found.results if found is not None else ()))]
+    codes = [each.exit_code(output.fail_on_harm) for each in (result, *(found.results if found is not None else ()))]
     if output.baseline is not None:
         codes.append(_against(result, output))
         if codes[-1] == EXIT_USAGE:

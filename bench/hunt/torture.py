@@ -128,6 +128,7 @@ def torture(protocol: str, seed: int, mutant: str | None = None, *, trace: bool 
         "mutant": mutant,
         "duration": DURATION,
         "liveness": LIVENESS,
+        "default_liveness": LIVENESS,
         "early": early,
         "network": Network(
             latency=_latency(rng, scale),

@@ -37,6 +37,16 @@ def shortest_round_trip(network: Network) -> int:
     return 2 * int(statistics.median(draw() for _ in range(101)))
 
 
+def usual_round_trip(network: Network) -> int:
+    """ns there and back, in the median, on the slowest kind of link; between regions, of the farthest two."""
+    trips = [] if network.regions is None else [max(map(max, network.regions.rtt))]
+    for latency in (network.latency, network.client_latency):
+        if latency is not None:
+            draw = sampler(latency, Random(0))
+            trips.append(2 * int(statistics.median(draw() for _ in range(101))))
+    return max(trips)
+
+
 def long_delay(network: Network) -> int:
     """ns between two servers that about one message in a hundred exceeds; between regions, of the farthest two."""
     if network.regions is not None:

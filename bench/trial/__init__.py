@@ -42,6 +42,8 @@ __all__ = [
 ]
 
 SCHEMA_VERSION = 1
+LIVENESS = 10_000_000_000
+"""The default of :attr:`Trial.liveness`, in ns."""
 
 
 class ServiceTimes(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -77,6 +79,8 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         duration: ns of load during which faults may be active.
         warmup: ns at the start whose operations are checked but not measured.
         liveness: ns granted after the heal for the system to serve again.
+        default_liveness: the value of ``liveness`` that means "not given". A run then allows more where its
+            parameters, latency and load need it (:mod:`.timing`). None: ``liveness`` applies as it is, even 10 s.
         split: whether the system must also serve while a partial partition leaves a majority connected, before
             everything is healed; None: only after a nemesis.
         early: load and faults begin as the servers boot, not once they have their first leader.
@@ -106,7 +110,8 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     mutant: str | None = None
     duration: int = 5_000_000_000
     warmup: int = 0
-    liveness: int = 10_000_000_000
+    liveness: int = LIVENESS
+    default_liveness: int | None = LIVENESS
     split: bool | None = None
     early: bool = False
     network: Network = Network()
@@ -125,6 +130,11 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     generators: int = 0
     check_budget_s: float = 20.0
     measure: tuple[str, ...] = ()
+
+    @property
+    def derives_liveness(self) -> bool:
+        """Whether the time for liveness was left to the run."""
+        return self.liveness == self.default_liveness
 
     def validate(self) -> None:
         """Raise :class:`UsageError` for the first field that cannot be; the protocol checks its own parameters."""

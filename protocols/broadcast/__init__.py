@@ -25,6 +25,7 @@ family = Family(
     tolerates=lambda n: 0,  # stability, and agreed timestamps, wait for every member
     lives_partitioned=lambda config: config.order in ("fifo", "causal", "consensus"),
     converged=converged,
+    backpressure="buffer_full",  # nothing becomes stable while a member is cut off
     lingers=lambda config: 1.5 if config.prompt else 0.0,  # the last delivery may wait for a slow sync
     variants=(
         {"order": "fifo"},

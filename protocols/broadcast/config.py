@@ -11,8 +11,8 @@ PROMPT_S = 0.25
 
 
 def _check_seconds(name: str, value: float) -> None:
-    if not 0.001 <= value <= 3600:
-        raise ValueError(f"{name} {value:g} is out of range: 0.001 to 3600 seconds")
+    if not 0.001 <= value <= 86400:
+        raise ValueError(f"{name} {value:g} is out of range: 0.001 to 86400 seconds")
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

@@ -30,8 +30,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
-        if not 0.001 <= self.recovery_s <= 3600:
-            raise ValueError(f"recovery_s {self.recovery_s:g} is out of range: 0.001 to 3600 seconds")
+        if not 0.001 <= self.recovery_s <= 86400:
+            raise ValueError(f"recovery_s {self.recovery_s:g} is out of range: 0.001 to 86400 seconds")
         if self.checkpoint_instances < 1:
             raise ValueError(f"checkpoint_instances {self.checkpoint_instances} is out of range: at least 1")
         if self.trailing_instances < 0:

@@ -50,9 +50,9 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
                 f"leader could miss what was chosen: their sum must exceed {nodes}"
             )
         low, high = self.election_timeout_s
-        if not 0.001 <= low <= high <= 3600:
+        if not 0.001 <= low <= high <= 86400:
             raise ValueError(
-                f"election_timeout_s {low:g}..{high:g} is out of range: 0.001 <= minimum <= maximum <= 3600 seconds"
+                f"election_timeout_s {low:g}..{high:g} is out of range: 0.001 <= minimum <= maximum <= 86400 seconds"
             )
         if self.heartbeat_s and not 0.0003 <= self.heartbeat_s <= low / 2:
             raise ValueError(

@@ -58,9 +58,9 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
         low, high = self.election_timeout_s
-        if not 0.001 <= low <= high <= 3600:
+        if not 0.001 <= low <= high <= 86400:
             raise ValueError(
-                f"election_timeout_s {low:g}..{high:g} is out of range: 0.001 <= minimum <= maximum <= 3600 seconds"
+                f"election_timeout_s {low:g}..{high:g} is out of range: 0.001 <= minimum <= maximum <= 86400 seconds"
             )
         if self.heartbeat_s and not 0.0005 <= self.heartbeat_s < low:
             raise ValueError(
@@ -136,7 +136,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         if self.max_batch < 1:
             raise ValueError(f"max_batch {self.max_batch} is out of range: at least 1")
         for name in ("operation_timeout_s", "retry_s", "backoff_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
         if self.max_sessions < 0:
             raise ValueError(f"max_sessions {self.max_sessions} is out of range: at least 1, or 0 (no bound)")

@@ -34,9 +34,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         low, high = self.view_timeout_s
-        if not 0.001 <= low <= high <= 3600:
+        if not 0.001 <= low <= high <= 86400:
             raise ValueError(
-                f"view_timeout_s {low:g}..{high:g} is out of range: 0.001 <= minimum <= maximum <= 3600 seconds"
+                f"view_timeout_s {low:g}..{high:g} is out of range: 0.001 <= minimum <= maximum <= 86400 seconds"
             )
         if self.heartbeat_s and not 0.0005 <= self.heartbeat_s < low:
             raise ValueError(

@@ -30,9 +30,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         low, high = self.timeout_s
-        if not 0.001 <= low <= high <= 3600:
+        if not 0.001 <= low <= high <= 86400:
             raise ValueError(
-                f"timeout_s {low:g}..{high:g} is out of range: 0.001 <= minimum <= maximum <= 3600 seconds"
+                f"timeout_s {low:g}..{high:g} is out of range: 0.001 <= minimum <= maximum <= 86400 seconds"
             )
         if self.ping_s and not 0.0005 <= self.ping_s < low:
             raise ValueError(

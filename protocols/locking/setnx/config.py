@@ -71,6 +71,11 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
             raise ValueError(f"renew_s {self.renew_s:g} is out of range: 0.001 to below ttl_s {self.ttl_s:g}; or 0")
 
     @property
+    def covers_work(self) -> tuple[str, ...]:
+        """The parameters that must be longer than the work, or nothing is written; see :mod:`bench.trial.durations`."""
+        return ("ttl_s",) if self.recheck and not self.renew_s else ()
+
+    @property
     def ttl(self) -> int:
         """In ns."""
         return round(self.ttl_s * SECOND)

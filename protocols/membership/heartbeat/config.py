@@ -107,7 +107,7 @@ class DetectorConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
 
         For Chen's and Bertier's estimates there is no such bound: delays shift them. Delays below a second are assumed.
         """
-        cap = self.cap / SECOND
+        cap = max(self.cap, self.first_gap + self.first_gap // 4) / SECOND  # the first gaps are assumed, not measured
         if self.detector == "fixed":
             return max(self.timeout_s, self.grace_s)
         if self.detector in ("chen", "bertier"):

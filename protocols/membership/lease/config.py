@@ -27,8 +27,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
-        if not 0.01 <= self.term_s <= 3600:
-            raise ValueError(f"term_s {self.term_s:g} is out of range: 0.01 to 3600 seconds")
+        if not 0.01 <= self.term_s <= 86400:
+            raise ValueError(f"term_s {self.term_s:g} is out of range: 0.01 to 86400 seconds")
         if not 0 <= self.drift_bound <= 0.5:
             raise ValueError(f"drift_bound {self.drift_bound:g} is out of range: 0 to 0.5")
         longest = self.term_s * (1 - self.drift_bound)
@@ -76,5 +76,5 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         for name in ("operation_timeout_s", "retry_s", "backoff_s"):
-            if not 0.0001 <= getattr(self, name) <= 3600:
-                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 3600 seconds")
+            if not 0.0001 <= getattr(self, name) <= 86400:
+                raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")

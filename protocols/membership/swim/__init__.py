@@ -25,6 +25,7 @@ family = Family(
     kinds={"membership": ()},
     tolerates=lambda n: n - 1,
     timescale=lambda config: config.probe_timeout_s,
+    background=("push_pull_s", "reconnect_s", "leave_s"),
     opinions=Opinions(down=lambda view: view.down, settles=lambda config, nodes: config.settles(nodes)),
     lies=LIES,
     variants=(

@@ -106,7 +106,8 @@ def test_progress_is_shown_on_standard_error(bench, runs):
 
 def test_milliseconds_given_as_seconds_are_noticed(bench, runs):
     told = bench("run", "raft", "--duration", "5", "--param", "election_timeout_s=150s..300s").stderr
-    assert "election_timeout_s=150..300 is in seconds and longer than the trial (5s) and than --liveness (10s)" in told
+    assert "election_timeout_s=150..300 is in seconds and longer than the trial (5s);" in told
+    assert "must fail" not in told
     assert "150ms..300ms" in told
     asked = bench("run", "raft", "--param", "election_timeout_s=150..300")
     assert asked.exit_code == 2

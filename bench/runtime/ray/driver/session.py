@@ -10,9 +10,10 @@ from types import TracebackType
 from ....errors import HarnessError
 from ....history import History
 from ....trial import Floor, Trial
-from ....trial.mutation import find_mutant, load_family
+from ....trial.mutation import load_family
 from ....trial.params import build_configs
 from ....trial.record import RunRecord
+from ....trial.timing import timing_of, with_timeouts
 from ....workload.loads import REGISTER, kind_of
 from ..workers.cluster import Cluster
 from . import keptfloor
@@ -103,12 +104,10 @@ class RaySession:
         """
         began = time.monotonic()
         family = load_family(trial.protocol, trial.mutant)
-        params = dict(trial.params)
-        if trial.mutant is not None:
-            params = {**find_mutant(load_family(trial.protocol), trial.mutant).params, **params}
-        server_config, client_config = build_configs(family, params, trial.nodes)
+        server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
         self.partial_history = None
-        supervisor = Supervisor(trial, family, self.pool, early=early, unchecked=unchecked, corrected=corrected)
+        shipped = with_timeouts(trial, family)
+        supervisor = Supervisor(shipped, family, self.pool, early=early, unchecked=unchecked, corrected=corrected)
         say = progress or (lambda text: None)
         promised = family.models(server_config, client_config, trial.nodes, kind_of(trial.workload, family).name)
         run = LiveRun(trial, family, server_config, supervisor, say, promised)

@@ -110,5 +110,5 @@ def test_a_replica_without_its_disk_is_silent() -> None:
 
 
 def test_a_parameter_out_of_range_is_one_sentence() -> None:
-    with pytest.raises(ValueError, match=r"recovery_s 0 is out of range: 0\.001 to 3600 seconds"):
+    with pytest.raises(ValueError, match=r"recovery_s 0 is out of range: 0\.001 to 86400 seconds"):
         ServerConfig(recovery_s=0).validate(3)

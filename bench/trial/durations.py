@@ -1,0 +1,118 @@
+"""The durations that a trial is made of: the parameters in seconds, sorted by what they mean, and the round trip.
+
+The meaning is read from the name, so a plug-in needs no declaration. A name that says nothing counts as work, which
+gives the longest allowances. :attr:`protocols.family.Family.background` takes a parameter out altogether.
+
+A configuration can say more by two optional properties. ``effective`` maps names to the seconds that apply where 0 or
+None stands for a preset. ``covers_work`` names the expiries that must be longer than the work for an operation to end.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from typing import Any, Literal, NamedTuple
+
+import msgspec
+
+from protocols.family import Family
+
+from ..network.telling import usual_round_trip
+from . import LIVENESS, Trial
+from .mutation import brought
+from .params import build_configs, largest
+
+Meaning = Literal["operation", "answer", "retries", "session", "work", "expiry", "interval"]
+
+NAMES: tuple[tuple[Meaning, re.Pattern[str]], ...] = tuple(
+    (meaning, re.compile(f"({names})_s"))
+    for meaning, names in (
+        ("operation", "operation_timeout|lock_wait"),
+        ("answer", "answer|attempt"),
+        ("retries", "backoff_max"),
+        ("session", "session"),
+        ("expiry", r".*(timeout|ttl|deadline|lease|term|expiry|visibility|patience)"),
+        ("expiry", r"vote|idle|lock|abandoned|failover|recovery"),
+        ("interval", r".*(retry|backoff|again|poll|period|interval|heartbeat|renew|every|entropy|delay|quiet|grace).*"),
+        ("interval", r"ping|extend|settle|stable|takeover|rejoin|report|cancel|worry|eta|alpha|floor|cap|act|lag"),
+        ("interval", r"stability|retransmit|speculate|flush|join_at|pause|first_gap|max_offset|grain|scan"),
+    )
+)
+"""``operation``: after which a client gives an operation up. ``answer``: after which it repeats one step of it.
+``retries``: the longest wait of a client that gives up after a number of tries.
+``session``: after which a client that is not heard loses its session.
+``expiry``: after which something is taken for dead or lost. ``interval``: between repetitions, or before a start.
+``work``, all others: time that every operation may take."""
+
+LONG_DEFAULT_S = 5.0
+"""The default time for liveness allows for default timeouts up to this. Longer ones count if the load outlasts them."""
+USUAL_S: Mapping[Meaning, float] = {"work": 0.0, "operation": LIVENESS / 1e9}
+"""The same, where it differs: work adds up over all clients, and few operations wait for their whole timeout."""
+
+
+class Duration(NamedTuple):
+    """A parameter in seconds.
+
+    Attributes:
+        seconds: its value; of a range, the upper end.
+        given: whether the trial sets it.
+        counted: whether allowances follow from it: it is above its default, or is work or a long default that
+            the load outlasts.
+        server: whether servers have it.
+        covers_work: whether an operation fails if it expires during the work.
+    """
+
+    name: str
+    value: Any
+    seconds: float
+    meaning: Meaning
+    given: bool
+    counted: bool
+    server: bool
+    covers_work: bool
+
+    @property
+    def shortest(self) -> float:
+        """Its seconds; of a range, the lower end."""
+        return float(min(self.value)) if isinstance(self.value, tuple | list) else self.seconds
+
+
+def meaning_of(name: str) -> Meaning:
+    """What a parameter in seconds stands for.
+
+    >>> [meaning_of(name) for name in ("operation_timeout_s", "lock_ttl_s", "retry_cap_s", "render_s")]
+    ['operation', 'expiry', 'interval', 'work']
+    """
+    return next((meaning for meaning, names in NAMES if names.fullmatch(name)), "work")
+
+
+def durations(trial: Trial, family: Family, params: Mapping[str, Any]) -> list[Duration]:
+    """The parameters in seconds that a client may have to wait for; ``params`` are those that are set.
+
+    Raises:
+        UsageError: they are invalid.
+    """
+    found: dict[str, Duration] = {}
+    of_mutant = brought(trial.protocol, trial.mutant, trial.params)
+    for config in build_configs(family, params, trial.nodes):
+        struct, values = type(config), _values(config)
+        for name, default in _values(struct()).items():
+            if not name.endswith("_s") or name in found or name in family.background:
+                continue
+            value, meaning = values[name], meaning_of(name)
+            seconds = largest(value)
+            long = USUAL_S.get(meaning, LONG_DEFAULT_S) < seconds < trial.duration / 1e9
+            # A mutant's own parameters are chosen so that its mistake shows within the usual time.
+            counted = name not in of_mutant and (seconds > largest(default) or long)
+            server, covers = struct is family.server_config, name in getattr(config, "covers_work", ())
+            found[name] = Duration(name, value, seconds, meaning, bool(params.get(name)), counted, server, covers)
+    return list(found.values())
+
+
+def _values(config: Any) -> dict[str, Any]:
+    return msgspec.structs.asdict(config) | getattr(config, "effective", {})
+
+
+def round_trip_s(trial: Trial) -> float:
+    """Seconds that a message and its answer usually take between the two nodes that are farthest apart."""
+    return usual_round_trip(trial.network) / 1e9

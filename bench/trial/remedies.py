@@ -1,0 +1,64 @@
+"""What a run says about its times: which were derived, and which to raise when clients were not served."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from msgspec.structs import replace
+
+from protocols.family import Family
+
+from ..units import format_duration, nanoseconds
+from . import LIVENESS, Trial
+from .durations import durations, round_trip_s
+from .timing import accepted, expiring, stretched, timing_of, too_short
+
+
+def notes(trial: Trial, family: Family) -> Iterator[str]:
+    """A sentence that names what was derived, if anything was."""
+    timing = timing_of(trial, family)
+    options = [_option(name, seconds) for name, seconds in timing.timeouts.items()]
+    if timing.liveness != trial.liveness:
+        options.append(f"--liveness {format_duration(timing.liveness)}")
+    if options:
+        yield f"the defaults are too short for these parameters, latency and load, so the run uses {' '.join(options)}"
+
+
+def remedy(trial: Trial, family: Family) -> str:
+    """Which times are too short for service and what would do, as the end of a sentence; empty if none is."""
+    timing = timing_of(trial, family)
+    found, trip_s = durations(trial, family, timing.params), round_trip_s(trial)
+    short = list(too_short(trial, found, trip_s))
+    values: dict[str, Any] = {each.name: seconds for each, seconds in short}
+    for server in (True, False):
+        # Some protocols tie an expiry to an interval, such as a heartbeat, which then has to grow with it.
+        for meanings in (("expiry",), ("expiry", "interval")):
+            among = [each for each in found if each.server == server and each.meaning in meanings]
+            longer = stretched(among, found, trip_s)
+            if accepted(family, {**timing.params, **values, **longer}, trial.nodes):
+                values |= longer
+                break
+    if not accepted(family, {**timing.params, **values}, trial.nodes):
+        values = {}
+    culprits = (*(each for each, _ in short), *expiring(found, found, trip_s))
+    blamed = [f"{each.name}={_written(each.value)}" for each in culprits if each.name in values]
+    options = [_option(name, value) for name, value in values.items()]
+    if not trial.derives_liveness:
+        enough = max(LIVENESS, timing_of(replace(trial, params={**trial.params, **values}), family).needed)
+        if trial.liveness < max(LIVENESS, timing.needed):
+            blamed.append(f"--liveness {format_duration(trial.liveness)}")
+        if trial.liveness < enough:
+            options.append(f"--liveness {format_duration(enough)}")
+    if not blamed:
+        return ""
+    verb = "is" if len(blamed) == 1 else "are"
+    return f"; {' and '.join(blamed)} {verb} short for these parameters, latency and load: try {' '.join(options)}"
+
+
+def _written(value: Any) -> str:
+    return "..".join(map(_written, value)) if isinstance(value, tuple | list) else format_duration(nanoseconds(value))
+
+
+def _option(name: str, value: Any) -> str:
+    return f"--param {name}={_written(value)}"

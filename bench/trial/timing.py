@@ -1,0 +1,182 @@
+"""The times that a run allows, derived from its parameters, its latency and its load.
+
+A default applies wherever it is long enough, and a value that the user gave always applies. Everything here is a
+function of the trial, so a replay derives the same times, and the trial is stored as it was given.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+import msgspec
+
+from protocols.family import Family
+
+from ..errors import UsageError
+from ..units import nanoseconds
+from . import Trial
+from .durations import Duration, durations, round_trip_s
+from .mutation import brought
+from .params import build_configs, largest
+
+ROUND_TRIPS = 8
+"""Round trips that one operation may take; an update under a replicated lock takes about as many."""
+STEP_TRIPS = 2
+"""Round trips that one step of an operation may take, as when a server asks others before it answers."""
+WAITS = 10
+"""Timeouts in a row that a recovery may take: elections split, and retries are lost."""
+TURNS = 4
+"""Operations of each client to allow for after the heal: one under way, two probes and a final read."""
+MARGIN = 4
+"""The factor by which a derived timeout exceeds the time that it has to cover."""
+SLACK = 1.1
+"""The factor by which a timeout must exceed that time: latencies vary, and handling takes time too."""
+
+
+@dataclass(frozen=True)
+class Timing:
+    """The times of one trial, in ns.
+
+    Attributes:
+        liveness: allowed for service after the heal.
+        needed: what the parameters, the latency and the load call for; ``liveness`` is shorter only if it was given.
+        wait: the longest timeout or interval that is longer than usual; 0 if there is none.
+        server_wait: the same among the parameters of servers, work included.
+        timeouts: the clients' timeouts that were derived, in seconds by name.
+        params: the parameters to run with: the mutant's, the trial's and ``timeouts``.
+    """
+
+    liveness: int
+    needed: int
+    wait: int
+    server_wait: int
+    timeouts: Mapping[str, Any]
+    params: Mapping[str, Any]
+
+    def derived(self, trial: Trial) -> dict[str, float]:
+        """All that differs from what the trial says, in seconds by name."""
+        found = {name: largest(value) for name, value in self.timeouts.items()}
+        return found | ({"liveness_s": self.liveness / 1e9} if self.liveness != trial.liveness else {})
+
+
+def timing_of(trial: Trial, family: Family) -> Timing:
+    """The times of a trial.
+
+    Raises:
+        UsageError: its parameters are invalid.
+    """
+    params = {**brought(trial.protocol, trial.mutant, trial.params), **trial.params}
+    found, trip_s = durations(trial, family, params), round_trip_s(trial)
+    timeouts: dict[str, Any] = {}
+    for each, seconds in too_short(trial, found, trip_s):
+        if not each.given and accepted(family, {**params, **timeouts, each.name: seconds}, trial.nodes):
+            timeouts[each.name] = seconds
+    # The expiries of servers, such as election timeouts, are what a run is about: those are never derived.
+    leases = [each for each in found if not each.server and each.meaning == "expiry"]
+    if not any(each.given for each in leases):
+        longer = stretched(leases, found, trip_s)
+        timeouts |= longer if longer and accepted(family, params | timeouts | longer, trial.nodes) else {}
+    found = durations(trial, family, params | timeouts) if timeouts else found
+    counted = [each for each in found if each.counted]
+    wait_s = max((each.seconds for each in counted if each.meaning not in ("work", "operation")), default=0.0)
+    server_s = max((each.seconds for each in counted if each.server and each.meaning != "operation"), default=0.0)
+    # Operations from before the heal, and probes that are lost, hold a client up until they time out.
+    limits = [each.seconds * each.counted for each in found if each.meaning == "operation"]
+    held_up_s = 2 * max(limits) if limits else _backlog_s(trial, found)
+    needed = nanoseconds(rounded_up(WAITS * wait_s + held_up_s + TURNS * _queue_s(trial, found, trip_s)))
+    liveness = max(trial.liveness, needed) if trial.derives_liveness else trial.liveness
+    return Timing(liveness, needed, nanoseconds(wait_s), nanoseconds(server_s), timeouts, params | timeouts)
+
+
+def with_timeouts(trial: Trial, family: Family) -> Trial:
+    """The trial with its derived timeouts among its parameters, for code that builds its own configuration."""
+    return msgspec.structs.replace(trial, params={**trial.params, **timing_of(trial, family).timeouts})
+
+
+def too_short(trial: Trial, found: Sequence[Duration], trip_s: float) -> Iterator[tuple[Duration, float]]:
+    """The clients' timeouts that expire without any fault or contention, each with the seconds that would do."""
+    for each in found:
+        if each.meaning == "operation":
+            # Where servers do the work, they may do it in each step, as in a saga.
+            steps_s = 0.0 if each.server else (ROUND_TRIPS - 1) * work_s([one for one in found if one.server])
+            least_s = work_s(found) + steps_s + ROUND_TRIPS * trip_s
+            enough_s = MARGIN * (_queue_s(trial, found, trip_s) + steps_s)
+        elif each.meaning == "answer":
+            least_s = STEP_TRIPS * trip_s
+            enough_s = MARGIN * least_s
+        elif each.meaning == "retries":
+            enough_s = work_s([one for one in found if one.server]) + STEP_TRIPS * trip_s
+            least_s = enough_s / WAITS
+        elif each.meaning == "session":
+            # A keep-alive leaves when a third of the session is over, and must have time for a retry.
+            answer_s = max((one.seconds for one in found if one.meaning == "answer" and one.given), default=0.0)
+            least_s = max(2 * STEP_TRIPS * trip_s, answer_s)
+            enough_s = WAITS * least_s
+        else:
+            continue
+        if 0 < each.seconds <= SLACK * least_s:
+            yield each, rounded_up(enough_s)
+
+
+def expiring(among: Sequence[Duration], found: Sequence[Duration], trip_s: float) -> list[Duration]:
+    """The expiries that are over before a step of an operation is, although nothing is wrong."""
+
+    def least_s(expiry: Duration) -> float:
+        working = found if expiry.covers_work else [each for each in found if each.server and expiry.server]
+        return work_s(working) + SLACK * STEP_TRIPS * trip_s
+
+    return [each for each in among if each.meaning == "expiry" and 0 < each.shortest <= least_s(each)]
+
+
+def stretched(among: Sequence[Duration], found: Sequence[Duration], trip_s: float) -> dict[str, Any]:
+    """Values that would do, if one of these is :func:`expiring`: all grow by one factor, which keeps their ratios."""
+    if not (short := expiring(among, found, trip_s)):
+        return {}
+    factor = rounded_up(2 * (work_s(found) + ROUND_TRIPS * trip_s) / min(each.shortest for each in short))
+    return {each.name: _times(each.value, factor) for each in among if each.seconds}
+
+
+def _times(value: Any, factor: float) -> Any:
+    if isinstance(value, tuple | list):
+        return tuple(_times(each, factor) for each in value)
+    return round(value * factor, 6)
+
+
+def work_s(found: Sequence[Duration]) -> float:
+    """Seconds that an operation may spend on anything but messages."""
+    return sum(each.seconds for each in found if each.meaning == "work" and each.counted)
+
+
+def _queue_s(trial: Trial, found: Sequence[Duration], trip_s: float) -> float:
+    """Seconds until an operation is done if it comes last: all may share a worker, and those of one key take turns."""
+    loops = trial.workload.clients * trial.workload.threads
+    return loops * work_s(found) + math.ceil(loops / trial.workload.keys) * ROUND_TRIPS * trip_s
+
+
+def _backlog_s(trial: Trial, found: Sequence[Duration]) -> float:
+    """Seconds of work that an open loop may leave behind, where no operation times out."""
+    return max(0.0, (trial.workload.rate or 0.0) * work_s(found) - 1) * trial.duration / 1e9
+
+
+def accepted(family: Family, params: Mapping[str, Any], nodes: int) -> bool:
+    """Whether the protocol allows these values: it may bound a timeout, or tie it to another parameter."""
+    try:
+        build_configs(family, params, nodes)
+    except UsageError:
+        return False
+    return True
+
+
+def rounded_up(seconds: float) -> float:
+    """To two significant digits, for people who read and type it.
+
+    >>> rounded_up(0.961), rounded_up(1234.0), rounded_up(480.0)
+    (0.97, 1300.0, 480.0)
+    """
+    if seconds <= 0:
+        return 0.0
+    digits = 1 - math.floor(math.log10(seconds))
+    return round(math.ceil(round(seconds * 10**digits, 6)) / 10**digits, digits)

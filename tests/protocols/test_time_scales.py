@@ -1,0 +1,83 @@
+"""A correct protocol without faults is valid on any time scale, and with the long durations that users type."""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any
+
+import msgspec
+import pytest
+
+from bench.network.latency import Constant, Lognormal
+from bench.network.spec import Network
+from bench.run import run_trial
+from bench.trial import Result, Trial
+from bench.trial.params import build_configs
+from bench.workload.spec import Workload
+from protocols.registry import MODULES, load
+
+SECOND = 1_000_000_000
+FACTOR = 1000
+
+
+def kinds_of(name: str) -> list[str]:
+    family = load(name)
+    return list(dict.fromkeys((family.kind, *family.kinds, *(("register",) if family.functions else ()))))
+
+
+SERVED = [(name, kind) for name in MODULES for kind in kinds_of(name)]
+
+
+def in_seconds(name: str, params: dict[str, Any]) -> dict[str, Any]:
+    """Every parameter in seconds with its value, defaults included."""
+    configs = build_configs(load(name), params, 3)
+    return {key: value for each in configs for key, value in msgspec.structs.asdict(each).items() if key.endswith("_s")}
+
+
+def times(value: Any, factor: int) -> Any:
+    if isinstance(value, tuple):
+        return tuple(each * factor for each in value)
+    return None if value is None else value * factor
+
+
+def scaled(name: str, kind: str, seed: int, factor: int = FACTOR) -> Trial:
+    """Seed 0 has the default parameters and an open loop; the others draw a variant, a network and a load."""
+    family, rng = load(name), Random(f"{name}/{seed}")
+    params = dict(family.variants[(seed - 1) % len(family.variants)]) if seed else {}
+    shortest_s = family.timescale(build_configs(family, params, 3)[0])
+    delay = round(shortest_s * SECOND / rng.choice((15, 40, 150))) * factor
+    closed = seed % 3 == 2
+    return Trial(
+        protocol=name,
+        seed=seed,
+        nodes=rng.choice((3, 5)) if seed else 3,
+        params=params | {key: times(value, factor) for key, value in in_seconds(name, params).items()},
+        duration=SECOND * factor,
+        network=Network(latency=Lognormal(delay, 0.3) if seed % 2 else Constant(delay)),
+        workload=Workload(kind=kind, clients=rng.randint(3, 5), keys=4, rate=None if closed else 60 / factor),
+    )
+
+
+def faults_of(result: Result) -> list[str]:
+    return [f"{each.name}: {each.reason}" for each in result.violations]
+
+
+def check_scaled(name: str, kind: str, seed: int) -> None:
+    slow, usual = (run_trial(scaled(name, kind, seed, factor))[0] for factor in (FACTOR, 1))
+    assert faults_of(slow) == []
+    if usual.verdict == "valid":
+        assert slow.verdict == "valid", (slow.void_reason, slow.checks)
+    # A timer or a poll that ignores the parameters fires a thousand times as often.
+    assert slow.events < 10 * usual.events + 50_000
+
+
+@pytest.mark.parametrize("name", ["raft", "commit", "setnx", "etcdlock", "outbox", "broadcast", "gossip", "swim"])
+def test_a_thousand_times_slower_is_as_valid(name: str) -> None:
+    check_scaled(name, load(name).kind, 0)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("name", "kind"), SERVED)
+def test_a_thousand_times_slower_is_as_valid_for_every_protocol(name: str, kind: str) -> None:
+    for seed in range(1 + max(3, len(load(name).variants))):
+        check_scaled(name, kind, seed)
