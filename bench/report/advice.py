@@ -66,7 +66,8 @@ def harmed(result: SweepResult) -> list[str]:
             where = "every cell"
         sentences.append(f"There was {found.text()}." + (f" Affected: {where}." if len(names) > 1 and cells else ""))
     if found.unchecked:
-        sentences.append(f"In {found.unchecked:,} of {plural(found.trials, 'trial')} {UNCHECKED}.")
+        some = f" in {found.unchecked:,} of {plural(found.trials, 'trial')}" * (found.unchecked < found.trials)
+        sentences.append(f"{UNCHECKED.capitalize()}{some}.")
     return sentences
 
 
@@ -110,4 +111,4 @@ def _best(result: SweepResult) -> str:
     sentence += f" Its {kind} is {text(best.estimate)}{bounds} over {plural(best.n, 'trial')}, {world(runtime)}."
     point = result.description.points[names.index(str(ranked.best))]
     lost = Harmed.of(row.result for row in result.rows if row.point == point).text()
-    return f"{sentence} That cell did {lost}." if lost else sentence
+    return f"{sentence} The best cell did {lost}." if lost else sentence

@@ -112,6 +112,8 @@ def _with_interval(values: Sequence[float]) -> Cell:
     if found.n == 0 or (not found.known and found.n == 1):
         return figure_cell(found.estimate)
     low, high = (min(values), max(values)) if found.few else (found.low, found.high)
+    if math.isinf(low):
+        return figure_cell(found.estimate)
     span = seconds_text(low), seconds_text(high)
     first = span[0].split(" ")[0] if span[0].split(" ")[-1] == span[1].split(" ")[-1] else span[0]
     word = "mean and range" if found.few else f"median and {found.level:.0%} interval ({found.method})"
@@ -234,7 +236,7 @@ def _count(rows: Sequence[Row]) -> Cell:
     complete = len(rows) - failed - void
     silent = sum(row.result.unavailable_censored and row.result.trial == "complete" for row in rows)
     extra = [f"{void} void"] * bool(void) + [f"{failed} failed"] * bool(failed)
-    text = f"{complete}" + (f", {silent} not recovered" if silent else "") + (f" + {', '.join(extra)}" if extra else "")
+    text = f"{complete}" + f" ({silent} not recovered)" * bool(silent) + (f" + {', '.join(extra)}" if extra else "")
     title = f"{silent} {UNRECOVERED}, or never served" if silent else ""
     return Cell(text, complete, "number warn" if extra or silent else "number", title)
 
@@ -257,8 +259,9 @@ def _verdict(results: Sequence[Result]) -> Cell:
     found = Harmed.of(results)
     if words["unknown"] or not (found.harmful or found.unchecked):
         return cell
-    text, title = ("✓ with harm", found.text()) if found.harmful else ("safety not checked", UNCHECKED)
-    return Cell(text, 1.5, "verdict amber", f"{cell.title}; {title}")
+    if found.harmful:
+        return Cell("✓ with harm", 1.3, "verdict amber", f"{cell.title}; {found.text()}")
+    return Cell("safety not checked", 1.6, "verdict amber mild", f"{cell.title}; {UNCHECKED}")
 
 
 def _harm_column(rows: Iterable[Row]) -> list[Column]:
@@ -402,7 +405,7 @@ def _all_valid(cell: Cell, results: Sequence[Result], runtime: str) -> Cell:
     """The count of the valid trials of one world, amber unless all of them were checked and harmless."""
     found = Harmed.of(each for each in results if each.runtime == runtime and each.verdict == "valid")
     badges = ", ".join(text for text, _ in found.badges())
-    return replace(cell, text=f"{cell.text} ({badges})", look="number amber") if badges else cell
+    return replace(cell, look="number amber", title=badges) if badges else cell
 
 
 def check_matrix(result: SweepResult) -> Table | None:

@@ -185,7 +185,7 @@ def _value(number: float, metric: str) -> str:
     if math.isinf(number):
         return "beyond"  # what was observed, in half of the trials or more
     if metric.endswith("_ops_s"):
-        return f"{number:,.0f}/s"
+        return f"{number:,.0f}/s" if number >= 10 else f"{number:.3g}/s"
     return spaced(float(f"{number:.3g}")) if metric.endswith("_s") else f"{number:.4g}"
 
 

@@ -114,9 +114,11 @@ def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Fi
             lines.append(f"{chosen} cannot be told from it by these trials: {_figures(best, study)}.")
     elif undecided and not study.want:
         names = " and ".join([_named(best), *(_named(each) for each in feasible if each.name in best.alike)])
+        advised = "Any of them will do, as"
+        if any(each.harmful for each in feasible):
+            advised = "Compare their harm before you choose. The objectives alone lead to"
         lines = [
-            f"These trials cannot tell the candidates apart: {names} are alike in every objective. "
-            f"Any of them will do, as {chosen}."
+            f"These trials cannot tell the candidates apart: {names} are alike in every objective. {advised} {chosen}."
         ]
     else:
         lines = [f"Choose {chosen}: {_figures(best, study)}."]

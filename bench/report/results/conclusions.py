@@ -82,7 +82,7 @@ def answer(result: SweepResult) -> str:
 def _ranked(result: SweepResult, ranked: Ranking) -> str:
     """The ranking in words; a cell is never called the best without its harm."""
     lost = Harmed.of(row.result for row in result.rows if describe(row.point) == ranked.best).text()
-    return ranked.sentence() + (f" That cell did {lost}." if lost and not ranked.indistinguishable else "")
+    return ranked.sentence() + (f" The best cell did {lost}." if lost and not ranked.indistinguishable else "")
 
 
 def violated(result: SweepResult) -> list[str]:

@@ -148,7 +148,7 @@ def test_the_best_cell_is_not_named_without_its_harm(tmp_path: Path) -> None:
     rows = [made(nodes, seed, harm=LOST if nodes == 1 else NONE) for nodes in (1, 9) for seed in range(10)]
     result = stored(tmp_path, rows)
     for answer in (advice.answer(result), conclusions.answer(result)):
-        assert "That cell did harm in 10 of 10 trials: 320 of 580 updates lost." in answer
+        assert "The best cell did harm in 10 of 10 trials: 320 of 580 updates lost." in answer
 
 
 def test_the_page_of_a_check_has_the_harm(tmp_path: Path) -> None:

@@ -286,7 +286,7 @@ def test_trials_that_did_not_serve_again_are_counted_and_their_figures_are_beyon
     made = SweepResult(tmp_path, description(), tuple(kept))
     table = model.cell_table(made)
     shown = {column.name: cell for column, cell in zip(table.columns, table.rows[0], strict=True)}
-    assert shown["trials"].text == "3, 2 not recovered"
+    assert shown["trials"].text == "3 (2 not recovered)"
     assert "had not recovered when the load ended" in shown["trials"].title
     assert (shown["p50"].text, shown["p99"].text) == ("2.00 ms", "beyond")
     assert shown["unavailable"].text.startswith("beyond")

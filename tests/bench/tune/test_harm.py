@@ -10,7 +10,7 @@ import pytest
 from bench.checkers.harm import Harm
 from bench.report import index
 from bench.trial import Result, Trial
-from bench.tune import Choice, Constraint, TuneOptions, tune
+from bench.tune import Choice, Constraint, Objective, TuneOptions, tune
 from bench.tune.outcome import StudyResult
 from bench.tune.page import finalist_table
 from bench.tune.study import FRESH
@@ -50,3 +50,10 @@ def test_harm_that_only_the_search_saw_is_reported(tmp_path: Path, monkeypatch: 
 def test_a_harm_is_a_constraint(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, metric: str) -> None:
     first = tuned(tmp_path, monkeypatch, constraints=[Constraint("harm", metric, at_most=0)]).answer[0]
     assert first.startswith("Choose speed 0.2") and "harm" not in first
+
+
+def test_candidates_that_are_alike_but_for_their_harm_will_not_all_do(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    found = tuned(tmp_path, monkeypatch, objectives=[Objective("p99", "p99_s")])
+    assert found.undecided and "Compare their harm before you choose" in found.answer[0]
