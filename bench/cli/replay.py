@@ -34,7 +34,7 @@ Examples:
 
 @verb("replay", HELP)
 @click.argument("run")
-@option("Options", "--trial", "key", metavar="KEY", help="The trial of a sweep to replay.  [default: RUN is a single run]")
+@option("Options", "--trial", "key", metavar="KEY", help="Which trial of a sweep.  [default: RUN is a single run]")
 @option("Options", "--rerun", is_flag=True, help="Run a live trial again. Its timing differs, so nothing is compared.")
 @option("Options", "--quiet", is_flag=True, help="Print the comparison only.")
 @option("Page", "--page", type=click.Path(dir_okay=False, path_type=Path), help="Write a page that plays the run.")
