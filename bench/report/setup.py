@@ -75,7 +75,8 @@ def _faults(trial: Trial) -> str:
 def _duration(trial: Trial) -> str:
     text = f"{exact_duration(trial.duration)} of load"
     text += f", the first {exact_duration(trial.warmup)} of it not measured" if trial.warmup else ""
-    return f"{text}, then up to {exact_duration(trial.liveness)} to serve again"
+    longer = " (longer where the parameters need it)" * trial.derives_liveness
+    return f"{text}, then up to {exact_duration(trial.liveness)}{longer} to serve again"
 
 
 def _params(trial: Trial) -> str:

@@ -6,6 +6,7 @@ what the system owes at which time.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from random import Random
 from typing import Any, Literal, Protocol
@@ -30,7 +31,7 @@ MOVED = ("membership", "lose-disk")
 """Faults after which a majority of the servers need not be a majority of the members that know what was written."""
 HOPS = 4
 """Messages, one after the other, that may still follow the answer to the last client."""
-EVENTUAL = ("atomic-commitment", "broadcast", "effects")
+EVENTUAL = re.compile(r"atomic-commitment|effects|broadcast($|:.*(validity|agreement))")
 """Models that say what has to have happened by the end of a run."""
 
 SHAPES: tuple[Literal["one-way", "isolate", "bridge"], ...] = ("one-way", "isolate", "bridge")
@@ -153,7 +154,7 @@ def end_quietly(
         return False
     allowed = trial.liveness if timing is None else timing.liveness
     rest, enough = last_rest(trial, lingers_s), True
-    if timing is not None and any(name.partition(":")[0] in EVENTUAL for name in judging):
+    if timing is not None and any(map(EVENTUAL.match, judging)):
         wanted = retries_rest(trial, timing)
         rest = max(rest, min(wanted, allowed))
         enough = rest >= min(wanted, timing.server_wait)  # else what is missing may be yet to come

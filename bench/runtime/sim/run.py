@@ -128,14 +128,12 @@ class Simulation:
         if self.trial.early:
             return
         world, step = self.world, 5_000_000
+        world.run(step)
         if self.family.leader is None:
-            world.run(step)
             return
         limit = settling(self.timing)
-        while world.now < limit and not world.stopped:
+        while world.now < limit and not world.stopped and not self.marked(self.family.recovery[2]):
             world.advance(step, limit)
-            if self.marked(self.family.recovery[2]):
-                return
 
     def _start_load(self) -> None:
         if not self.trial.workload.closed:

@@ -88,7 +88,9 @@ class Server(Worker):
         self.reported = ctx.monotonic()  # after a pause, timers that are due may follow this one
         if pending := len(self.jobs) + len(self.running):
             ctx.emit(Pending(pending))
-        ctx.set_timer("report", PENDING_EVERY)
+        # An idle queue looks less often if all its times are long: the end of a run waits for those anyway.
+        idle = round(min(self.config.poll_s, self.config.visibility_s) * SECOND)
+        ctx.set_timer("report", PENDING_EVERY if pending else max(PENDING_EVERY, idle))
 
     def inspect(self) -> View:
         """See :class:`View`."""

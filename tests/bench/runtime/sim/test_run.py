@@ -63,7 +63,7 @@ def test_a_protocol_that_is_safe_because_it_stopped_is_found(rate: float | None)
     record, _ = run(family_of(Echo, Stuck), workload=Workload(clients=2, rate=rate))
     word, reason = verdict(record, "liveness")
     assert word == "invalid"
-    assert reason == "2 of 2 clients were not served within 0.3 s although every node was up and connected"
+    assert reason.startswith("2 of 2 clients were not served within 0.3 s although every node was up and connected; ")
 
 
 class Caller(Prompt):
