@@ -258,5 +258,7 @@ def verdict_line(result: Result) -> Text:
             return Text.assemble(word, ": too little was acknowledged for anything to come out wrong")
         if "effects.pending" in result.figures:
             return Text.assemble(word, ": effects were pending when the run ended; a longer --liveness waits for them")
+        if undecided == "atomic-commitment" and not result.spec.derives_liveness:
+            return Text.assemble(word, ": transactions were in doubt when the run ended; a longer --liveness waits")
         return Text.assemble(word, f": {undecided} could not be decided; a larger --check-budget may")
     return word
