@@ -24,21 +24,20 @@ from .params import build_configs, largest
 
 Meaning = Literal["operation", "answer", "retries", "session", "work", "expiry", "interval"]
 
-NAMES: tuple[tuple[Meaning, re.Pattern[str]], ...] = tuple(
-    (meaning, re.compile(f"({names})_s"))
-    for meaning, names in (
-        ("operation", "operation_timeout|lock_wait"),
-        ("answer", "answer|attempt"),
-        ("retries", "backoff_max"),
-        ("session", "session"),
-        ("expiry", r".*(timeout|ttl|deadline|lease|term|expiry|visibility|patience)"),
-        ("expiry", r"vote|idle|lock|abandoned|failover|recovery"),
-        ("interval", r".*(retry|backoff|again|poll|period|interval|heartbeat|renew|every|entropy|delay|quiet|grace).*"),
-        ("interval", r"ping|extend|settle|stable|takeover|rejoin|report|cancel|worry|eta|alpha|floor|cap|act|lag"),
-        ("interval", r"stability|retransmit|speculate|flush|join_at|pause|first_gap|max_offset|grain|scan"),
-    )
+NAMES: tuple[tuple[Meaning, str], ...] = (
+    ("operation", "operation_timeout|lock_wait"),
+    ("answer", "answer|attempt"),
+    ("retries", "backoff_max"),
+    ("session", "session"),
+    ("expiry", r".*(timeout|ttl|deadline|lease|term|expiry|visibility|patience)"),
+    ("expiry", r"vote|idle|lock|abandoned|failover|recovery"),
+    ("interval", r".*(retry|backoff|again|poll|period|interval|heartbeat|renew|every|entropy|delay|quiet|grace).*"),
+    ("interval", r"ping|extend|settle|stable|takeover|rejoin|report|cancel|worry|eta|alpha|floor|cap|act|lag"),
+    ("interval", r"stability|retransmit|speculate|flush|join_at|pause|first_gap|max_offset|grain|scan"),
 )
-"""``operation``: after which a client gives an operation up. ``answer``: after which it repeats one step of it.
+"""Patterns of names, without their ``_s``; the first that matches counts.
+
+``operation``: after which a client gives an operation up. ``answer``: after which it repeats one step of it.
 ``retries``: the longest wait of a client that gives up after a number of tries.
 ``session``: after which a client that is not heard loses its session.
 ``expiry``: after which something is taken for dead or lost. ``interval``: between repetitions, or before a start.
@@ -83,7 +82,7 @@ def meaning_of(name: str) -> Meaning:
     >>> [meaning_of(name) for name in ("operation_timeout_s", "lock_ttl_s", "retry_cap_s", "render_s")]
     ['operation', 'expiry', 'interval', 'work']
     """
-    return next((meaning for meaning, names in NAMES if names.fullmatch(name)), "work")
+    return next((meaning for meaning, names in NAMES if re.fullmatch(f"({names})_s", name)), "work")
 
 
 def durations(trial: Trial, family: Family, params: Mapping[str, Any]) -> list[Duration]:

@@ -179,4 +179,4 @@ def rounded_up(seconds: float) -> float:
     if seconds <= 0:
         return 0.0
     digits = 1 - math.floor(math.log10(seconds))
-    return round(math.ceil(round(seconds * 10**digits, 6)) / 10**digits, digits)
+    return round(math.ceil(round(seconds * 10.0**digits, 6)) / 10.0**digits, digits)

@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import re
 from random import Random
 from typing import Any
 
 import msgspec
 import pytest
 
+from bench.errors import UsageError
 from bench.network.latency import Constant, Lognormal
 from bench.network.spec import Network
+from bench.python import make_trial
 from bench.run import run_trial
 from bench.trial import Result, Trial
 from bench.trial.params import build_configs
@@ -81,3 +84,25 @@ def test_a_thousand_times_slower_is_as_valid(name: str) -> None:
 def test_a_thousand_times_slower_is_as_valid_for_every_protocol(name: str, kind: str) -> None:
     for seed in range(1 + max(3, len(load(name).variants))):
         check_scaled(name, kind, seed)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", MODULES)
+def test_any_one_parameter_may_be_long(name: str) -> None:
+    for key, value in in_seconds(name, {}).items():
+        param = {key: "15s..30s" if isinstance(value, tuple) else "60s"}
+        try:
+            trial = make_trial(name, param=param, rate=10, duration=3, clients=3, latency="1ms")
+        except UsageError:
+            continue  # it must stay below another parameter
+        assert faults_of(run_trial(trial)[0]) == [], key
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", MODULES)
+def test_on_a_slow_network_only_a_timeout_of_servers_fails_and_it_is_named(name: str) -> None:
+    options: dict[str, Any] = {"latency": "300ms", "rate": 5, "duration": 5, "clients": 3}
+    for fault in faults_of(run_trial(make_trial(name, **options))[0]):
+        advice = re.findall(r"--param (\S+)", fault)
+        assert advice and {each.partition("=")[0] for each in advice} <= set(load(name).server_config.__struct_fields__)
+        assert faults_of(run_trial(make_trial(name, param=advice, **options))[0]) == []

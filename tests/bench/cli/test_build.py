@@ -15,7 +15,9 @@ from bench.workload.spec import PRESETS
 
 MS = 1_000_000
 SECOND = 1000 * MS
-NOT_OF_THE_TRIAL = ("others", "json_to", "no_store", "quiet", "address", "baseline", "tolerate", "force", "shrink")
+NOT_OF_THE_TRIAL = (
+    "others", "json_to", "no_store", "quiet", "address", "baseline", "tolerate", "force", "shrink", "fail_on_harm",
+)  # fmt: skip
 
 
 def options_of(command):

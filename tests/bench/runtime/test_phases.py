@@ -38,6 +38,9 @@ class Ground:
     def unserved(self) -> int:
         return 3 if self.parted else 0
 
+    def read_back(self, order: Any) -> str:
+        return "answers"
+
     def settle_opinions(self) -> None:
         raise AssertionError("raft has none")
 

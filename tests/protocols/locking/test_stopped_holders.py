@@ -10,6 +10,7 @@ import pytest
 from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
 from bench.network.spec import Network
+from bench.python import make_trial
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.workload.spec import Workload
@@ -59,6 +60,13 @@ def violations(case: str, stop: str, seed: int) -> list[str]:
 @pytest.mark.parametrize("case", ["setnx-renewed", "redlock", "kubelease"])
 def test_a_stopped_holder_is_no_violation(case: str, stop: str) -> None:
     assert [found for seed in range(4) for found in violations(case, stop, seed)] == []
+
+
+def test_a_pause_that_ends_within_a_stall_does_not_put_the_release_before_the_grant() -> None:
+    faults = ("stall c1 at 15ms for 700ms", "pause c1 at 30ms for 10ms")
+    params = EXCLUSIVE | {"ttl_s": 5.0}
+    run = run_trial(make_trial("setnx", clients=2, keys=1, duration=2, latency="10ms", param=params, fault=faults))[0]
+    assert run.checks["mutual-exclusion"] == "valid"
 
 
 @pytest.mark.long

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager
 from pathlib import Path
-from time import monotonic_ns
+from time import monotonic_ns, sleep
 from types import SimpleNamespace
 from typing import Any, ClassVar
 
@@ -20,6 +20,7 @@ from bench.runtime.ray.node.stage import Stage
 from bench.runtime.ray.node.storage import read_notes
 from bench.runtime.ray.orders import Address, Conditions, Event, LinkTrouble, NodeTrouble, Peers, Plan
 from bench.trial import Trial
+from protocols.events import Granted
 from protocols.node import Context, Durable, Fenced, Node, on, on_disconnect, on_event, on_timer
 
 
@@ -260,6 +261,21 @@ def test_what_a_root_emits_is_on_file_at_once_and_outlives_its_node(tmp_path: Pa
         assert (one.name, one.fields, two.fields) == ("Odd", {"number": 1}, {"number": 3})
         assert strange.name == "dict" and "1180591620717411303424" in strange.fields["value"]
         assert before <= one.at <= strange.at <= two.at <= monotonic_ns()
+
+    run(scenario, tmp_path)
+
+
+def test_a_pause_between_a_grant_and_its_record_does_not_lengthen_the_hold(tmp_path: Path) -> None:
+    async def scenario(both: Pair) -> None:
+        local, stage = both.local("n2"), both.stage_of("n2")
+        local.engine.monotonic()
+        read = monotonic_ns()
+        sleep(0.02)  # as by SIGSTOP, in the middle of a turn
+        local.engine.emit(Granted("k0", 1, waited=0, lasts=10_000_000))
+        stage._release(local, local.engine)
+        (note,) = local.report().emitted
+        assert note.at - note.fields["waited"] <= read
+        assert note.at + note.fields["lasts"] <= read + 10_000_000
 
     run(scenario, tmp_path)
 
