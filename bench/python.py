@@ -54,9 +54,13 @@ class Run:
         return flat(self.result)
 
     def __str__(self) -> str:
+        from .trial.promises import caveat
+
         result = self.result
         p99 = "-" if result.latency_s.p99 is None else f"{result.latency_s.p99 * 1e3:.3g} ms"
         how = result.verdict if result.trial == "complete" else f"void: {result.void_reason}"
+        if result.verdict == "valid":
+            how += caveat(result.harm, result.harm_reason, result.checks)
         who = f"{result.protocol}, {plural(result.nodes, 'node')}"
         return f"{who}: {result.throughput_ops_s:,.0f} operations/s, p99 {p99}, {how}"
 

@@ -57,8 +57,9 @@ def run_beside(names: Sequence[str], given: dict[str, Any], output: Output) -> i
         if output.store:
             result, _ = keep(result, record.history, None, record)
         results.append((result, writes_again(record.history, (fault.start for fault in result.faults))))
-    out = console()
-    out.print(_table(results))
+    out, table = console(), _table(results)
+    out.width = max(out.width, out.measure(table, options=out.options.update_width(1000)).maximum)  # cut no verdict off
+    out.print(table)
     for result, _ in results:
         for violation in result.violations:
             out.print(f"{result.protocol}: {violation.name}: {violation.reason}", markup=False)

@@ -242,8 +242,8 @@ def void_reason(
     server suspected another, of a protocol that detects failures (:func:`bench.runtime.opinions.vacuous`); the load
     fell short of what was asked (:func:`shortfall`).
 
-    A system that did not serve again, or never did, is no reason: if its trials were left out, only those that it
-    survived would remain. They are complete, and their outage lasts until the end of the window.
+    A system that had not recovered when the load ended, or never served, is no reason: if its trials were left out,
+    only those that it survived would remain. They are complete, and their outage lasts at least until that end.
     """
     if record.bound_by_generator and not trial.workload.closed:
         return f"the load generator was the bottleneck: {record.bound_by_generator}"

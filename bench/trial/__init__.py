@@ -179,8 +179,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             ``unavailable_resolution_s``.
         unavailable_resolution_s: what the longest gap exceeds by chance in one trial of twenty at that rate: an outage
             in which it was shorter is not seen. None where there was no rate.
-        unavailable_censored: the system did not serve again before the window ended, or never did: ``unavailable_s``
-            is what was seen of the outage (all of the window, if nothing was acknowledged in it), a lower bound.
+        unavailable_censored: the system had not recovered when the load ended, and the liveness phase does not show
+            when it would have: ``unavailable_s`` is what was seen of the outage, a lower bound.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
         recoveries: what each fault did, in their order.
         steady_s: from the start of the load, before the first fault, until response times were steady (MSER-5); None
