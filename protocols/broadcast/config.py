@@ -6,6 +6,8 @@ from typing import Literal
 
 import msgspec
 
+from ..consensus.raft import RaftConfig
+
 PROMPT_S = 0.25
 """Seconds within which a lost message has to be retransmitted for the end of a run to show whether all delivered it."""
 
@@ -25,6 +27,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         retransmit_s: seconds after which a message is sent again to a member whose acknowledgement lacks it.
         max_buffer: messages in a member's buffer at which it refuses to broadcast more.
         snapshot_entries: (consensus) stable entries of Raft's log after which it is compacted.
+        election_timeout_s: (consensus) range in seconds from which a member draws how long it waits for Raft's leader.
     """
 
     order: Literal["fifo", "causal", "sequencer", "timestamps", "consensus"] = "causal"
@@ -32,11 +35,13 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     retransmit_s: float = 0.1
     max_buffer: int = 100_000
     snapshot_entries: int = 1000
+    election_timeout_s: tuple[float, float] = (0.15, 0.3)
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         _check_seconds("stability_s", self.stability_s)
         _check_seconds("retransmit_s", self.retransmit_s)
+        RaftConfig(election_timeout_s=self.election_timeout_s).validate(nodes)
         for name in ("max_buffer", "snapshot_entries"):
             if getattr(self, name) < 1:
                 raise ValueError(f"{name} {getattr(self, name)} is out of range: at least 1")

@@ -66,7 +66,8 @@ class Consensus(Fifo):
         self.term = 0  # the last in which this member led
         self.appended: dict[str, int] = {}  # of each sender, the last message appended in that term
         self.checkpoint = 0, buffer.vector  # an index of the log, and what was delivered by then
-        self.log = Log(RaftConfig(snapshot_entries=config.snapshot_entries, snapshot_trailing=0))
+        timeout, entries = config.election_timeout_s, config.snapshot_entries
+        self.log = Log(RaftConfig(election_timeout_s=timeout, snapshot_entries=entries, snapshot_trailing=0))
         self.scope = ctx.child("log", self.log)
 
     @property

@@ -79,6 +79,12 @@ def test_a_thousand_times_slower_is_as_valid(name: str) -> None:
     check_scaled(name, load(name).kind, 0)
 
 
+def test_the_log_under_a_broadcast_scales_too() -> None:
+    seed = 1 + [each["order"] for each in load("broadcast").variants].index("consensus")
+    assert "election_timeout_s" in scaled("broadcast", "broadcast", seed).params
+    check_scaled("broadcast", "broadcast", seed)
+
+
 @pytest.mark.long
 @pytest.mark.parametrize(("name", "kind"), SERVED)
 def test_a_thousand_times_slower_is_as_valid_for_every_protocol(name: str, kind: str) -> None:
