@@ -117,7 +117,7 @@ _MODELS = (
             ("mutual-exclusion", "events: no two nodes hold a lock at a time, and its tokens grow"),
             ("coordination", "events: one leader or writer, barriers hold, watches in order; or :exclusion ..."),
             ("fencing", "events: no resource accepts an older token after a newer one"),
-            ("effects", "events: each request took effect once; or :at-least-once, :at-most-once, :order, :within=60s"),
+            ("effects", "events: each request took effect exactly once; or :at-least-once, :order, :within=60s ..."),
         )
     ),
     Model("none", "nothing is asked", "", "either"),

@@ -103,9 +103,14 @@ class StoredRun:
     def recheck(self, budget_s: float) -> Rechecked:
         """Judge it by what its protocol promises."""
         assert self.family is not None
-        by_model = {model: self._judged(model, budget_s) for model in claims.promised(self.trial, self.family)}
-        void = "" if self.observed is None else self.observed.void_reason
-        unproven = void or vacuous(self.history, self.family, self.trial.workload) or ""
+        models = claims.promised(self.trial, self.family)
+        if self.observed is not None and not (self.folder / STORED).is_file():  # then the record has to speak for them
+            models = tuple(model for model in models if model_named(model).kind != "events")
+        by_model = {model: self._judged(model, budget_s) for model in models}
+        if self.observed is None:
+            unproven = vacuous(self.history, self.family, self.trial.workload) or ""
+        else:
+            unproven = self.observed.void_reason
         return Rechecked(by_model, self.recorded_beside(Rechecked(by_model).verdicts), unproven)
 
     def recorded_beside(self, verdicts: list[Verdict]) -> list[Verdict]:

@@ -40,7 +40,8 @@ def observed(result: Result) -> Observed:
     checks = [
         Verdict(name=name, verdict=merge([word]), reason=reasons.get(name, "")) for name, word in result.checks.items()
     ]
-    return Observed(checks, result.void_reason or "")
+    idle = result.verdict == "unknown" and all(word == "valid" for word in result.checks.values())
+    return Observed(checks, result.void_reason or "too little was acknowledged for anything to come out wrong" * idle)
 
 
 def check_writable(path: Path) -> None:

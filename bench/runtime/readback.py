@@ -34,8 +34,11 @@ class Reader(Protocol):
 
 
 def comes_first(trial: Trial, family: Family) -> bool:
-    """Whether the final read comes before the probes of the liveness phase, which would overwrite what it looks for."""
-    return kind_of(trial.workload, family).overwrites
+    """Whether the final read comes before the probes of the liveness phase, which would overwrite what it looks for.
+
+    Not after a script: a stored scenario may depend on the timing of the probes.
+    """
+    return kind_of(trial.workload, family).overwrites and not trial.workload.script
 
 
 def read_back(world: Reader, trial: Trial, family: Family) -> bool:

@@ -314,6 +314,10 @@ class Simulation:
         if (final := final_read(self.load, order.copies)) is None:
             return "answers"
         self._probe(self.world.now + order.limit, final)
+        # A read that is stuck keeps retrying, and a run that does not end quietly cannot show what it is stuck on.
+        until = self.world.now + order.limit
+        while self._probes and self.world.now < until and not self.stopped:
+            self.rest(max(20_000_000, order.limit // 500))
         return final.seen(order, kind_of(self.trial.workload, self.family), self.trial.duration)
 
     def _probe(self, deadline: int, final: FinalRead | None) -> int:

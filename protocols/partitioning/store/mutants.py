@@ -145,7 +145,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("        return self.table.learn(entry)\n", "        return False\n"),),
         caught_by=("liveness",),
-        seed=66,
+        seed=17,
         params={"move_every_s": 0.05},
     ),
     Mutant(

@@ -153,7 +153,7 @@ def test_nothing_that_was_acknowledged_proves_nothing(tmp_path: Path, model: str
         "set": "add", "set-full": "add", "set-final": "add", "counter": "add", "counter-bounds": "add",
         "log": "produce", "log-at-least-once": "produce",
         "queue": "enqueue", "unordered-queue": "enqueue", "stack": "push", "mutex": "acquire", "unique-ids": "generate",
-        "bank": "transfer", "query": "put", "query-complete": "put", "shop": "supply",
+        "bank": "transfer", "query": "put", "query-complete": "put", "shop": "supply", "no-lost-updates": "update",
     }  # fmt: skip
     function = functions.get(model, "txn" if MODELS[model].takes != "operations" or "multi" in model else "write")
     value = {"txn": "[[:w 1 1]]", "supply": '[1 "stock1" 1]'}.get(

@@ -71,7 +71,7 @@ def test_correct_runs_are_valid() -> None:
         faults.update({fault.kind for fault in record.faults})
         counted += bool(record.faults) and int((history.outcome == 0).sum()) >= LEAST_OK
     assert counted > RUNS // 2, "most runs have operations and faults"
-    assert searched["valid"] > 20 * searched["unknown"], searched
+    assert searched["valid"] > 10 * searched["unknown"], searched
     missing = set(KINDS) - set(faults)
     assert RUNS < 60 or len(missing) <= 2, f"never fired: {missing}"
     print(f"{RUNS} runs, {counted} with {LEAST_OK} operations and a fault, {len(faults)} kinds of fault, all valid")

@@ -68,7 +68,7 @@ def test_it_is_kept(bench, runs, tmp_path):
     (folder,) = (tmp_path / "runs").iterdir()
     assert f"kept in        runs/{folder.name}" in done.stdout
     assert "-raft-" in folder.name
-    assert sorted(file.name for file in folder.iterdir()) == ["history.parquet", "result.json", "trial.json"]
+    assert {file.name for file in folder.iterdir()} == {"checks.json", "history.parquet", "result.json", "trial.json"}
     assert json.loads((folder / "result.json").read_text())["history"] == "history.parquet"
     bench("run", "raft")
     assert len(list((tmp_path / "runs").iterdir())) == 2, "the same trial in the same second is kept beside it"
@@ -152,7 +152,7 @@ def test_what_is_beyond_what_was_observed_is_said_in_words(bench, runs):
         "p50 1ms  p90 2ms; p99, p99.9, max beyond what was observed (4.30% of the operations were not acknowledged)"
         in shown
     )
-    assert "350ms, and not over when the load ended (resolution 12ms)" in shown
+    assert "350ms or more: it had not recovered when the load ended (resolution 12ms)" in shown
     runs.answer = lambda trial: outcome_of(trial, latency_s=Latency(censored=1.0))
     assert "p50, p90, p99, p99.9, max beyond what was observed (100.00%" in bench("run", "raft", "--no-store").stdout
 

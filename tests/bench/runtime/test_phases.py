@@ -41,6 +41,10 @@ class Ground:
     def read_back(self, order: Any) -> str:
         return "answers"
 
+    def read_back(self, order: object) -> str:
+        assert not self.parted
+        return "answers"
+
     def settle_opinions(self) -> None:
         raise AssertionError("raft has none")
 

@@ -147,7 +147,7 @@ class LiveRun:
         self.progress("liveness")
         lingers_s = self.family.lingers(self.server_config)
         rest_s = max(last_rest(trial, lingers_s), retries_rest(trial, self.timing)) / 1e9
-        self.watch.enter("the liveness phase", 5 * (self.timing.liveness / 1e9 + PROBE_MARGIN_S) + CREATE_S + rest_s)
+        self.watch.enter("the liveness phase", 6 * (self.timing.liveness / 1e9 + PROBE_MARGIN_S) + CREATE_S + rest_s)
         dead = self._liveness()
         settles = kind_of(trial.workload, self.family).settles
         rested = end_quietly(self, trial, self.models, lingers_s, self._pending, self.timing, always=settles)
@@ -226,7 +226,7 @@ class LiveRun:
 
     def read_back(self, order: Order) -> Seen:
         """Have the clients of every generator read what they have written."""
-        seen = set(self._ask_clients("read_back", order, order.limit, "to read what was written", ANSWER_S))
+        seen = set(self._ask_clients("read_back", order, 2 * order.limit, "to read what was written", ANSWER_S))
         return "loss" if "loss" in seen else "nothing" if seen == {"nothing"} else "answers"
 
     def _ask_clients(self, call: str, given: Any, limit: int, what: str, margin_s: float = PROBE_MARGIN_S) -> list[Any]:

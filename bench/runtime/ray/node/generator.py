@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from array import array
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from pathlib import Path
 from time import process_time_ns
 from typing import Any
@@ -192,6 +193,12 @@ class Generator:
         if (final := final_read(self.load, order.copies)) is None:
             return "answers"
         await self._probe(order.limit, final)
+        # A read that is stuck keeps retrying, and a run that does not end quietly cannot show what it is stuck on.
+        with suppress(TimeoutError):
+            async with asyncio.timeout(order.limit / 1e9):
+                while self._probes:
+                    self._served.clear()
+                    await self._served.wait()
         return final.seen(order, self._kind, self._duration)
 
     async def _probe(self, limit: int, final: FinalRead | None) -> list[str]:

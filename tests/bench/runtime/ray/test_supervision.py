@@ -314,7 +314,7 @@ def test_another_thread_than_the_main_one_is_set_free_too(
     thread.start()
     thread.join(20)
     assert not thread.is_alive()
-    assert [str(error) for error in errors] == ["the trial was stuck: the liveness phase took longer than 4 s"]
+    assert [str(error) for error in errors] == ["the trial was stuck: the liveness phase took longer than 5.8 s"]
     assert type(errors[0]) is HarnessError
 
 
