@@ -31,6 +31,7 @@ VERBS: dict[str, tuple[str, str]] = {
     "replay": ("replay", "Run a recorded simulated trial again and compare."),
     "shrink": ("shrink", "Make a failing run small, as a script."),
     "explore": ("explore", "Every behaviour of a small cluster, up to bounds."),
+    "coverage": ("coverage", "Branch coverage and mutation testing of a protocol."),
     "measure": ("measure", "Measure your own network, stalls and disks."),
     "floor": ("floor", "Measure what this machine does without a protocol."),
 }

@@ -44,6 +44,7 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
         counts: whether the run was rich enough to count: operations, a fault, a change of leader.
         marks: how often each mark was made (coverage).
         faults: how often each kind of fault fired.
+        crashes: the first exceptions that handlers raised, if any.
     """
 
     seed: int
@@ -55,6 +56,7 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
     ok: int
     marks: dict[str, int]
     faults: dict[str, int]
+    crashes: str = ""
 
     @property
     def verdict(self) -> str:
@@ -80,6 +82,7 @@ def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = Fal
         ok=result.operations.ok,
         marks=dict(result.coverage),
         faults=dict(Counter(fault.kind for fault in record.faults)),
+        crashes=next((each.reason for each in result.violations if each.name == "no_handler_crash"), ""),
     )
 
 

@@ -72,6 +72,34 @@ class _Finder(importlib.abc.MetaPathFinder):
         return spec
 
 
+class _Substitute(importlib.abc.MetaPathFinder):
+    """Finds one module under its real name, edited."""
+
+    def __init__(self, module: str, loader: _Loader) -> None:
+        self.module = module
+        self.loader = loader
+
+    def find_spec(self, name: str, path: object = None, target: object = None) -> ModuleSpec | None:
+        if name != self.module:
+            return None
+        file = self.loader.path
+        folders = [str(file.parent)] if file.name == "__init__.py" else None
+        return importlib.util.spec_from_file_location(
+            name, file, loader=self.loader, submodule_search_locations=folders
+        )
+
+
+def edit_on_import(module: str, path: Path, edits: Sequence[tuple[str, str]]) -> None:
+    """Make this process import a module with the edits, for good. Unlike a mutant, it may be outside the family.
+
+    Raises:
+        MutationError: the module is imported already, so the edits would have no effect.
+    """
+    if module in sys.modules:
+        raise MutationError(f"{module} cannot be edited: it is imported already")
+    sys.meta_path.insert(0, _Substitute(module, _Loader(path, edits)))
+
+
 def mutate(source: str, edits: Sequence[tuple[str, str]], where: str = "source") -> str:
     """Apply the edits.
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shutil
 import subprocess
@@ -65,6 +66,25 @@ def test_its_mutants_are_found_and_shrunk(run: Run) -> None:
     assert done.returncode == 1, done.stdout + done.stderr
     assert "linearizable" in done.stdout
     assert "became 1 fault, 2 operations" in done.stdout
+
+
+def test_its_coverage_is_measured_and_a_survivor_can_be_argued_harmless(run: Run, installed: Path) -> None:
+    small = ("coverage", "mychain", "--seeds", "1", "--mistake-seeds", "1", "--sample", "1", "--jobs", "1")
+    done = run(*small, "--json", "-")
+    assert done.returncode == 0, done.stdout + done.stderr
+    (found,) = json.loads(done.stdout)["protocols"]
+    assert {each["file"] for each in found["branches"]["unreached"]} == {"mychain/nodes.py"}
+    (tried,) = found["mistakes"]
+    assert (tried["result"], found["score"]["harmless"]) == ("survived", 0)
+    arguments = installed / "mychain" / "harmless.toml"
+    arguments.write_text(
+        f'{tried["mistake"]["id"]} = "a text that only this test reads"\ngone = "of code that is no more"'
+    )
+    again = run(*small)
+    arguments.unlink()
+    assert "survived, argued harmless" in again.stdout
+    assert "match no mistake and are ignored: gone" in again.stdout
+    assert again.stdout.splitlines()[-1].split()[-4:] == ["1", "1", "0.0%", "-"]
 
 
 def test_it_can_be_explored(run: Run) -> None:
