@@ -68,8 +68,10 @@ def test_its_mutants_are_found_and_shrunk(run: Run) -> None:
     assert "became 1 fault, 2 operations" in done.stdout
 
 
+@pytest.mark.long
 def test_its_coverage_is_measured_and_a_survivor_can_be_argued_harmless(run: Run, installed: Path) -> None:
-    small = ("coverage", "mychain", "--seeds", "1", "--mistake-seeds", "1", "--sample", "1", "--jobs", "1")
+    # The mistake drops `if self.amnesiac`, which matters only after the loss of a disk.
+    small = ("coverage", "mychain", "--seeds", "1", "--mistake-seeds", "1", "--mistake", "dropped-guard-44daa7a9")
     done = run(*small, "--json", "-")
     assert done.returncode == 0, done.stdout + done.stderr
     (found,) = json.loads(done.stdout)["protocols"]

@@ -17,7 +17,7 @@ REAL = ""
 """In place of a mistake's id: the protocol as it is."""
 
 Ending = Literal["valid", "unknown", "check", "crash", "hang"]
-"""How a trial ended. ``check``: a check found a violation. ``crash``: only an exception shows that something is wrong.
+"""How a trial ended. ``check``: a check found a violation. ``crash``: an exception was raised.
 ``hang``: it exceeded its limit of time or memory."""
 
 

@@ -27,9 +27,6 @@ MEMORY = 2**30
 """Bytes of address space that trials may take beyond what the process has at its start."""
 CHECKING_S = 300
 """Seconds beyond a trial's limit after which the process is killed wherever it is. Checkers stop well before."""
-CRASH = "no_handler_crash"
-AFTER_A_CRASH = frozenset({CRASH, "liveness", "convergence"})
-"""A node whose handler raised an exception stays down, so these checks then fail without having seen anything else."""
 
 
 class Task(msgspec.Struct, frozen=True, kw_only=True):
@@ -77,11 +74,11 @@ def _trial(protocol: str, seed: int, limit_s: float, memory: int) -> tuple[Endin
         signal.setitimer(signal.ITIMER_PROF, 0)
     if not outcome.failed:
         return ("unknown" if outcome.unknown else "valid"), outcome.unknown, ""
-    if CRASH not in outcome.failed or not AFTER_A_CRASH.issuperset(outcome.failed):
+    if not outcome.crashes:  # after a crash, any other failed check may be only its consequence
         return "check", outcome.failed, outcome.reason
     if "MemoryError" in outcome.crashes:
         return "hang", (), out_of_memory
-    return "crash", (CRASH,), outcome.crashes
+    return "crash", outcome.failed, outcome.crashes
 
 
 def main() -> None:
