@@ -76,8 +76,9 @@ class Holder(Node):
     def start(self, ctx: Context, durable: Durable) -> None:
         """It remembers nothing: what it held stays locked until it runs out."""
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
-        self.session = f"{ctx.id}.{ctx.rng.getrandbits(64):016x}"
-        self.number = 0
+        drawn = ctx.rng.getrandbits(64)
+        self.session = f"{ctx.id}.{drawn:016x}"
+        self.number = drawn >> 16  # an answer to an earlier incarnation must not match an attempt of this one
         self.tasks: dict[str, Task] = {}
         self.waiting: dict[str, deque[Task]] = {}
         self.inspections: dict[int, tuple[str, int]] = {}  # operation -> lock, deadline

@@ -17,6 +17,7 @@ from bench.hunt.campaign import Outcome, judge
 from protocols.registry import MODULES, load
 from tests.effort import OVER_CONSENSUS
 from tests.protocols.locking.test_services import MISTAKES
+from tests.protocols.test_restarts import RESTARTED
 from tests.protocols.transactions.test_mistakes import ROUGHLY
 
 FIRST = 2
@@ -85,6 +86,7 @@ BY_HAND = {
     ),
     **dict.fromkeys(MISTAKES, "test_services.test_a_schedule_catches_it_and_passes_the_real_recipe"),
     **dict.fromkeys(ROUGHLY, "test_mistakes.test_a_rough_trial_catches_it_and_passes_the_real_protocol"),
+    **dict.fromkeys(RESTARTED, "test_restarts.test_restarts_catch_it_and_pass_the_real_protocol"),
 }
 """Mistakes too rare for a search, or caught sooner by trials of their own, and the test that shows each."""
 
@@ -96,4 +98,5 @@ def test_only_these_mistakes_need_scenarios() -> None:
         file, test = shown.split(".")
         subject = MODULES[protocol].split(".")[1]
         folder = f"consensus.{protocol}" if subject == "consensus" else subject
-        assert callable(getattr(importlib.import_module(f"tests.protocols.{folder}.{file}"), test))
+        module = file if file == "test_restarts" else f"{folder}.{file}"
+        assert callable(getattr(importlib.import_module(f"tests.protocols.{module}"), test))

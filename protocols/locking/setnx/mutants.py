@@ -101,4 +101,21 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("mutual-exclusion",),
         params={"clock": "monotonic", "keeps": "tokens", "quiet_s": 0.0, "ttl_s": 0.3, "work_s": 0.05},
     ),
+    Mutant(
+        name="numbers-reused",
+        why="A restarted client numbers its attempts from 0 again, and takes a late answer for that to a new attempt.",
+        file="client",
+        edits=(
+            (
+                "    def owner(",
+                "    def start(self, ctx, durable):\n"
+                "        super().start(ctx, durable)\n"
+                "        self.number = 0\n\n"
+                "    def owner(",
+            ),
+        ),
+        caught_by=("no-lost-updates",),
+        seed=0,
+        params={"fence": True},
+    ),
 )

@@ -78,8 +78,9 @@ class Client(Node):
     def start(self, ctx: Context, durable: Durable) -> None:
         """It remembers nothing: what it leaves locked, others end."""
         self.groups: dict[int, tuple[Context, Any]] = {}
-        self.session = f"{ctx.id}.{ctx.rng.getrandbits(64):016x}"
-        self.number = 0
+        drawn = ctx.rng.getrandbits(64)
+        self.session = f"{ctx.id}.{drawn:016x}"
+        self.number = drawn >> 16  # an answer to an earlier incarnation must not match a request of this one
         self.running: dict[int, Running] = {}
         self.asked: dict[int, Question] = {}
         self.met: dict[tuple[int, str], int] = {}  # a group and a transaction that was in the way there -> since when

@@ -23,4 +23,12 @@ MUTANTS: tuple[Mutant, ...] = (
         seed=0,
         params={"abandoned_s": 0.02, "groups": 3},
     ),
+    Mutant(
+        name="numbers-reused",
+        why="A restarted client numbers its requests from 0 again, and takes a late answer for that to a new request.",
+        file="client",
+        edits=(("self.number = drawn >> 16", "self.number = 0"),),
+        caught_by=("list-append", "no_handler_crash"),
+        seed=0,
+    ),
 )
