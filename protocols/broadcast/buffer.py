@@ -7,6 +7,7 @@ may be down. Every order here includes FIFO, so a count for each sender says wha
 from __future__ import annotations
 
 from collections.abc import Iterator
+from itertools import islice, takewhile
 
 import msgspec
 
@@ -15,7 +16,30 @@ from ..node import Context, Durable
 from .messages import Message
 
 WINDOW = 64
-"""Messages of each sender in one retransmission, at most."""
+"""Messages of each sender in a first retransmission, at most. Later ones grow while the receiver makes progress."""
+
+
+class Repair(msgspec.Struct):
+    """The retransmissions of one sender's messages to one member.
+
+    Attributes:
+        after, last: the previous one had the messages above ``after``, up to ``last``.
+        window: the most messages in the next one.
+    """
+
+    after: int = 0
+    last: int = 0
+    window: int = WINDOW
+
+    def resume(self, acknowledged: int) -> None:
+        """Begin another one, twice as long as the previous one if the member has made progress since.
+
+        As in TCP's slow start, the window outgrows any rate of broadcasts. It does not grow for a member that cannot
+        deliver, which would otherwise be sent the whole buffer again and again.
+        """
+        if acknowledged > self.after:
+            self.window = max(WINDOW, 2 * (self.last - self.after))
+        self.after = self.last = acknowledged
 
 
 class Usage(msgspec.Struct):
@@ -47,6 +71,7 @@ class Buffer:
             (each.sender, each.number): each for key, each in durable.keys.items() if key.startswith("message:")
         }
         self.arrived = dict.fromkeys(self.messages, (ctx.monotonic(), ctx.turn))
+        self.repairs: dict[tuple[str, str], Repair] = {}  # by member and sender
         self.synced = 0  # the last turn that is on disk
         self.usage = Usage(peak=len(self.messages))
 
@@ -108,7 +133,12 @@ class Buffer:
     def missing_at(self, member: str, before: int) -> Iterator[Message]:
         """The next messages that a member has not acknowledged, of those that arrived here ``before`` that time."""
         for sender, count in self.acknowledged[member].items():
-            for message in self.following(sender, count):
-                if message.number > count + WINDOW or self.arrived[sender, message.number][0] > before:
-                    break
+            following = self.following(sender, count)
+            due = takewhile(lambda each: self.arrived[each.sender, each.number][0] <= before, following)
+            if (first := next(due, None)) is None:
+                continue
+            repair = self.repairs.setdefault((member, sender), Repair())
+            repair.resume(count)
+            for message in (first, *islice(due, repair.window - 1)):
+                repair.last = message.number
                 yield message

@@ -19,6 +19,8 @@ from .orders import Causal, Fifo, Sequencer, Timestamps
 ORDERS = {"fifo": Fifo, "causal": Causal, "sequencer": Sequencer, "timestamps": Timestamps, "consensus": Consensus}
 RECENT = 10_000
 """Requests that a member remembers, to drop copies that the network makes."""
+CHUNK = 1024
+"""Broadcasts in one message of a retransmission, at most."""
 
 
 class View(msgspec.Struct, frozen=True):
@@ -140,7 +142,8 @@ class Server(Node):
         if missing := tuple(self.buffer.missing_at(source, before)):
             self.retransmitted[source] = ctx.monotonic()
             ctx.mark("retransmitted")
-            ctx.send(source, Data(missing))
+            for first in range(0, len(missing), CHUNK):
+                ctx.send(source, Data(missing[first : first + CHUNK]))
 
     # --- events ------------------------------------------------------------------------------------------------------
 

@@ -79,6 +79,7 @@ BY_HAND = {
     ("pbft", "new-view-by-anybody"): "test_views.test_each_check_of_a_new_view_is_needed",
     ("pbft", "new-view-by-one-vote"): "test_views.test_each_check_of_a_new_view_is_needed",
     ("pbft", "new-view-of-forged-votes"): "test_views.test_each_check_of_a_new_view_is_needed",
+    ("broadcast", "fixed-repair-window"): "test_repair.test_a_fixed_window_leaves_a_member_behind",
     ("delivery", "epoch-not-bumped"): "test_producers.test_a_restarted_producer_needs_a_new_epoch",
     **dict.fromkeys(
         (("mvcc", name) for name in ("merged-before-checked", "far-future-accepted", "restart-keeps-values")),
