@@ -17,7 +17,7 @@ class ServiceConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
         reread: (not commutative) a balance that is not as it was read is read again, and the work done again.
         semantic_lock: an account is marked as an order's from its step to the end of the saga; others wait.
         refusals: share of the steps that are refused for a reason of their own, until the buyer has the parcel.
-        more: further compensable steps, each of a service of its own, which change nothing.
+        more: further compensable steps, each of a service of its own, which change nothing but may be refused.
         retry_s: seconds without an answer after which is asked again; each time twice as long.
         retry_cap_s: the longest of these pauses.
     """

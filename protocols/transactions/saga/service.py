@@ -223,7 +223,7 @@ class Service(Node):
     def _declines(self, ctx: Context, name: str) -> bool:
         """For a reason of its own, which only steps may have that can still be undone."""
         chance = self.config.refusals
-        return chance > 0 and name in FALLIBLE and ctx.rng.random() < chance
+        return chance > 0 and (name in FALLIBLE or name.startswith("more ")) and ctx.rng.random() < chance
 
     def _write(self, ctx: Context, job: Job, after: dict[str, int]) -> None:
         for account, amount in job.changes:
@@ -271,7 +271,7 @@ class Service(Node):
 
 
 FALLIBLE = ("open", "pay", "take", "send", "hand over")
-"""Actions that may be refused."""
+"""Actions that may be refused, besides those that the parameter ``more`` adds."""
 
 
 def _locked(job: Job) -> str:

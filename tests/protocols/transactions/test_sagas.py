@@ -98,6 +98,15 @@ def test_a_saga_survives_the_death_of_its_orchestrator() -> None:
         assert (fifth.result, fifth.completed > 500 * MS) == (ending, True)
 
 
+@pytest.mark.parametrize("name", ["saga", "choreography"])
+def test_further_steps_are_refused_as_often_as_the_others(name: str) -> None:
+    """Of 15 steps that each fail once in ten times, 0.9^15 = 21% finish; of the shop's own five it would be 59%."""
+    result, record = ran(name, orders(100, 5 * MS), refusals=0.1, more=10)
+    assert result.violations == ()
+    found = endings(record)
+    assert found["sent"] / found.total() == pytest.approx(0.21, abs=0.12)
+
+
 def test_a_table_that_cannot_be() -> None:
     for name, params, words in (
         ("saga", {"refusals": 2.0}, "refusals 2 is out of range: 0 to 1"),
