@@ -30,6 +30,7 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
             "protocols.family",
             "protocols.requests",
             "protocols.statemachine",
+            "protocols.sessions",
         ),
     ),
     "trials": (

@@ -13,6 +13,7 @@ import msgspec
 
 from ..events import Accessed
 from ..node import Context, Durable, Node, on
+from ..sessions import MAX_SESSIONS, Evicted, SessionTable
 
 
 class Look(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
@@ -36,6 +37,7 @@ class Change(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
     Attributes:
         session, number: of the change. One that comes again, or after a later one of its session, is not done.
+        stamp: the same in each try; see :mod:`protocols.sessions`.
     """
 
     lock: str
@@ -43,6 +45,7 @@ class Change(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     number: int
     token: int
     value: int
+    stamp: int = 0
 
 
 class Changed(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
@@ -86,12 +89,14 @@ class Guarded(Node):
     """A server with guarded values, which outlive any crash; its configuration says whether it checks tokens."""
 
     messages: ClassVar[Any] = Look | Change
-    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"value:": Kept, "done:": Changed})
+    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"value:": Kept, "done:": Changed, **SessionTable.STORED})
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """Find what is on disk."""
         self.values: dict[str, Kept] = _found(durable, "value:")
         self.done: dict[str, Changed] = _found(durable, "done:")
+        # A subclass may have a configuration of its own, without this parameter.
+        self.table = SessionTable(durable, getattr(self.config, "max_sessions", MAX_SESSIONS))
 
     @on(Look)
     def look(self, ctx: Context, source: str, message: Look) -> None:
@@ -111,6 +116,12 @@ class Guarded(Node):
             if message.number == before.number:
                 ctx.send(source, before)
             return
+        if self.table.forgot(name, message.stamp):
+            ctx.send(source, Evicted(message.number, self.table.latest))
+            return
+        for gone in self.table.use(ctx, name, message.stamp):
+            del self.done[gone]
+            ctx.delete("done:" + gone)
         kept = self.values.get(message.lock, NOTHING)
         accepted = not self.config.fence or message.token >= kept.token
         ctx.emit(Accessed(message.lock, message.lock, message.token, accepted, source))

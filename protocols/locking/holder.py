@@ -14,6 +14,7 @@ from ..events import Granted, Released, Renewed
 from ..node import SECOND, Context, Durable, Fail, Info, Node, Ok, Outcome, on, on_request, on_timer
 from ..partitioning.ring import natural
 from ..requests import Inspect, Update
+from ..sessions import Evicted, Stamps
 from .guarded import Change, Changed, Look, Looked, guarding
 
 
@@ -51,6 +52,7 @@ class Task(msgspec.Struct):
         tried: when the lock was asked for in this attempt.
         until: when the lock runs out, as the client reckons.
         seen: what was read under the lock.
+        stamp: of the write; see :mod:`protocols.sessions`.
     """
 
     operation: int
@@ -64,12 +66,13 @@ class Task(msgspec.Struct):
     token: int = 0
     until: int = 0
     seen: int = 0
+    stamp: int = 0
 
 
 class Holder(Node):
     """One process: of several operations on one lock it does one after the other."""
 
-    messages: ClassVar[Any] = Looked | Changed
+    messages: ClassVar[Any] = Looked | Changed | Evicted
 
     config: HolderConfig
 
@@ -79,6 +82,7 @@ class Holder(Node):
         drawn = ctx.rng.getrandbits(64)
         self.session = f"{ctx.id}.{drawn:016x}"
         self.number = drawn >> 16  # an answer to an earlier incarnation must not match an attempt of this one
+        self.stamps = Stamps(ctx)
         self.tasks: dict[str, Task] = {}
         self.waiting: dict[str, deque[Task]] = {}
         self.inspections: dict[int, tuple[str, int]] = {}  # operation -> lock, deadline
@@ -147,7 +151,7 @@ class Holder(Node):
         message = (
             Look(task.lock, task.number, self.read_token(task))
             if task.stage == "reading"
-            else Change(task.lock, self.session, task.number, task.token, task.value)
+            else Change(task.lock, self.session, task.number, task.token, task.value, task.stamp)
         )
         ctx.send(guarding(task.lock, self.servers), message)
         ctx.set_timer("answer", round(self.config.answer_s * SECOND), task.lock)
@@ -181,7 +185,7 @@ class Holder(Node):
             self._leave(ctx, task)
             self.later(ctx, task)
             return
-        task.stage = "writing"
+        task.stage, task.stamp = "writing", self.stamps.next(ctx)
         ctx.attempt(task.operation)
         self._ask(ctx, task)
 
@@ -212,6 +216,15 @@ class Holder(Node):
         else:
             ctx.attempt_failed(task.operation)
             self._end(ctx, task, Fail("refused: somebody with a newer token was there"))
+
+    @on(Evicted)
+    def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
+        """The resource no longer knows whether it has made the write."""
+        self.stamps.catch_up(ctx, message)
+        task = next((each for each in self.tasks.values() if each.number == message.number), None)
+        if task is not None and task.stage == "writing":
+            ctx.cancel_timer("answer", task.lock)
+            self._end(ctx, task, Info("the server has evicted the session"))
 
     def _leave(self, ctx: Context, task: Task) -> None:
         ctx.emit(Released(task.lock, task.token))

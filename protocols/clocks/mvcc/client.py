@@ -9,6 +9,7 @@ import msgspec
 from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, on, on_request, on_timer
 from ...requests import Read, Write
 from ...requests.snapshots import Extend, Snapshot
+from ...sessions import Evicted, Stamps
 from .config import ClientConfig
 from .messages import Done, Get, Put
 
@@ -26,9 +27,9 @@ class Pending(msgspec.Struct):
 
 
 class Client(Node):
-    """One client; its own wall clock plays no part."""
+    """One client; its own wall clock plays no part in timestamps."""
 
-    messages: ClassVar[Any] = Done
+    messages: ClassVar[Any] = Done | Evicted
     stored: ClassVar[dict[str, Any]] = {"token": int}
 
     config: ClientConfig
@@ -36,9 +37,12 @@ class Client(Node):
     def start(self, ctx: Context, durable: Durable) -> None:
         """The token survives a crash, so that the client never goes back behind what it has seen."""
         self.token: int = durable.get("token", 0)
-        self.session = f"{ctx.id}.{ctx.rng.getrandbits(64):016x}"
+        drawn = ctx.rng.getrandbits(64)
+        self.session = f"{ctx.id}.{drawn:016x}"
+        self.stamps = Stamps(ctx)
         self.pending: dict[int, Pending] = {}
-        self.number = self.round_trip = 0
+        self.number = drawn >> 16  # a refusal names no session, and must not match a request of a later incarnation
+        self.round_trip = 0
 
     @on_request(Read, Write, Snapshot, Extend)
     def request(self, ctx: Context, operation: int, request: Read | Write | Snapshot | Extend) -> None:
@@ -47,7 +51,8 @@ class Client(Node):
         message: Get | Put
         if isinstance(request, Write | Extend):
             oldest, extends = next(iter(self.pending), number), isinstance(request, Extend)
-            message = Put(self.session, number, oldest, request.key, request.value, extends, self.token)
+            stamp = self.stamps.next(ctx)
+            message = Put(self.session, number, oldest, request.key, request.value, extends, self.token, stamp)
             ctx.attempt(operation)
         else:
             keys = request.keys if isinstance(request, Snapshot) else (request.key,)
@@ -71,6 +76,14 @@ class Client(Node):
         ctx.set_timer("retry", min(left, backoff + ctx.rng.randrange(self.round_trip + 1)), number)
         pending.sent = ctx.monotonic()
         pending.tries += 1
+
+    @on(Evicted)
+    def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
+        """The key's owner no longer knows whether it has made the write."""
+        self.stamps.catch_up(ctx, message)
+        if (pending := self.pending.pop(message.number, None)) is not None:
+            ctx.cancel_timer("retry", message.number)
+            ctx.reply(pending.operation, Info("the server has evicted the session"))
 
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:

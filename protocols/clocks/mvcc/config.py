@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ...node import SECOND
+from ...sessions import MAX_SESSIONS, check_max_sessions
 
 TOLERATED = 0.8
 """Share of the max offset beyond which a peer's clock counts as too far away, as in CockroachDB."""
@@ -26,6 +27,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         poll_s: (truetime) seconds between polls.
         think_s: seconds between taking a read's timestamp and reading: the earlier statements of its transaction.
         versions: kept of each key; a read of an older one restarts.
+        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
+            that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     clock: Literal["wall", "lamport", "hlc", "truetime"] = "hlc"
@@ -36,9 +39,11 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     poll_s: float = 30.0
     think_s: float = 0.0
     versions: int = 256
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
+        check_max_sessions(self.max_sessions)
         _within(self, 0, 86_400, "max_offset_s", "epsilon_s", "think_s")
         _within(self, 0.001, 86_400, "heartbeat_s", "poll_s")
         _within(self, 0, 100_000, "drift_ppm")

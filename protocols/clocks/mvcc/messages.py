@@ -17,6 +17,7 @@ class Put(Message, frozen=True):
         oldest: the lowest number that the session still waits for.
         extends: whether the value is appended, instead of replacing what is there.
         token: the largest timestamp that the client was told of.
+        stamp: the same in each retry; see :mod:`protocols.sessions`.
     """
 
     session: str
@@ -26,6 +27,7 @@ class Put(Message, frozen=True):
     value: bytes
     extends: bool
     token: int
+    stamp: int = 0
 
 
 class Get(Message, frozen=True):

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_right, insort
 
 from ...node import Context, Durable, on, on_timer
+from ...sessions import Evicted, SessionTable
 from ..reserve import Reserve
 from .messages import Applied, Apply, Fetch, Fetched, Put, Restart, Session
 from .monitor import Monitor
@@ -32,6 +33,7 @@ class Owner(Monitor):
         self.reserve = Reserve(self.clock.ahead, bound)
         self.waiting: dict[str, list[tuple[str, Apply | Fetch]]] = {}
         self.times: dict[str, list[int]] = {}
+        self.table = SessionTable(durable, self.config.max_sessions)
         for name in sorted(durable.keys):
             if name.startswith("version:"):
                 _, time, key = name.split(":", 2)
@@ -59,6 +61,9 @@ class Owner(Monitor):
             return
         time = dict(session.writes).get(put.number)
         if time is None:
+            if self.table.forgot(put.session, put.stamp):
+                ctx.send(message.client, Evicted(put.number, self.table.latest))
+                return
             times = self.times.get(put.key)
             if times and self._waits(ctx, put.key, times[-1], source, message):
                 return
@@ -78,6 +83,8 @@ class Owner(Monitor):
         oldest = max(session.oldest, put.oldest)
         writes = (*(each for each in session.writes if each[0] >= oldest), (put.number, time))
         ctx.persist("session:" + put.session, Session(oldest, writes))
+        for gone in self.table.use(ctx, put.session, put.stamp):
+            ctx.delete("session:" + gone)
         return time
 
     @on(Fetch)

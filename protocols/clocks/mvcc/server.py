@@ -10,6 +10,7 @@ import msgspec
 
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...partitioning.ring import natural
+from ...sessions import SessionTable
 from ...transactions.work import home
 from .messages import Applied, Apply, Done, Fetch, Fetched, Get, Ping, Pong, Put, Restart, Session
 from .owner import Owner
@@ -40,7 +41,9 @@ class Server(Owner, Node):
     """One server; all are alike. It retries nothing: clients do."""
 
     messages: ClassVar[Any] = Put | Get | Apply | Applied | Fetch | Fetched | Restart | Ping | Pong
-    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"version:": bytes, "session:": Session, "clock": int})
+    stored: ClassVar[Mapping[str, Any]] = MappingProxyType(
+        {"version:": bytes, "session:": Session, "clock": int, **SessionTable.STORED}
+    )
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """No read survives a crash."""

@@ -6,6 +6,7 @@ from typing import ClassVar
 
 import msgspec
 
+from ...sessions import MAX_SESSIONS, check_max_sessions
 from ..claims import of_the_resource
 from ..setnx.config import ClientConfig
 
@@ -18,6 +19,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         lag_s: seconds that a write waits, at most, before it is sent to the replica.
         quiet_s: seconds after a failover in which the new primary grants no lock.
         fence: whether resources refuse a token older than one that they have seen.
+        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
+            that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     clock: ClassVar[str] = "wall"
@@ -27,9 +30,11 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     lag_s: float = 0.0
     quiet_s: float = 0.0
     fence: bool = False
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
+        check_max_sessions(self.max_sessions)
         for name, least in (("failover_s", 0.001), ("lag_s", 0), ("quiet_s", 0)):
             if not least <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: {least} to 86400 seconds")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from ...sessions import MAX_SESSIONS, check_max_sessions
 from ..claims import of_the_resource
 from ..holder import HolderConfig
 from ..setnx.config import DRIFT
@@ -17,12 +18,16 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         fence: whether resources refuse a token older than one that they have seen.
+        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
+            that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     fence: bool = False
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
-        """Accept every value."""
+        """Raise ``ValueError`` with one sentence if a value is out of range."""
+        check_max_sessions(self.max_sessions)
 
 
 class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_fields=True):

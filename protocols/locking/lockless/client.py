@@ -10,9 +10,10 @@ import msgspec
 from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, Outcome, on, on_request, on_timer
 from ...partitioning.ring import natural
 from ...requests import Inspect, Update
+from ...sessions import Evicted, Stamps
 from ..guarded import guarding
 from .config import Config
-from .messages import Conflict, Counts, Load, Loaded, Store, Stored, total
+from .messages import Closed, Conflict, Counts, Load, Loaded, Store, Stored, total
 
 
 class Session(msgspec.Struct):
@@ -34,7 +35,7 @@ class Session(msgspec.Struct):
 class Client(Node):
     """One process, with one update of a key at a time."""
 
-    messages: ClassVar[Any] = Loaded | Stored | Conflict
+    messages: ClassVar[Any] = Loaded | Stored | Conflict | Closed | Evicted
 
     config: Config
 
@@ -42,6 +43,7 @@ class Client(Node):
         """Boot with random request numbers, so that no reply to an earlier incarnation matches."""
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
         self.number = ctx.rng.getrandbits(48)
+        self.stamps = Stamps(ctx)
         self.sessions: dict[str, Session] = {}
         self.inspections: dict[int, tuple[int, str, int]] = {}  # number -> operation, key, deadline
 
@@ -80,10 +82,10 @@ class Client(Node):
             session.name, session.sequence = f"{ctx.id}.{ctx.rng.getrandbits(48):x}", 1
         self.number += 1
         ctx.attempt(session.queue[0][0])
-        self._send(ctx, Store(key, self.number, session.name, session.sequence, session.read))
+        self._send(ctx, Store(key, self.number, session.name, session.sequence, session.read, self.stamps.next(ctx)))
 
-    @on(Loaded, Stored, Conflict)
-    def answered(self, ctx: Context, source: str, message: Loaded | Stored | Conflict) -> None:
+    @on(Loaded, Stored, Conflict, Closed)
+    def answered(self, ctx: Context, source: str, message: Loaded | Stored | Conflict | Closed) -> None:
         """Work after a read, end after a write, back off after a conflict."""
         if isinstance(message, Loaded) and message.number in self.inspections:
             ctx.cancel_timer("inspect", message.number)
@@ -101,10 +103,24 @@ class Client(Node):
             session.sequence += 1
             # No token; the value that the new one builds on; the value that it replaced.
             self._end(ctx, key, Ok((None, message.after - 1, message.before)))
+        elif isinstance(message, Closed):
+            session.name = ""
+            ctx.attempt_failed(session.queue[0][0])
+            self.write(ctx, key)
         else:
             ctx.mark("conflict")
             ctx.attempt_failed(session.queue[0][0])
             ctx.set_timer("begin", round(self.config.backoff_s * (0.5 + ctx.rng.random()) * SECOND), key)
+
+    @on(Evicted)
+    def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
+        """The server no longer knows whether it has applied the update."""
+        self.stamps.catch_up(ctx, message)
+        for key, session in self.sessions.items():
+            if session.pending is not None and session.pending.number == message.number:
+                session.name, session.pending = "", None
+                ctx.cancel_timer("answer", key)
+                self._end(ctx, key, Info("the server has evicted the session"))
 
     @on_timer("answer")
     def unanswered(self, ctx: Context, key: str) -> None:

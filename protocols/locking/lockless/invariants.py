@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from .messages import total
+from .messages import RETIRED, total
 from .server import View
 
 
@@ -16,7 +16,9 @@ class CountedOnce:
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """See :class:`protocols.family.Invariant`."""
         for key, receipts in view.receipts.items():
-            updates, value = sum(each.sequence for each in receipts.values()), total(view.counters.get(key, ()))
+            counts = view.counters.get(key, ())
+            updates = sum(each.sequence for each in receipts.values()) + dict(counts).get(RETIRED, 0)
+            value = total(counts)
             if value != updates:
                 return f"{node} has acknowledged {updates} updates of {key}, whose counter is {value}"
         return None

@@ -6,6 +6,8 @@ import msgspec
 
 Counts = tuple[tuple[str, int], ...]
 """A counter, as the increments of each session: its value is their sum."""
+RETIRED = ""
+"""The entry of a counter that has the increments of all evicted sessions."""
 
 
 def total(counts: Counts) -> int:
@@ -39,13 +41,17 @@ class Loaded(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
 
 class Store(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """An update, based on the counter ``read``; ``session`` and ``sequence`` (from 1) are its idempotency key."""
+    """An update, based on the counter ``read``; ``session`` and ``sequence`` (from 1) are its idempotency key.
+
+    ``stamp`` is the same in each try; see :mod:`protocols.sessions`.
+    """
 
     key: str
     number: int
     session: str
     sequence: int
     read: Counts
+    stamp: int = 0
 
 
 class Stored(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
@@ -59,6 +65,13 @@ class Stored(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
 class Conflict(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     """A failed compare-and-set: the counter has changed since it was read."""
+
+    key: str
+    number: int
+
+
+class Closed(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """The session was evicted while it was idle. The update was not applied and never will be: open a new session."""
 
     key: str
     number: int

@@ -9,8 +9,9 @@ from typing import Any, ClassVar
 import msgspec
 
 from ...node import SECOND, Context, Durable, Node, on, on_timer
+from ...sessions import Evicted, SessionTable
 from .config import Config
-from .messages import Conflict, Counts, Load, Loaded, Store, Stored, incremented, total
+from .messages import RETIRED, Closed, Conflict, Counts, Load, Loaded, Store, Stored, incremented, total
 
 
 class Receipt(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -41,7 +42,9 @@ class Server(Node):
     """A server of some keys. As their single writer it has no successor: they wait while it is down."""
 
     messages: ClassVar[Any] = Load | Store
-    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"counter:": Counts, "receipt:": Receipt})
+    stored: ClassVar[Mapping[str, Any]] = MappingProxyType(
+        {"counter:": Counts, "receipt:": Receipt, **SessionTable.STORED}
+    )
 
     config: Config
 
@@ -50,11 +53,12 @@ class Server(Node):
         self.counters: dict[str, Counts] = {}
         self.receipts: dict[str, dict[str, Receipt]] = {}
         self.queues: dict[str, dict[str, tuple[str, Store]]] = {}
+        self.table = SessionTable(durable, self.config.max_sessions)
         for name, value in sorted(durable.keys.items()):
             key, _, session = name.partition(":")[2].partition("/")
-            if session:
+            if name.startswith("receipt:"):
                 self.receipts.setdefault(key, {})[session] = value
-            else:
+            elif name.startswith("counter:"):
                 self.counters[key] = value
 
     @on(Load)
@@ -69,6 +73,8 @@ class Server(Node):
         last = self.receipts.get(message.key, {}).get(message.session, Receipt())
         if message.sequence <= last.sequence:
             ctx.send(source, Stored(message.key, message.number, last.before, last.after))
+        elif self._refused(ctx, source, message):
+            return
         elif way == "single-writer":
             queue = self.queues.setdefault(message.key, {})
             if not queue:
@@ -77,7 +83,9 @@ class Server(Node):
         elif way == "idempotent":
             self._write(ctx, source, message, incremented(current, message.session))
         elif way == "merge":
-            self._write(ctx, source, message, merged(current, incremented(message.read, message.session)))
+            counted = dict(current)  # a session that was evicted since the read must not count a second time
+            read = tuple(each for each in message.read if each[0] in counted)
+            self._write(ctx, source, message, merged(current, incremented(read, message.session)))
         elif message.read == current:
             self._write(ctx, source, message, incremented(message.read, message.session))
         else:
@@ -88,9 +96,30 @@ class Server(Node):
         """Write the single writer's oldest update, and begin the next."""
         queue = self.queues[key]
         source, message = queue.pop(next(iter(queue)))
-        self._write(ctx, source, message, incremented(self.counters.get(key, ()), message.session))
+        if not self._refused(ctx, source, message):  # its session may have been evicted while it waited
+            self._write(ctx, source, message, incremented(self.counters.get(key, ()), message.session))
         if queue:
             ctx.set_timer("worked", round(self.config.work_s * SECOND), key)
+
+    def _refused(self, ctx: Context, source: str, message: Store) -> bool:
+        """Refuse an update of an evicted session. None comes back, for its entry in the counter is gone too."""
+        name = f"{message.key}/{message.session}"
+        if self.table.forgot(name, message.stamp):
+            ctx.send(source, Evicted(message.number, self.table.latest))
+        elif message.sequence > 1 and name not in self.table.kept:
+            ctx.send(source, Closed(message.key, message.number))
+        else:
+            return False
+        return True
+
+    def _evict(self, ctx: Context, name: str) -> None:
+        key, _, session = name.partition("/")
+        del self.receipts[key][session]
+        counts = dict(self.counters[key])
+        counts[RETIRED] = counts.get(RETIRED, 0) + counts.pop(session, 0)
+        self.counters[key] = tuple(counts.items())
+        ctx.delete("receipt:" + name)
+        ctx.persist("counter:" + key, self.counters[key])
 
     def _write(self, ctx: Context, source: str, message: Store, counts: Counts) -> None:
         key = message.key
@@ -100,6 +129,8 @@ class Server(Node):
         ctx.persist("counter:" + key, counts)
         ctx.persist(f"receipt:{key}/{message.session}", receipt)
         ctx.send(source, Stored(key, message.number, receipt.before, receipt.after))
+        for gone in self.table.use(ctx, f"{key}/{message.session}", message.stamp):
+            self._evict(ctx, gone)
 
     def inspect(self) -> View:
         """See :class:`View`."""

@@ -6,6 +6,7 @@ from typing import NamedTuple, TypeVar
 
 import msgspec
 
+from ...sessions import MAX_SESSIONS, check_max_sessions
 from ..claims import of_the_resource
 from ..holder import HolderConfig
 
@@ -32,14 +33,18 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         election_timeout_s: range in seconds from which the replicated log draws how long it waits for its leader.
         snapshot_entries: log entries between two snapshots.
         fence: whether the guarded resource refuses a token older than one that it has seen.
+        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
+            that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     election_timeout_s: tuple[float, float] = (0.15, 0.3)
     snapshot_entries: int = 10_000
     fence: bool = False
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
+        check_max_sessions(self.max_sessions)
         low, high = self.election_timeout_s
         check_seconds("the minimum of election_timeout_s", low, 0.001, 86400)
         check_seconds("the maximum of election_timeout_s", high, low, 86400)

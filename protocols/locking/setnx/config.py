@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ...node import MILLISECOND, SECOND
+from ...sessions import MAX_SESSIONS, check_max_sessions
 from ..claims import of_the_resource
 from ..holder import HolderConfig
 
@@ -23,15 +24,19 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             fencing tokens come. ``all``: the locks too, as with ``appendfsync always``.
         quiet_s: seconds after a restart in which a store gives no lock to anybody.
         fence: whether resources refuse a token older than one that they have seen.
+        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
+            that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     clock: Literal["wall", "monotonic"] = "wall"
     keeps: Literal["nothing", "tokens", "all"] = "tokens"
     quiet_s: float = 0.0
     fence: bool = False
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
+        check_max_sessions(self.max_sessions)
         for name, known in (("clock", ("wall", "monotonic")), ("keeps", ("nothing", "tokens", "all"))):
             if getattr(self, name) not in known:
                 raise ValueError(f"{name} {getattr(self, name)!r} is unknown: {', '.join(known)}")

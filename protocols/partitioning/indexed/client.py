@@ -9,6 +9,7 @@ import msgspec
 from ...node import SECOND, Context, Durable, Fail, Node, Ok, on, on_request, on_timer
 from ...requests import Cas, Find, Read, Write
 from ...requests import Scan as Range
+from ...sessions import Evicted, Stamps
 from .config import ClientConfig
 from .messages import Ask, Done, Fetch, Keys, Row, Rows, Scan, Search
 from .placing import SALT, Placing, number_of, salted
@@ -29,7 +30,7 @@ class Query(msgspec.Struct):
 class Client(Node):
     """Marks: ``missed`` (the index lacks a record), ``left_over`` (candidates that do not match), ``cached``."""
 
-    messages: ClassVar[Any] = Done | Rows | Keys
+    messages: ClassVar[Any] = Done | Rows | Keys | Evicted
 
     config: ClientConfig
 
@@ -40,6 +41,7 @@ class Client(Node):
         self.queries: dict[int, Query] = {}
         self.of_operation: dict[int, int] = {}  # operation -> its query
         self.idle: list[str] = []
+        self.stamps = Stamps(ctx)
         self.sequences: dict[str, int] = {}
         self.numbers = ctx.rng.getrandbits(48)  # of queries, so that no answer is for one of an earlier life
         self.cache: dict[str, tuple[int, bytes | None]] = {}  # key -> (until, value)
@@ -57,7 +59,7 @@ class Client(Node):
             request = Write(pieces[ctx.rng.randrange(len(pieces))], request.value)
         session = self.idle.pop() if self.idle else f"{ctx.id}.{ctx.rng.getrandbits(64):016x}"
         sequence = self.sequences[session] = self.sequences.get(session, 0) + 1
-        self.asked[operation] = Ask(operation, ctx.id, session, sequence, ctx.wall(), request)
+        self.asked[operation] = Ask(operation, ctx.id, session, sequence, ctx.wall(), request, self.stamps.next(ctx))
         ctx.set_timer("give_up", round(self.config.operation_timeout_s * SECOND), operation)
         self.again(ctx, operation)
 
@@ -72,6 +74,13 @@ class Client(Node):
         ctx.cancel_timer("again", message.operation)
         ctx.cancel_timer("give_up", message.operation)
         ctx.reply(message.operation, Ok(message.found))
+
+    @on(Evicted)
+    def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
+        """The server no longer knows whether it has made the change, so further tries are useless."""
+        self.stamps.catch_up(ctx, message)
+        if message.number in self.asked:
+            ctx.set_timer("give_up", 0, message.number)
 
     @on_timer("again")
     def again(self, ctx: Context, operation: int) -> None:

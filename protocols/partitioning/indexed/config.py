@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ...node import SECOND
+from ...sessions import MAX_SESSIONS, check_max_sessions
 
 
 class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -23,6 +24,8 @@ class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         flush_s: (async) seconds for which changes gather before they are sent to the index.
         batch: changes of the index a message.
         retry_s: seconds without an answer after which they are sent again.
+        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
+            that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     index: Literal["local", "sync", "async"] = "sync"
@@ -33,9 +36,11 @@ class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     flush_s: float = 0.0
     batch: int = 64
     retry_s: float = 0.2
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
+        check_max_sessions(self.max_sessions)
         check_table(self)
         if not nodes <= self.partitions <= 65536:
             raise ValueError(f"partitions {self.partitions} is out of range: the number of servers, {nodes}, to 65536")

@@ -14,7 +14,10 @@ Row = tuple[str, bytes | None, int]
 
 
 class Ask(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """Change a record, once: ``session`` and ``sequence`` tell a repetition. ``at``: the client's wall clock, in ns."""
+    """Change a record, once: ``session`` and ``sequence`` tell a repetition. ``at``: the client's wall clock, in ns.
+
+    ``stamp`` is the same in each try; see :mod:`protocols.sessions`.
+    """
 
     operation: int
     client: str
@@ -22,6 +25,7 @@ class Ask(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     sequence: int
     at: int
     request: Write | Cas
+    stamp: int = 0
 
 
 class Done(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

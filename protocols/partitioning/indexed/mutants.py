@@ -160,4 +160,12 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable",),
     ),
+    Mutant(
+        name="evicted-session-taken-for-new",
+        why="A retry whose session was evicted is taken for a first try, and carried out again over a later write.",
+        file="server",
+        edits=(("if self.table.forgot(message.session, message.stamp):", "if False:"),),
+        caught_by=("linearizable",),
+        params={"max_sessions": 1},
+    ),
 )

@@ -20,6 +20,7 @@ import msgspec
 
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...requests import Cas
+from ...sessions import Evicted, SessionTable
 from .config import TableConfig
 from .messages import Applied, Ask, Change, Done, Fetch, Keys, Record, Result, Row, Rows, Scan, Search, Update, Updates
 from .placing import Placing, number_of
@@ -58,6 +59,7 @@ class Server(Node):
         {
             "record:": Record,
             "session:": Result,
+            **SessionTable.STORED,
             "entry:": bool,
             "change:": Change,
             "applied:": int,
@@ -77,6 +79,7 @@ class Server(Node):
         self.version = 0
         self.records: dict[str, Record] = {}
         self.sessions: dict[str, Result] = {}
+        self.table = SessionTable(durable, self.config.max_sessions)
         self.entries: dict[int, dict[str, None]] = {at: {} for at in range(self.config.attributes)}
         self.changes: dict[str, Change] = {}
         self.waiting: dict[str, dict[str, Ask]] = {}  # key -> session -> its change, in the order in which they came
@@ -134,6 +137,9 @@ class Server(Node):
             if message.sequence == known.sequence:
                 ctx.send(message.client, Done(message.operation, known.found))
             return
+        if self.table.forgot(message.session, message.stamp):
+            ctx.send(message.client, Evicted(message.operation, self.table.latest))
+            return
         under_way = self.changes.get(key)
         if under_way is None:
             self._change(ctx, message)
@@ -187,6 +193,9 @@ class Server(Node):
     def _answer(self, ctx: Context, message: Ask, found: bytes | None) -> None:
         result = self.sessions[message.session] = Result(message.sequence, found)
         ctx.persist("session:" + message.session, result)
+        for gone in self.table.use(ctx, message.session, message.stamp):
+            del self.sessions[gone]
+            ctx.delete("session:" + gone)
         ctx.send(message.client, Done(message.operation, found))
 
     def _entry(self, ctx: Context, attribute: int, key: str, *, present: bool) -> None:

@@ -8,6 +8,7 @@ import msgspec
 
 from ...node import SECOND, Context, Durable, Fail, Node, Ok, on, on_request, on_timer
 from ...requests.query import Amend, Join, Strategy
+from ...sessions import Evicted, Stamps
 from .messages import Answer, Begin, Change, Changed, Joined
 
 __all__ = ["Amend", "Client", "ClientConfig", "Join"]
@@ -41,7 +42,7 @@ class Asked(msgspec.Struct):
 class Client(Node):
     """It asks until all workers have answered; what has come already stays."""
 
-    messages: ClassVar[Any] = Answer | Changed
+    messages: ClassVar[Any] = Answer | Changed | Evicted
 
     config: ClientConfig
 
@@ -50,6 +51,7 @@ class Client(Node):
         self.asked: dict[int, Asked] = {}  # by number
         self.number = ctx.rng.getrandbits(62)  # so that no answer is for a question of an earlier life
         self.idle: list[str] = []
+        self.stamps = Stamps(ctx)
         self.sequences: dict[str, int] = {}
 
     @on_request(Join, Amend)
@@ -64,7 +66,7 @@ class Client(Node):
             copies = copied if request.copies is None else request.copies
             session = self.idle.pop() if self.idle else f"{ctx.id}.{ctx.rng.getrandbits(64):016x}"
             sequence = self.sequences[session] = self.sequences.get(session, 0) + 1
-            question = Change(number, request.key, request.rest, copies, session, sequence)
+            question = Change(number, request.key, request.rest, copies, session, sequence, self.stamps.next(ctx))
         self.asked[number] = Asked(operation, question, round(self.config.attempt_s * SECOND))
         ctx.set_timer("give_up", round(self.config.attempts * self.config.attempt_s * SECOND), number)
         self.again(ctx, number)
@@ -102,6 +104,13 @@ class Client(Node):
             assert isinstance(asked.question, Change)
             self.idle.append(asked.question.session)
             self._done(ctx, message.attempt, Ok(sum(asked.changed.values())))
+
+    @on(Evicted)
+    def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
+        """A worker no longer knows whether it has made the change."""
+        self.stamps.catch_up(ctx, message)
+        if message.number in self.asked:
+            self._done(ctx, message.number, Fail("a worker has evicted the session"))
 
     @on_timer("give_up")
     def give_up(self, ctx: Context, number: int) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from ...requests.query import Strategy
+from ...sessions import MAX_SESSIONS, check_max_sessions
 from .client import ClientConfig
 
 STRATEGIES = ("repartition", "broadcast", "colocated", "denormalised")
@@ -22,6 +23,8 @@ class TablesConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         skew: of the attribute in the right table: the exponent of Zipf's law; 0: uniform.
         width: bytes of a row beside the attribute.
         chunk: rows a message.
+        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
+            that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     strategy: Strategy = "repartition"
@@ -30,9 +33,11 @@ class TablesConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     skew: float = 0.0
     width: int = 100
     chunk: int = 256
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
+        check_max_sessions(self.max_sessions)
         _check_strategy(self.strategy)
         for name, least, most in (("rows", 1, 10**6), ("ratio", 1, 10**4), ("width", 8, 10**6), ("chunk", 1, 10**6)):
             if not least <= getattr(self, name) <= most:

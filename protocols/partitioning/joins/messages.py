@@ -42,7 +42,7 @@ class Answer(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 class Change(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     """The row of the left table with that attribute has another rest now; ``copies``: wherever it was copied to.
 
-    ``session`` and ``sequence`` tell a repetition, and what came late.
+    ``session`` and ``sequence`` tell a repetition, and what came late. ``stamp``: see :mod:`protocols.sessions`.
     """
 
     attempt: int
@@ -51,6 +51,7 @@ class Change(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     copies: bool
     session: str = ""
     sequence: int = 0
+    stamp: int = 0
 
 
 class Changed(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

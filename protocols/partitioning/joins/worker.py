@@ -15,6 +15,7 @@ from typing import Any, ClassVar, TypeVar
 import msgspec
 
 from ...node import Context, Durable, Node, on
+from ...sessions import MAX_SESSIONS, Evicted, SessionTable
 from ..hashing import hash_key
 from ..ring import natural
 from .messages import Answer, Begin, Change, Changed, Joined, Part, Row
@@ -31,12 +32,14 @@ class WorkerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         left, right: its rows of both tables.
         copies: its rows of the right table with their matches in the left one, if tables are denormalised.
         chunk: rows a message.
+        max_sessions: the most client sessions for which it keeps the last change.
     """
 
     left: tuple[Row, ...] = ()
     right: tuple[Row, ...] = ()
     copies: tuple[Joined, ...] = ()
     chunk: int = 256
+    max_sessions: int = MAX_SESSIONS
 
 
 class Join(msgspec.Struct):
@@ -81,6 +84,7 @@ class Worker(Node):
     messages: ClassVar[Any] = Begin | Part | Change
     stored: ClassVar[Mapping[str, Any]] = MappingProxyType(
         {"left": tuple[Row, ...], "copies": tuple[Joined, ...], "session:": tuple[int, int], "silent": bool}
+        | dict(SessionTable.STORED)
     )
 
     config: WorkerConfig
@@ -96,6 +100,7 @@ class Worker(Node):
         self.sessions: dict[str, tuple[int, int]] = {  # session -> its last change, and how many rows that was
             name.partition(":")[2]: durable.keys[name] for name in sorted(durable.keys) if name.startswith("session:")
         }
+        self.table = SessionTable(durable, self.config.max_sessions)
         self.silent = durable.lost or bool(durable.corrupt) or durable.get("silent", False)
         if self.silent:
             ctx.persist("silent", True)  # what has changed is gone: to answer with the old rows would be a lie
@@ -187,6 +192,12 @@ class Worker(Node):
         if self.silent or message.sequence < sequence:
             return
         if message.sequence > sequence:
+            if self.table.forgot(message.session, message.stamp):
+                ctx.send(source, Evicted(message.attempt, self.table.latest))
+                return
+            for gone in self.table.use(ctx, message.session, message.stamp):
+                del self.sessions[gone]
+                ctx.delete("session:" + gone)
             count = self._change(ctx, message)
             self.sessions[message.session] = (message.sequence, count)
             ctx.persist("session:" + message.session, (message.sequence, count))
