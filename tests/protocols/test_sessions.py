@@ -8,18 +8,17 @@ import pytest
 from msgspec.structs import replace
 
 from bench.errors import UsageError
-from bench.faults.spec import ClockJump
 from bench.hunt.torture import torture
 from bench.run import run_trial
 from bench.trial.params import build_configs
 from protocols.clocks.mvcc import messages as mvcc
 from protocols.locking import guarded
 from protocols.locking.lockless import messages as lockless
-from protocols.node import SECOND
+from protocols.node import SECOND, Info, Ok
 from protocols.partitioning.indexed import messages as indexed
 from protocols.partitioning.joins import messages as joins
 from protocols.registry import load
-from protocols.requests import Write
+from protocols.requests import Update, Write
 from protocols.sessions import Evicted
 from tests.effort import amount
 from tests.protocols.restarts import restarting
@@ -89,14 +88,15 @@ def test_a_tiny_table_keeps_every_promise(protocol: str) -> None:
 
 
 def test_a_client_whose_clock_is_behind_is_refused_once() -> None:
-    trial = restarting("lockless", 1)
-    faults = (ClockJump(at=0, target="c1", offset=-3600 * SECOND), next(each for each in trial.faults))
-    network = replace(trial.network, client_latency=None, duplication=0.0)
-    trial = replace(trial, faults=faults, network=network, params={"way": "idempotent", "max_sessions": 2})
-    trial = replace(trial, workload=replace(trial.workload, keys=1))
-    behind, right = (run_trial(replace(trial, faults=each))[0] for each in (faults, faults[1:]))
-    assert behind.verdict == "valid"
-    assert behind.operations.info == right.operations.info + 1
+    family, rig = load("lockless"), server("lockless", 1)
+    for at in (1, 2):
+        rig.receive("c2", REQUESTS["lockless"](f"s{at}", at * 3600 * SECOND))
+    client = Rig(lambda: family.client(rig.node.config), "c1", ("n1",))
+    for operation in (1, 2):
+        client.request(operation, Update("k0", operation))
+        ((_, store),) = client.advance(1)
+        client.receive("n1", rig.receive("c1", store)[0][1])
+    assert [type(outcome) for _, outcome in client.replies] == [Info, Ok]
 
 
 @pytest.mark.parametrize("protocol", [*REQUESTS, *LOCKS])
