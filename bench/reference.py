@@ -31,6 +31,8 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
             "protocols.requests",
             "protocols.statemachine",
             "protocols.sessions",
+            "protocols.retrier",
+            "protocols.parameters",
         ),
     ),
     "trials": (

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import re
 import shlex
+import shutil
 import subprocess
 import sys
 import tomllib
@@ -50,6 +51,8 @@ def install(folder: Path, into: Path) -> None:
     """What an installer leaves of the project in a folder: a link to it, and what its distribution says of itself."""
     project = tomllib.loads((folder / "pyproject.toml").read_text())["project"]
     info = into / f"{project['name'].replace('-', '_')}-{project['version']}.dist-info"
+    for earlier in into.glob(f"{project['name'].replace('-', '_')}-*.dist-info"):
+        shutil.rmtree(earlier)
     info.mkdir(parents=True)
     (info / "METADATA").write_text(f"Metadata-Version: 2.1\nName: {project['name']}\nVersion: {project['version']}\n")
     lines = []

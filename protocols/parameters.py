@@ -1,0 +1,44 @@
+"""Parameters whose types carry their range, so that a new protocol needs no ``validate`` of its own."""
+
+from __future__ import annotations
+
+from typing import Annotated, NamedTuple, get_args, get_type_hints
+
+import msgspec
+
+
+class Within(NamedTuple):
+    """The range of a parameter, both ends included: ``batch: Annotated[int, Within(1, 64)] = 8``."""
+
+    low: float
+    high: float
+
+
+Seconds = Annotated[float, Within(0.0001, 86400)]
+"""A timeout or an interval, which must not be 0. The field's name must end in ``_s``."""
+Delay = Annotated[float, Within(0, 86400)]
+"""Seconds that may be 0. The field's name must end in ``_s``."""
+Share = Annotated[float, Within(0, 1)]
+"""A probability or a fraction."""
+Count = Annotated[int, Within(1, 1_000_000_000)]
+"""A size or a limit."""
+
+
+class Parameters(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
+    """A base for a server's or a client's configuration. Override ``validate`` for rules about several fields."""
+
+    def validate(self, nodes: int) -> None:
+        """Raise ``ValueError`` with one sentence if a value is outside the range of its type."""
+        hints = get_type_hints(type(self), include_extras=True)
+        for name in self.__struct_fields__:
+            value = getattr(self, name)
+            for low, high in _ranges(hints[name]):
+                for each in value if isinstance(value, tuple) else (value,):
+                    if each is not None and not low <= each <= high:
+                        unit = " seconds" if name.endswith("_s") else ""
+                        raise ValueError(f"{name} {each:.12g} is out of range: {low:.12g} to {high:.12g}{unit}")
+
+
+def _ranges(hint: object) -> list[Within]:
+    """The ranges in a type, also in ``Seconds | None`` and ``tuple[Seconds, Seconds]``."""
+    return [hint] if isinstance(hint, Within) else [found for each in get_args(hint) for found in _ranges(each)]
