@@ -58,6 +58,7 @@ class Timing(NamedTuple):
     Attributes:
         renew_at: the share of the session timeout after which a keep-alive is sent.
         multiplier: how many session timeouts the leader waits for one.
+        gives_up: whether the client ends the session after the grace period; if not, only the service does.
     """
 
     session_s: float = 1.0
@@ -65,6 +66,7 @@ class Timing(NamedTuple):
     lock_delay_s: float = 0.0
     renew_at: float = 1 / 3
     multiplier: int = 1
+    gives_up: bool = True
 
 
 @inherits_attributes

@@ -125,10 +125,11 @@ class SessionClient(Holder):
 
     @on_timer("jeopardy")
     def jeopardy(self, ctx: Context, key: None) -> None:
-        """The session may have expired. Keep-alives go on for the grace period, and other calls wait."""
+        """The session may have expired. Keep-alives go on until it is safe or lost, and other calls wait."""
         ctx.mark("jeopardy")
         self.in_jeopardy = True
-        ctx.set_timer("grace", round(self.timing.grace_s * SECOND))
+        if self.timing.gives_up:
+            ctx.set_timer("grace", round(self.timing.grace_s * SECOND))
 
     @on_timer("grace")
     def session_lost(self, ctx: Context, key: None) -> None:

@@ -152,6 +152,23 @@ def test_a_released_lock_has_no_delay_and_no_delay_exceeds_a_minute() -> None:
         build_configs(load("chubby"), {"lock_delay_s": 61.0}, 3)
 
 
+@pytest.mark.parametrize(
+    ("fault", "more", "lost"),
+    [
+        ("pause leader at 1s for 3s", {}, False),
+        ("pause leader at 1s for 3s", {"grace_s": 0.0}, True),
+        ("pause c1 at 1s for 3s", {}, True),
+    ],
+)
+def test_only_the_ensemble_expires_a_zookeeper_session(fault: str, more: dict[str, float], lost: bool) -> None:
+    """An election that outlasts the session timeout costs no session, as with the real server; a silent client does."""
+    params = SLOW_LOG | {"session_s": 2.0, "work_s": 8.0, "recheck": False, "election_timeout_s": (2.0, 2.4)} | more
+    calls = ["c1 update k0 1 at 0s", "c2 update k0 2 at 500ms"]
+    result, record = run_trial(scripted("zkrecipes", calls, [fault], 18, params))
+    assert bool(times(record, "session_lost", "c1")) == lost
+    assert (result.figures["mutual-exclusion.together"] > 0) == lost
+
+
 @pytest.mark.golden
 @pytest.mark.long
 def test_a_session_and_its_lock_survive_an_outage_within_the_grace_period_only() -> None:
