@@ -23,7 +23,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=((" or not self.owns(read.item):", ":"),),
         caught_by=("mutual-exclusion",),
-        params=EXPIRING,
+        params=EXPIRING | {"grace_s": 0.0},  # as Curator, which gives up by itself
     ),
     Mutant(
         name="release-not-retried",
