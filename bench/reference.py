@@ -30,6 +30,9 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
             "protocols.family",
             "protocols.requests",
             "protocols.statemachine",
+            "protocols.sessions",
+            "protocols.retrier",
+            "protocols.parameters",
         ),
     ),
     "trials": (
