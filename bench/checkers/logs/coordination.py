@@ -23,7 +23,7 @@ from typing import Any
 
 from protocols.events import Announced, AtBarrier, Granted, GrantedShared, Notified, Observed, Released, Renewed
 
-from ...history.emitted import CRASHED
+from ...history.emitted import BOOTED, CRASHED
 from ...history.history import NEVER
 from ..verdict import Verdict
 from .properties import Violation, conclude, demand
@@ -136,7 +136,7 @@ def _watches(log: Log, figures: dict[str, float]) -> Iterator[Violation]:
     seen: defaultdict[str, dict[str, tuple[int, int]]] = defaultdict(dict)
     delays, skipped, count = [], 0, 0
     for row, (at, node, event) in enumerate(log):
-        if event == CRASHED:
+        if event in (CRASHED, BOOTED):  # the events of a last turn may be recorded just after the crash
             seen.pop(node, None)
         if not isinstance(event, Notified):
             continue
