@@ -81,7 +81,8 @@ class Holder(Node):
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
         drawn = ctx.rng.getrandbits(64)
         self.session = f"{ctx.id}.{drawn:016x}"
-        self.number = drawn >> 16  # an answer to an earlier incarnation must not match an attempt of this one
+        # No answer to an earlier incarnation may match. All numbers have 15 digits, so no client's messages are faster.
+        self.number = 1 << 48 | drawn >> 16
         self.stamps = Stamps(ctx)
         self.tasks: dict[str, Task] = {}
         self.waiting: dict[str, deque[Task]] = {}
