@@ -38,9 +38,6 @@ class Ground:
     def unserved(self) -> int:
         return 3 if self.parted else 0
 
-    def read_back(self, order: Any) -> str:
-        return "answers"
-
     def read_back(self, order: object) -> str:
         assert not self.parted
         return "answers"
