@@ -236,3 +236,5 @@ EVENTS: tuple[type[msgspec.Struct], ...] = (
     Applied, Requested, Sequenced, Arrived, Pending,
 )  # fmt: skip
 """All of them; in a log each goes by the name of its class."""
+UNDER_WAY = (Arrived, Attempted, Applied, Delivered)
+"""Events that show that requests or messages are still under way, such as a late retry. A run waits until they stop."""

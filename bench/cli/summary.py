@@ -238,6 +238,8 @@ def closing_line(result: Result, *, short: bool = False) -> Text:
     line = verdict_line(result)
     if result.verdict == "valid" and (more := caveat(result.harm, result.harm_reason, result.checks)):
         return Text("VALID" + (more.partition(":")[0] if short else more), "yellow")
+    if result.verdict == "valid" and "effects.pending" in result.figures and not short:
+        line.append("; effects were pending when the run ended, so lost ones were not counted", "yellow")
     if result.verdict == "unknown" and result.harmful and not short:
         line.append(f"; with harm: {harm.told(result.harm)}")
     return line

@@ -8,6 +8,7 @@ from typing import Any
 from protocols.family import Family, Reads
 
 from ..checkers.harm import Harm, done
+from ..faults.spec import ClockJump
 from ..workload.loads import kind_of
 from ..workload.loads import promised as models_of
 from . import Trial
@@ -52,4 +53,7 @@ def allowed_because(trial: Trial, family: Family, harm: Mapping[str, Harm]) -> s
     own = {} if family.allows is None else family.allows(*_configs(trial, family), trial.nodes, kind)
     models = ", ".join(promised(trial, family))
     otherwise = f"{trial.protocol} promises {f'only {models}' if models else 'nothing'} with these parameters"
-    return " and ".join(dict.fromkeys(own.get(name) or GENERAL.get(name, otherwise) for name in names))
+    reason = " and ".join(dict.fromkeys(own.get(name) or GENERAL.get(name, otherwise) for name in names))
+    jumped = any(isinstance(fault, ClockJump) for fault in trial.faults)
+    expires = "double_holds" in names or "within=" in models
+    return reason + ", or a clock jump made that time end early" * (jumped and expires)

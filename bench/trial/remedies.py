@@ -29,6 +29,9 @@ def remedy(trial: Trial, family: Family) -> str:
     """Which times are too short for service and what would do, as the end of a sentence; empty if none is."""
     timing = timing_of(trial, family)
     found, trip_s = durations(trial, family, timing.params), round_trip_s(trial)
+    if timing.params.get("fence") and not timing.params.get("renew_s"):
+        # A fence refuses the write of every holder whose lock has expired and was taken by another one.
+        found = [each._replace(covers_work=True) if each.name == "ttl_s" else each for each in found]
     short = list(too_short(trial, found, trip_s))
     values: dict[str, Any] = {each.name: seconds for each, seconds in short}
     for server in (True, False):
@@ -51,7 +54,7 @@ def remedy(trial: Trial, family: Family) -> str:
         if trial.liveness < enough:
             options.append(f"--liveness {format_duration(enough)}")
     if not blamed:
-        return ""
+        return f"; with --loss {trial.network.loss:g}, a longer --liveness may be needed" if trial.network.loss else ""
     verb = "is" if len(blamed) == 1 else "are"
     return f"; {' and '.join(blamed)} {verb} short for these parameters, latency and load: try {' '.join(options)}"
 

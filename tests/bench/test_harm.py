@@ -189,3 +189,23 @@ def test_check_of_a_protocol_that_is_not_installed_still_tells_what_was_recorded
     stored = folder() / "result.json"
     stored.write_text(stored.read_text().replace('"raft"', '"elsewhere"'))
     assert command(f"check {folder()}")[0] == 1
+
+
+def test_a_late_retry_does_not_keep_losses_from_being_counted() -> None:
+    faults = ["pause servers at 3s for 2s", "crash servers at 6s for 1s"]
+    param = {"dedup": "bloom", "bloom_capacity": 20}
+    result = bench.run_trial("delivery", clients=2, rate=20, duration=10, loss=0.3, fault=faults, param=param).result
+    assert result.harm["lost_effects"].count > 0
+
+
+def test_a_fence_that_refuses_every_write_is_blamed_on_the_ttl() -> None:
+    param = {"ttl_s": 30.0, "work_s": 55.0, "poll_s": 1.0, "recheck": False, "fence": True}
+    result = bench.run_trial("setnx", clients=3, keys=1, duration=600, param=param).result
+    assert "ttl_s=30s is short" in result.violations[0].reason
+
+
+def test_the_reason_names_a_clock_jump() -> None:
+    param = {"ttl_s": 30.0, "work_s": 1.0, "poll_s": 0.2}
+    jump = "clock-jump servers by 60s at 3.5s"
+    ran = bench.run_trial("setnx", clients=3, keys=1, duration=20, param=param, fault=jump)
+    assert "clock jump" in ran.result.harm_reason

@@ -12,7 +12,7 @@ from typing import Any
 
 import msgspec
 
-from protocols.events import Pending
+from protocols.events import UNDER_WAY, Pending
 from protocols.family import Family
 from protocols.node import Fail, Info, Node, Ok, Outcome
 
@@ -22,7 +22,7 @@ from ...faults.skew import first_clocks
 from ...faults.spec import AnyFault, Partition
 from ...faults.targets import zones_of
 from ...trial import Trial
-from ...trial.record import RunRecord
+from ...trial.record import QUIET, RunRecord
 from ...trial.remedies import remedy
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
@@ -121,7 +121,8 @@ class Simulation:
 
     def _pending(self, within: int) -> bool:
         recent = takewhile(lambda each: each[0] > self.world.now - within, reversed(self.world.emitted))
-        return any(type(event) is Pending for *_, event in recent)
+        busy = self.world.now - QUIET
+        return any(type(event) is Pending or (at > busy and type(event) in UNDER_WAY) for at, *_, event in recent)
 
     def _settle(self) -> None:
         """Let the cluster find its first leader: an outage before the load is not what is measured."""

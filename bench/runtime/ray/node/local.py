@@ -14,11 +14,12 @@ from typing import Any
 
 import msgspec
 
-from protocols.events import Pending
+from protocols.events import UNDER_WAY, Pending
 from protocols.family import Liar, Lie
 from protocols.node import Node
 
 from ....history.emitted import described
+from ....trial.record import QUIET
 from ...engine import Engine
 from ...root import Root
 from ...sim.clock import EPOCH, Clock
@@ -310,6 +311,8 @@ class LocalNode:
         ]
         if any(type(event) is Pending for event in events):
             self.pending_at = now
+        elif any(type(event) in UNDER_WAY for event in events):
+            self.pending_at = max(self.pending_at, now - QUIET)  # such an event holds a run up for QUIET only
         if self._emitted < 0:
             self._emitted = os.open(self.folder / "emitted", os.O_WRONLY | os.O_APPEND | _FLAGS, 0o644)
         append_note(self._emitted, [_event_note(now, event) for event in events])
