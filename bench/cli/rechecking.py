@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
@@ -66,11 +67,10 @@ class StoredRun:
 
     @cached_property
     def family(self) -> Family | None:
-        """The protocol; None if it is not installed here, as a plug-in may not be."""
-        try:
-            return load_family(self.trial.protocol)
-        except UsageError:
-            return None
+        """The protocol, with its mutant, which may promise more; None if it is not installed, as a plug-in may not."""
+        with suppress(UsageError):
+            return load_family(self.trial.protocol, self.trial.mutant)
+        return None
 
     @cached_property
     def events(self) -> Events:

@@ -30,7 +30,7 @@ SAMPLE = {
     ("broadcast", "broadcast"), ("kafka", "log"), ("indexed", "query"), ("vr", "queue"), ("mvcc", "snapshots"),
     ("swim", "membership"),
 }  # fmt: skip
-MISTAKES = {"commit": "asks-the-wrong-one", "idempotency": "key-not-reserved", "lockless": "set-without-compare"}
+MISTAKES = {"setnx": "restarted-at-once", "idempotency": "key-not-reserved", "lockless": "set-without-compare"}
 
 
 def _workloads() -> list[Any]:

@@ -74,7 +74,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("min(message.commit, match))", "min(message.commit, log.last))"),),
         caught_by=("state_machine_safety",),
-        seed=26,
+        seed=34,
     ),
     Mutant(
         name="truncates-matching-entries",

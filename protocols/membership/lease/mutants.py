@@ -16,7 +16,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("one_holder", "linearizable"),
-        seed=126,
+        seed=1448,
     ),
     Mutant(
         name="grant-forgotten",
