@@ -57,9 +57,11 @@ class Mutant:
         edits: (old, new) pairs; each old text occurs exactly once. At most 5 lines change in all.
         caught_by: checks that may be expected to find it.
         seed: of a torture trial that a search found to catch it: where to look first. It goes stale with any change
-            of the protocol, the simulator or the nemesis; ``python -m bench.hunt.campaign`` finds another. 0: none is
+            of the protocol, the simulator or the nemesis; ``python -m bench.hunt.renew`` notes another. 0: none is
             known, and only a scenario shows it.
         params: parameters under which the mistake matters, where the defaults do not show it.
+        extremes: those of its torture trials (:mod:`bench.hunt.extremes`), for a mistake that is too rare with the
+            ones that the seeds draw. None: each seed draws its own.
     """
 
     name: str
@@ -69,6 +71,7 @@ class Mutant:
     caught_by: tuple[str, ...]
     seed: int = 1
     params: Mapping[str, Any] = field(default_factory=dict)
+    extremes: tuple[str, ...] | None = None
 
 
 @dataclass
@@ -190,6 +193,10 @@ class Family:
         reads: (server config, client config, servers) -> :data:`Reads`. None: ``current`` of one server, else ``any``.
         allows: (server config, client config, servers, kind of workload) -> for each harm that these parameters allow,
             the reason as a clause that follows "because" and names the setting.
+        knobs: extreme values of parameters, such as a cache of 2 entries or a timeout of one round trip. Some torture
+            seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
+        drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
+            every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
     """
 
     name: str
@@ -225,6 +232,8 @@ class Family:
     backpressure: str = ""
     reads: Callable[[Any, Any, int], Reads] | None = None
     allows: Callable[[Any, Any, int, str], Mapping[str, str]] | None = None
+    knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
+    drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

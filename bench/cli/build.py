@@ -20,6 +20,7 @@ from ..faults.notation import check_runtime, exact_duration, format_fault, parse
 from ..faults.presets import schedule
 from ..faults.spec import AnyFault, Nemesis
 from ..faults.targets import zones_of
+from ..hunt.extremes import parse_extremes
 from ..hunt.torture import torture
 from ..network.latency import Latency, parse_latency
 from ..network.measured import is_file, network_of, read_latency
@@ -49,7 +50,9 @@ GENERAL = "general"
 """What ``--nemesis`` without kinds means."""
 NO_NEMESIS = "none"
 """For a mutant without faults, which otherwise gets the nemesis."""
-SHAPED_BY_SEED = ("protocol", "runtime", "nodes", "duration", "seed", "param", "mutant", "check_budget", "torture")
+SHAPED_BY_SEED = (
+    "protocol", "runtime", "nodes", "duration", "seed", "param", "mutant", "check_budget", "torture", "extremes",
+)  # fmt: skip
 """The options that ``--torture`` leaves to the user; the seed draws the rest."""
 
 
@@ -102,6 +105,7 @@ class RunOptions:
     check_budget: float | None = None
     torture: bool = False
     spans: bool = False
+    extremes: str | None = None
 
 
 def duration_of(text: str, what: str) -> int:
@@ -306,6 +310,8 @@ def build_trial(options: RunOptions) -> Trial:
     check_units(family, options.param)
     if options.torture:
         return _torture(options, family)
+    if options.extremes is not None:
+        raise UsageError(f"--extremes {options.extremes} needs --torture")
     if options.runtime not in RUNTIMES:
         raise unknown_name("runtime", options.runtime, RUNTIMES)
     runtime: Literal["sim", "ray"] = "ray" if options.runtime == "ray" else "sim"
@@ -400,13 +406,16 @@ def _torture(options: RunOptions, family: Family) -> Trial:
         options.protocol,
         1 if options.seed is None else options.seed,
         options.mutant,
+        extremes=None if options.extremes is None else parse_extremes(options.extremes),
         **_given(
             nodes=options.nodes,
             duration=options.duration and duration_of(options.duration, "--duration"),
             check_budget_s=options.check_budget,
         ),
     )
-    trial = draw(params={**draw().params, **parse_params(family, options.param)})
+    trial = draw()
+    if options.param:
+        trial = draw(params={**trial.params, **parse_params(family, options.param)})
     trial.validate()
     _check_rest(trial)
     build_configs(family, trial.params, trial.nodes)

@@ -11,6 +11,7 @@ import msgspec
 
 from ..faults.notation import exact_duration, format_fault, format_latency
 from ..faults.spec import Nemesis
+from ..hunt.extremes import NONE
 from ..hunt.torture import torture
 from ..network.latency import Constant
 from ..network.measured import is_file
@@ -156,7 +157,8 @@ def command_of(trial: Trial, typed: RunOptions | None = None) -> str:
     the trial was made from, name their files): such a trial is run again by ``bench replay``, and the command here is
     only close to it.
     """
-    if trial.runtime == "sim" and same_trial(trial, torture(trial.protocol, trial.seed, trial.mutant)):
-        mutant = () if trial.mutant is None else ("--mutant", trial.mutant)
-        return shlex.join(("bench", "run", trial.protocol, "--torture", *mutant, "--seed", str(trial.seed)))
+    mutant = () if trial.mutant is None else ("--mutant", trial.mutant)
+    for extremes, said in ((None, ()), ((), ("--extremes", NONE))) if trial.runtime == "sim" else ():
+        if same_trial(trial, torture(trial.protocol, trial.seed, trial.mutant, extremes=extremes)):
+            return shlex.join(("bench", "run", trial.protocol, "--torture", *said, *mutant, "--seed", str(trial.seed)))
     return shlex.join(("bench", "run", trial.protocol, *_arguments(trial, typed)))

@@ -14,12 +14,12 @@ from ..run import run_trial
 from ..sweep.pools import Here, Pool, Processes
 from ..trial import Result, Trial
 from ..trial.mutation import find_mutant, load_family
-from .build import RunOptions, build_trial
+from .build import SHAPED_BY_SEED, RunOptions, build_trial
 
 HUNT_S = 6.5
 """Seconds for which new seeds are tried: with start, diagram and summary, an answer within ten."""
 SAY_EVERY_S = 1.0
-SHAPING = ("protocol", "runtime", "nodes", "duration", "param", "mutant", "check_budget", "seed", "torture")
+SHAPING = SHAPED_BY_SEED
 """Options that the full nemesis understands; with any other, a hunt varies only the seed of the trial they describe."""
 
 
@@ -92,7 +92,7 @@ def hunt(
 def _known_seed(options: RunOptions) -> int:
     """The seed that a long search noted for this mutant (a rare one outlasts a hunt), for untouched torture trials."""
     touched = options.nodes != RunOptions.nodes or options.duration != RunOptions.duration or options.param
-    if options.mutant is None or not options.torture or touched:
+    if options.mutant is None or not options.torture or touched or options.extremes is not None:
         return 1
     return find_mutant(load_family(options.protocol), options.mutant).seed
 

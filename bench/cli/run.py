@@ -114,6 +114,13 @@ DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [defa
 @option(FAULTS, "--nemesis-interval", metavar="TIME", help="Mean time between two.  [default: 0.5]")
 @option(FAULTS, "--nemesis-length", metavar="TIME", help="Mean length.  [default: 0.4]")
 @option(FAULTS, "--torture", is_flag=True, help="The seed draws cluster, network, load and dense faults (sim).")
+@option(
+    FAULTS,
+    "--extremes",
+    metavar="NAMES",
+    help="With --torture: none, or some of size, knobs, workload, keys, calm, clients, late, slow, drift, gap.  "
+    "[default: drawn by the seed]",
+)
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write the result as JSON; - for standard output.")
 @option(OUTPUT, "--no-store", is_flag=True, help="Do not keep the run under runs/.")
 @option(OUTPUT, "--shrink", is_flag=True, help="Make a violation small, and keep it as a script beside the run (sim).")

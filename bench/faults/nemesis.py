@@ -94,7 +94,7 @@ class _Draw:
     """The random source of one schedule, with what its faults have used up."""
 
     def __init__(
-        self, seed: int, nemesis: Nemesis, duration: int, servers: Sequence[str], runtime: str, kinds: Sequence[str]
+        self, seed: str, nemesis: Nemesis, duration: int, servers: Sequence[str], runtime: str, kinds: Sequence[str]
     ) -> None:
         self.rng = Random(f"{seed}/nemesis")
         self.simulated = runtime == "sim"
@@ -262,11 +262,40 @@ _MAKERS: dict[str, Callable[[_Draw, int], AnyFault | list[AnyFault] | None]] = {
     "retry-storm": lambda draw, at: RetryStorm(at=at, length=draw.length(at)),
 }
 
+
+def _client_crash(draw: _Draw, at: int) -> AnyFault | list[AnyFault]:
+    """Some are loops of short incarnations, so that answers to one incarnation reach the next."""
+    if not draw.simulated or draw.rng.random() >= LOOPS:
+        return Crash(at=at, target=draw.pick(("client", 5), ("clients", 1)), down=draw.outage(at))
+    crashes: list[AnyFault] = []
+    for _ in range(draw.rng.randint(2, 8)):
+        if at + SHORTEST <= draw.duration:
+            crashes.append(Crash(at=at, target="c1", down=SHORTEST))
+        at += 2 * SHORTEST + draw.exponential(4 * QUICK)
+    return crashes
+
+
+_OF_CLIENTS: dict[str, Callable[[_Draw, int], AnyFault | list[AnyFault] | None]] = {
+    "client-crash": _client_crash,
+    "client-pause": lambda draw, at: Pause(at=at, target="client", length=draw.length(at)),
+    "client-stall": lambda draw, at: Stall(at=at, target="client", length=draw.length(at)),
+    "client-drift": lambda draw, at: ClockDrift(
+        at=at, target="client", ppm=float(draw.rng.randint(-500, 500)), length=draw.length(at)
+    ),
+}
+CLIENT_KINDS: tuple[str, ...] = tuple(_OF_CLIENTS)
+"""Faults of clients, which hold locks, coordinate transactions and produce records. They are in no general set, and
+have a schedule of their own: naming them does not change what happens to the servers."""
+CLIENT_GAP = 200_000_000
+"""ns: the least mean time between two faults of clients. With more faults, too few operations would end."""
+
 KINDS: tuple[str, ...] = tuple(_MAKERS)
 """What a nemesis can draw. ``membership`` is in no general set: few protocols change theirs. ``zone-loss`` names a part
 of one cluster: it is scheduled by hand."""
-SCHEDULED = ("zone-loss", "send-omission", "receive-omission", "byzantine", "clock-error", "leap-second", "suspend")
-"""What it cannot: the first names a part of one cluster, the others belong to a model of failures or of clocks."""
+SCHEDULED = (
+    "zone-loss", "send-omission", "receive-omission", "byzantine", "clock-error", "leap-second", "suspend", "idle",
+)  # fmt: skip
+"""What it cannot: the first names a part of one cluster, the others belong to a model of failures, clocks or load."""
 
 
 def check_kinds(kinds: Sequence[str], runtime: str) -> None:
@@ -275,9 +304,9 @@ def check_kinds(kinds: Sequence[str], runtime: str) -> None:
     for kind in kinds:
         if kind not in _MAKERS and kind in SCHEDULED:
             raise UsageError(f"a nemesis cannot draw {kind}: schedule it with --fault")
-        if kind not in _MAKERS:
-            raise unknown_name("fault kind", kind, _MAKERS)
-        if runtime != "sim" and kind in only_sim:
+        if kind not in _MAKERS and kind not in _OF_CLIENTS:
+            raise unknown_name("fault kind", kind, (*_MAKERS, *_OF_CLIENTS))
+        if runtime != "sim" and (kind in only_sim or kind in _OF_CLIENTS):
             raise UsageError(f"fault kind {kind!r} exists in the simulator only: use --runtime sim")
 
 
@@ -296,14 +325,16 @@ def generate(nemesis: Nemesis, seed: int, duration: int, servers: Sequence[str],
     """
     check_kinds(nemesis.kinds, runtime)
     weights = dict.fromkeys(nemesis.kinds, 1.0) or GENERAL[runtime]
-    choices = tuple(weights.items())
-    draw = _Draw(seed, nemesis, duration, servers, runtime, tuple(weights))
     faults: list[AnyFault] = []
-    at = nemesis.quiet // GRAIN * GRAIN
-    while True:
-        at += draw.gap(nemesis.interval)
-        if at > duration - SHORTEST:
-            return tuple(sorted(faults, key=lambda fault: fault.at))
-        drawn = _MAKERS[draw.pick(*choices)](draw, at)
-        if drawn is not None:
-            faults += drawn if isinstance(drawn, list) else [drawn]
+    for makers, stream, interval in (
+        (_MAKERS, f"{seed}", nemesis.interval),
+        (_OF_CLIENTS, f"{seed}/clients", max(nemesis.interval, CLIENT_GAP)),
+    ):
+        choices = tuple((kind, weight) for kind, weight in weights.items() if kind in makers)
+        draw = _Draw(stream, nemesis, duration, servers, runtime, tuple(weights))
+        at = nemesis.quiet // GRAIN * GRAIN
+        while choices and (at := at + draw.gap(interval)) <= duration - SHORTEST:
+            drawn = makers[draw.pick(*choices)](draw, at)
+            if drawn is not None:
+                faults += drawn if isinstance(drawn, list) else [drawn]
+    return tuple(sorted(faults, key=lambda fault: fault.at))

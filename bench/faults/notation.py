@@ -25,6 +25,7 @@ from .spec import (
     Cut,
     DrainRestart,
     FullDisk,
+    Idle,
     LeapSecond,
     LoseDisk,
     LossyLink,
@@ -211,6 +212,7 @@ FORMS: dict[str, Form] = {
         keywords={**_LENGTH, "resync": ("resync", TIME)},
         optional={"resync": None},
     ),
+    "idle": Form(Idle, "The workload starts no operation meanwhile (simulator only).", (), _LENGTH),
     "zone-loss": Form(ZoneLoss, "All servers of the zone are killed; back after the time given.", ("zone",), _DOWN),
     "retry-storm": Form(
         RetryStorm, "Clients are cut off from the servers; then their retries arrive together.", (), _LENGTH
@@ -364,7 +366,7 @@ def validate_target(fault: AnyFault, servers: Sequence[str], clients: int, zones
             for node in dict.fromkeys(end for link in fault.links for end in link):
                 if node not in servers and node not in names:
                     raise unknown_name("node", node, (*servers, *names))
-        elif not isinstance(fault, CrashAtWrite | PowerLoss | RollingRestart | RetryStorm):
+        elif not isinstance(fault, CrashAtWrite | PowerLoss | RollingRestart | RetryStorm | Idle):
             check_target(fault.target, servers, names, zones)
         if isinstance(fault, Byzantine) and fault.target in ("clients", "client", *names):
             raise UsageError("only servers lie")

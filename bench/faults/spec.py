@@ -237,6 +237,12 @@ class Suspend(_Fault, frozen=True, tag="suspend"):
     resync: int | None = None
 
 
+class Idle(_Fault, frozen=True, tag="idle"):
+    """The workload starts no operation for ``length``, so that leases, sessions and keys can expire (sim)."""
+
+    length: int
+
+
 class ZoneLoss(_Fault, frozen=True, tag="zone-loss"):
     """Every server in the zone is killed; back after ``down``."""
 
@@ -284,10 +290,10 @@ Fault = (
     | Membership
 )
 """The faults of the first release. Programs match on its members, so it never grows."""
-AnyFault = Fault | ClockError | LeapSecond | Suspend
+AnyFault = Fault | ClockError | LeapSecond | Suspend | Idle
 """All faults that a trial takes. A new one is added here."""
 
-SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend)
+SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend, Idle)
 MOST_LINKS = 1000
 """Of a partition, above which its record does not list them."""
 

@@ -71,13 +71,12 @@ def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = Fal
     failed = tuple(sorted(name for name, word in result.checks.items() if word == "invalid"))
     unknown = tuple(sorted(name for name, word in result.checks.items() if word == "unknown"))
     leaders = [mark for mark in record.leaders if mark[0] > 0]
-    has_leaders = load_family(protocol).leader is not None
     return Outcome(
         seed=seed,
         failed=failed,
         unknown=() if failed else unknown,
         reason=result.violations[0].reason if result.violations else "",
-        counts=result.operations.ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not has_leaders),
+        counts=result.operations.ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not record.leaders),
         events=result.events,
         ok=result.operations.ok,
         marks=dict(result.coverage),

@@ -1,11 +1,13 @@
 """Torture trials, under the full nemesis: they vary everything that a seed can, to find violations, not to measure.
 
 One seed fixes the cluster's size, its network, load, disks, clocks, the protocol's parameters (out of the family's
-``variants``) and a dense schedule of faults. The same trials serve the real protocol and its mutants.
+``variants``), a dense schedule of faults, and some :mod:`.extremes` on top. The same trials serve the real protocol and
+its mutants.
 """
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from random import Random
 from typing import Any
 
@@ -22,6 +24,7 @@ from ..trial.clockbound import assumed_error_s
 from ..trial.mutation import find_mutant, load_family
 from ..trial.params import build_configs
 from ..workload.spec import PRESETS, Workload
+from .extremes import drawn, with_extremes, without
 
 MS = 1_000_000
 DURATION = 4000 * MS
@@ -101,7 +104,15 @@ def _mix(family: Family, seed: int) -> tuple[tuple[str, float], ...]:
     return (("read", 0.5), ("write", 0.35), ("delete", 0.15))
 
 
-def torture(protocol: str, seed: int, mutant: str | None = None, *, trace: bool = False, **changes: Any) -> Trial:
+def torture(
+    protocol: str,
+    seed: int,
+    mutant: str | None = None,
+    *,
+    trace: bool = False,
+    extremes: Collection[str] | None = None,
+    **changes: Any,
+) -> Trial:
     """The trial of that seed.
 
     Args:
@@ -109,13 +120,15 @@ def torture(protocol: str, seed: int, mutant: str | None = None, *, trace: bool 
         seed: the seed of everything.
         mutant: a classic mistake; its own parameters come on top of the variant's.
         trace: record every step, for diagrams.
-        changes: fields of the trial to set otherwise.
+        extremes: names in :data:`.extremes.EXTREMES`; None for those of the mutant, or else those that the seed draws.
+        changes: fields of the trial to set otherwise. No extreme changes them.
     """
     family = load_family(protocol)
     rng = Random(f"{seed}/torture")
     params = dict(rng.choice(family.variants))
     if mutant is not None:
         params.update(find_mutant(family, mutant).params)
+        extremes = find_mutant(family, mutant).extremes if extremes is None else extremes
     scale = family.timescale(build_configs(family, params, 3)[0]) * 1e9
     nodes = rng.choice((3, 3, 4, 5, 5))
     early = _early(family, seed)
@@ -157,7 +170,8 @@ def torture(protocol: str, seed: int, mutant: str | None = None, *, trace: bool 
     if early:
         fields["nemesis"] = msgspec.structs.replace(fields["nemesis"], quiet=0)
     fields.update(changes)
-    return _within_clock_error(Trial(**fields), family)
+    trial = with_extremes(Trial(**fields), drawn(seed) if extremes is None else extremes, fixed=changes.keys())
+    return _within_clock_error(trial, family)
 
 
 def _within_clock_error(trial: Trial, family: Family) -> Trial:
@@ -170,14 +184,13 @@ def _within_clock_error(trial: Trial, family: Family) -> Trial:
     for prefix, count in (("n", trial.nodes), ("c", trial.workload.clients)):
         for number in range(count):
             at = offset = 0
-            while (at := at + rng.randint(1, 1000) * MS) < trial.duration:
+            while (at := at + rng.randint(1, 1000) * MS * max(1, at // (2 * DURATION))) < trial.duration:
                 before, offset = offset, round(0.9 * error * rng.choice((-1, 1, rng.uniform(-1, 1))))
                 if offset != before:
                     steps.append(ClockJump(at=at, target=f"{prefix}{number + 1}", offset=offset - before))
-    kinds = tuple(kind for kind in trial.nemesis.kinds or sorted(GENERAL["sim"]) if not kind.startswith("clock-"))
     return msgspec.structs.replace(
         trial,
-        nemesis=msgspec.structs.replace(trial.nemesis, kinds=kinds or ("crash",)),
+        nemesis=without(trial.nemesis, "clock-jump", "clock-drift", "client-drift"),
         faults=(*trial.faults, *sorted(steps, key=lambda step: step.at)),
         clock_offset=0,
         clock_drift_ppm=min(trial.clock_drift_ppm, 0.1 * error / (trial.duration + trial.liveness) * 1e6),

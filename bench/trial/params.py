@@ -7,6 +7,7 @@ name that both have goes to both.
 from __future__ import annotations
 
 import enum
+import functools
 import inspect
 import math
 import types
@@ -44,8 +45,14 @@ class _Field(NamedTuple):
 
 def _fields(family: Family) -> dict[str, _Field]:
     """All parameters by name, the server's first."""
+    return _fields_of(family.server_config, family.client_config)
+
+
+@functools.cache
+def _fields_of(*structs: type[msgspec.Struct]) -> dict[str, _Field]:
+    """Cached, because evaluating annotations took 4% of a torture trial."""
     found: dict[str, _Field] = {}
-    for struct in (family.server_config, family.client_config):
+    for struct in structs:
         hints = typing.get_type_hints(struct)
         for field in msgspec.structs.fields(struct):
             known = found.get(field.name)

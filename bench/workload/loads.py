@@ -63,6 +63,16 @@ def other_mixes() -> dict[str, tuple[Kind, Mix]]:
     return found
 
 
+def served_mixes(family: Family) -> list[tuple[str, Mix]]:
+    """(kind, mix) of every named workload that the protocol's clients serve; a mix of () is that of registers."""
+    found: list[tuple[str, Mix]] = [(REGISTER, ())] if family.kind == REGISTER else []
+    for name in family.kinds:
+        kind = plugins.kind(name)
+        taken = set(served(kind, family))
+        found += [(name, mix) for mix in kind.mixes.values() if taken.issuperset(function for function, _ in mix)]
+    return found
+
+
 def with_functions(workload: Workload, mix: Mix) -> Workload:
     """The workload with that mix, of whichever kind has these functions.
 

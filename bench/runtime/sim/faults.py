@@ -112,6 +112,10 @@ class Injector(LinkFaults, ClockFaults):
 
         self._record(fault, machines, fault.length, undo)
 
+    def _idle(self, fault: spec.Idle) -> None:
+        """Only the record: the simulation leaves out the operations."""
+        self._record(fault, list(self.world.clients), fault.length, lambda: None)
+
     def _membership(self, fault: spec.Membership) -> None:
         machines = self._up(self._machines(fault.target))
         request = AddServer(fault.node) if fault.action == "add" else RemoveServer(fault.node)

@@ -19,7 +19,7 @@ from protocols.node import Fail, Info, Node, Ok, Outcome
 from ...checkers.verdict import Verdict
 from ...faults.nemesis import generate
 from ...faults.skew import first_clocks
-from ...faults.spec import AnyFault, Partition
+from ...faults.spec import AnyFault, Idle, Partition
 from ...faults.targets import zones_of
 from ...trial import Trial
 from ...trial.record import QUIET, RunRecord
@@ -87,6 +87,7 @@ class Simulation:
         self._probes: set[int] = set()  # operations of the liveness phase under way
         self._wanted: dict[int, int] = {}  # client index -> probes it still has to complete
         self._until = trial.duration
+        self._idle = [range(each.at, each.at + each.length) for each in trial.faults if isinstance(each, Idle)]
         self.figures: dict[str, float] = {}
         self.quiet: list[tuple[int, bool]] = []  # see RunRecord
 
@@ -146,6 +147,8 @@ class Simulation:
 
     def _next_arrival(self) -> None:
         arrival = self.load.next_arrival()
+        while self._idle and arrival is not None and not self.trial.workload.script and self._idle_until(arrival[0]):
+            arrival = self.load.next_arrival()
         if arrival is not None:
             intended, client = arrival
 
@@ -154,6 +157,10 @@ class Simulation:
                 self._next_arrival()
 
             self.world.at(self.started + intended, arrive)
+
+    def _idle_until(self, now: int) -> int:
+        """The end of the ``idle`` fault that is in force at that time of the load; 0 if none is."""
+        return next((gap.stop for gap in self._idle if now in gap), 0)
 
     def _begin(self, client: int, intended: int) -> None:
         now = self.world.now - self.started
@@ -193,6 +200,10 @@ class Simulation:
         """The next operation of a closed loop, or of a probe."""
         now = self.world.now - self.started
         if not self._probing and now >= self.trial.duration:
+            return
+        if self._idle and not self._probing and (until := self._idle_until(now)):
+            if until < self.trial.duration:
+                self.world.at(self.started + until, lambda: self._again(client))
             return
         machine = self.world.clients[client]
         if machine.engine is None:

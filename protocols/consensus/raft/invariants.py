@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from contextlib import suppress
 from typing import TYPE_CHECKING, Any
+from zlib import crc32
 
 from ...family import Invariant
 from .messages import Entry, Snapshot
@@ -178,6 +179,8 @@ class SnapshotSafety:
         self.committed = committed
         self.seen: dict[str, Snapshot] = {}
         self.longest = 0
+        self.right: set[tuple[int, int]] = set()  # (index, hash of the state) of snapshots that were compared already
+        self.replayed: tuple[int, Any] = (0, None)  # a machine that has executed so many committed entries
 
     def figures(self) -> dict[str, float]:
         """The longest log that any server kept, in entries."""
@@ -204,21 +207,31 @@ class SnapshotSafety:
             return f"{node} lacks the entries from {index + 1} to {view.base}: in neither its snapshot nor its log"
         if index > len(committed):
             return f"{node} has a snapshot of {index} entries, of which nobody has committed the last"
-        expected, found = state_machine(view.max_sessions), state_machine(view.max_sessions)
-        for entry in committed[:index]:
-            with suppress(SessionExpired):
-                expected.apply(entry.command)
-        found.restore(snapshot.state)
-        if found.data != expected.data:
-            return f"{node}'s snapshot at {index} has other data than the {index} committed entries make"
-        if list(found.sessions.items()) != list(expected.sessions.items()):  # which expires next is part of it
-            return f"{node}'s snapshot at {index} has other sessions than the {index} committed entries make"
+        if (known := (index, crc32(snapshot.state))) not in self.right:
+            expected, found = self._after(index, view.max_sessions), state_machine(view.max_sessions)
+            found.restore(snapshot.state)
+            if found.data != expected.data:
+                return f"{node}'s snapshot at {index} has other data than the {index} committed entries make"
+            if list(found.sessions.items()) != list(expected.sessions.items()):  # which expires next is part of it
+                return f"{node}'s snapshot at {index} has other sessions than the {index} committed entries make"
+            self.right.add(known)
         if snapshot.term != committed[index - 1].term:
             return f"{node}'s snapshot at {index} has term {snapshot.term}, its last entry {committed[index - 1].term}"
         changes = [entry.members for entry in committed[:index] if entry.members is not None]
         if changes and snapshot.members != changes[-1]:
             return f"{node}'s snapshot at {index} has members {snapshot.members}, committed were {changes[-1]}"
         return None
+
+    def _after(self, index: int, max_sessions: int) -> Any:
+        """The state machine after so many committed entries. Snapshots mostly advance, so the last one is reused."""
+        done, machine = self.replayed
+        if machine is None or done > index:
+            done, machine = 0, state_machine(max_sessions)
+        for entry in self.committed[done:index]:
+            with suppress(SessionExpired):
+                machine.apply(entry.command)
+        self.replayed = (index, machine)
+        return machine
 
 
 class SessionAgreement:

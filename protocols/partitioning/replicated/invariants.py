@@ -3,19 +3,39 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from typing import Any
 
 from ...consensus.raft.invariants import invariants as raft_invariants
 from ...family import Invariant
 from .server import View
 
 
+class _Groups:
+    """The views of one turn, sorted by group once for all invariants."""
+
+    def __init__(self) -> None:
+        self.view: View | None = None
+        self.found: list[tuple[int, Any, dict[str, Any]]] = []
+
+    def of(self, view: View, views: Mapping[str, View]) -> list[tuple[int, Any, dict[str, Any]]]:
+        """(group, this server's view of it, those of all its members) for each group of the server that moved."""
+        if view is not self.view:
+            self.view = view
+            self.found = [
+                (group, mine, {name: each.groups[group] for name, each in views.items() if group in each.groups})
+                for group, mine in view.groups.items()
+            ]
+        return self.found
+
+
 class _OfGroups:
     """One of Raft's invariants, with a memory for each group; those of a group share what they know is committed."""
 
-    def __init__(self, number: int, name: str, sets: dict[int, list[Invariant]]) -> None:
+    def __init__(self, number: int, name: str, sets: dict[int, list[Invariant]], groups: _Groups) -> None:
         self.name = name
         self.number = number
         self.sets = sets
+        self.groups = groups
 
     def restarted(self, node: str) -> None:
         """In all groups."""
@@ -24,10 +44,9 @@ class _OfGroups:
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Judge each group that the server has, among those who have it."""
-        for group, mine in view.groups.items():
+        for group, mine, theirs in self.groups.of(view, views):
             if group not in self.sets:
                 self.sets[group] = raft_invariants()
-            theirs = {name: each.groups[group] for name, each in views.items() if group in each.groups}
             if found := self.sets[group][self.number].step(node, mine, theirs):
                 return f"group {group}: {found}"
         return None
@@ -36,4 +55,5 @@ class _OfGroups:
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
     sets: dict[int, list[Invariant]] = {}
-    return [_OfGroups(number, each.name, sets) for number, each in enumerate(raft_invariants())]
+    groups = _Groups()
+    return [_OfGroups(number, each.name, sets, groups) for number, each in enumerate(raft_invariants())]

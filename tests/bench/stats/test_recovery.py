@@ -142,6 +142,7 @@ SILENCES: tuple[tuple[str, int | None], ...] = (
     ("clock-drift leader by 500ppm at 1s for 1s", None),
     ("cut n1-n2 at 1s for 1s", None),  # two links; the rest of the cluster hears the leader
     ("retry-storm at 1s for 1s", None),
+    ("idle at 1s for 1s", None),
     ("remove n1 at 1s", None),
 )
 """Each kind of fault, and the moment from which the leader that it hits is silent; None if it is not."""
