@@ -1,8 +1,8 @@
 """The client of a replicated log: finds who takes commands, retries, and makes each command recognisable.
 
 For protocols whose servers take a command (:class:`Submit`), answer when it was executed (:class:`Done`), or say who
-does (:class:`Redirect`). Servers execute commands with :class:`protocols.statemachine.KeyValue`, whose session table
-turns "at least once" into "exactly once" (Ongaro's dissertation, section 6.3). Raft has a client of its own, whose
+does (:class:`Redirect`). Servers execute commands with :class:`protocols.eviction.EvictingKeyValue`, whose sessions
+turn "at least once" into "exactly once" (Ongaro's dissertation, section 6.3). Raft has a client of its own, whose
 sessions expire and whose reads need no log.
 """
 
@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 import msgspec
 
 from ..deadlines import Deadlines
+from ..eviction import Numbering, Refused
 from ..node import SECOND, Context, Durable, Fail, Node, Ok, on, on_disconnect, on_request, on_timer
 from ..requests import EXECUTABLE, Executable
 from ..statemachine import Command, Result
@@ -26,10 +27,10 @@ class Submit(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
 
 class Done(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """The operation took effect, with this result."""
+    """The operation took effect, with this result; or the state machine refused it, and it may have earlier."""
 
     operation: int
-    result: Result
+    result: Result | Refused
 
 
 class Redirect(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
@@ -86,6 +87,7 @@ class LogClient(Node):
         self.leader = ""
         self.asked: dict[int, Asked] = {}
         self.idle: list[tuple[str, int]] = []  # sessions without an operation under way, and their last numbers
+        self.numbering = Numbering()
         self.deadlines = Deadlines("retry")
         self.next_server = ctx.rng.randrange(len(ctx.bootstrap))
         self.retry = round(self.config.retry_s * SECOND)
@@ -97,7 +99,8 @@ class LogClient(Node):
         """Send it to the leader, as far as known. A random session id keeps two lives of this client apart."""
         session, last = self.idle.pop() if self.idle else (f"{ctx.id}.{ctx.rng.getrandbits(64):016x}", 0)
         now = ctx.monotonic()
-        asked = self.asked[operation] = Asked(Command(session, last + 1, request), now + self.patience)
+        command = Command(session, self.numbering.after(ctx, last), request)
+        asked = self.asked[operation] = Asked(command, now + self.patience)
         self._ask(ctx, operation, asked, self.leader, now)
 
     def _ask(self, ctx: Context, operation: int, asked: Asked, server: str, now: int) -> None:
@@ -115,10 +118,13 @@ class LogClient(Node):
 
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:
-        """The operation took effect exactly once, however often it was sent."""
+        """The operation took effect at most once, however often it was sent, and exactly once unless it is refused."""
         asked = self.asked.pop(message.operation, None)
         if asked is not None:
             self.leader = source
+            if isinstance(message.result, Refused):
+                self.numbering.refused(ctx, message.operation, message.result.latest)
+                return
             self.idle.append((asked.command.session, asked.command.sequence))
             ctx.reply(message.operation, Ok(message.result))
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from ..eviction import EvictingKeyValue
 from ..statemachine import KeyValue
 from .log import Snapshot
 
@@ -12,7 +13,7 @@ from .log import Snapshot
 class SnapshotSafety:
     """A snapshot is the state after the final entries it stands for, sessions included, and it holds all that is gone.
 
-    Views have ``snapshot`` and ``base``, entries a ``command``.
+    Views have ``snapshot``, ``base`` and ``max_sessions``, entries a ``command``.
     """
 
     name = "snapshot_safety"
@@ -22,7 +23,7 @@ class SnapshotSafety:
         self.final = final
         self.seen: dict[str, Snapshot] = {}
         self.executed = 0
-        self.machine = KeyValue()  # after so many entries
+        self.machine = EvictingKeyValue()  # after so many entries
         self.longest = 0
 
     def figures(self) -> dict[str, float]:
@@ -49,8 +50,8 @@ class SnapshotSafety:
             return f"{node} lacks the entries from {index + 1} to {view.base}: in neither its snapshot nor its log"
         if index > len(self.final):
             return f"{node} has a snapshot of {index} entries, of which the last is not final"
-        if index < self.executed:
-            self.executed, self.machine = 0, KeyValue()
+        if index < self.executed or not self.executed:
+            self.executed, self.machine = 0, EvictingKeyValue(view.max_sessions)
         for entry in self.final[self.executed : index]:
             self.machine.apply(entry.command)
         self.executed = index

@@ -7,12 +7,16 @@ line a window. The commands start in the leader's own process, so that no client
 from __future__ import annotations
 
 import json
+import socket
 import sys
 import time
 from array import array
+from socket import inet_ntop
 from typing import Any
 
 from pysyncobj import SyncObj, SyncObjConf, replicated
+
+socket.inet_ntop = inet_ntop  # PySyncObj's import replaces it with one that works only on Windows
 
 PERIOD_S = 0.01
 

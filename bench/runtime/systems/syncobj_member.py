@@ -9,10 +9,15 @@ may be stale. The journal is written at every entry, and never synced.
 from __future__ import annotations
 
 import asyncio
+import socket
 import sys
+from socket import inet_ntop
 from typing import Any
 
 from pysyncobj import FAIL_REASON, SyncObj, SyncObjConf, replicated
+
+# On import, PySyncObj replaces this function on every platform with one that works only on Windows.
+socket.inet_ntop = inet_ntop
 
 CERTAIN = (FAIL_REASON.QUEUE_FULL,)
 """Errors raised before a command left the member; after any other error it may be in a log already."""

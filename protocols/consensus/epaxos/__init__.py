@@ -25,7 +25,7 @@ family = Family(
         {},
         {"recovery_s": 0.02, "checkpoint_instances": 5, "trailing_instances": 20},
         {"recovery_s": 0.05, "thrifty": True, "checkpoint_instances": 40},
-        {"operation_timeout_s": 0.4, "checkpoint_instances": 1, "trailing_instances": 3},
+        {"operation_timeout_s": 0.4, "checkpoint_instances": 1, "trailing_instances": 3, "max_sessions": 2},
     ),
 )
 

@@ -7,6 +7,7 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from ...eviction import Refused
 from ...node import Context, on
 from ...statemachine import Command, Result
 from ..clients import Done, Redirect, Submit
@@ -154,7 +155,7 @@ class Committing(Replica):
         self._broadcast(ctx, Commit(instance, command, deps))
         self._decided(ctx, instance, command, deps)
 
-    def _executed(self, ctx: Context, instance: Id, result: Result) -> None:
+    def _executed(self, ctx: Context, instance: Id, result: Result | Refused) -> None:
         """Answer the client; or begin again, if somebody took us for dead and made the instance a no-op."""
         if instance[0] != self.place:
             return

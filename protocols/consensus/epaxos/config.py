@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS
+from ...sessions import check_max_sessions
 from ..clients import ClientConfig
 
 __all__ = ["ClientConfig", "ServerConfig"]
@@ -21,17 +23,21 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             all replicas have executed is forgotten.
         trailing_instances: how many of each server's instances are kept at most for a replica that lacks them; if it
             lacks more, it gets the states that came of them.
+        max_sessions: the most client sessions whose last result is kept per key, to recognise retries. A write that
+            may belong to an evicted session is refused, and its outcome is unknown.
     """
 
     recovery_s: float = 0.2
     thrifty: bool = False
     checkpoint_instances: int = 1000
     trailing_instances: int = 10_000
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         if not 0.001 <= self.recovery_s <= 86400:
             raise ValueError(f"recovery_s {self.recovery_s:g} is out of range: 0.001 to 86400 seconds")
+        check_max_sessions(self.max_sessions)
         if self.checkpoint_instances < 1:
             raise ValueError(f"checkpoint_instances {self.checkpoint_instances} is out of range: at least 1")
         if self.trailing_instances < 0:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Mapping
 
+from ...eviction import MAX_SESSIONS, Refused
 from ...requests import Read
 from ...statemachine import Command, Result
 from .interference import interfere
@@ -37,9 +38,11 @@ class Execution:
         keys: dict[str, Key] | None = None,
         upto: Deps = (),
         order: Journal[tuple[Id, int]] | None = None,
+        max_sessions: int = MAX_SESSIONS,
     ) -> None:
         """Go on from the states of ``keys``, which hold at least all instances up to ``upto``."""
         self.instances = instances
+        self.max_sessions = max_sessions
         self.keys: dict[str, Key] = {} if keys is None else keys
         self.changed: set[str] = set()  # keys, since they were last written to disk
         # What was executed, and how many writes of its key before it.
@@ -59,9 +62,9 @@ class Execution:
                 left = self._left[command.request.key] = [[] for _ in self._heard]
             insort(left[instance[0]], instance[1])
 
-    def progress(self, instance: Id) -> list[tuple[Id, Result]]:
+    def progress(self, instance: Id) -> list[tuple[Id, Result | Refused]]:
         """More may be known of it: execute what that makes possible. Returns what was, with results, in order."""
-        executed: list[tuple[Id, Result]] = []
+        executed: list[tuple[Id, Result | Refused]] = []
         roots = self._stuck_on.pop(instance, [])
         for root in roots:
             del self._stuck[root]
@@ -72,7 +75,7 @@ class Execution:
                 self._execute(root, executed)
         return executed
 
-    def _execute(self, root: Id, executed: list[tuple[Id, Result]]) -> None:
+    def _execute(self, root: Id, executed: list[tuple[Id, Result | Refused]]) -> None:
         """Tarjan's algorithm from ``root``, without recursion: components come out after those they depend on.
 
         What has an index and is not done is on the stack, because each component is executed when it is found.
@@ -165,7 +168,7 @@ class Execution:
             self.upto[place] += 1
             self._done.remove((place, self.upto[place]))
 
-    def _apply(self, instance: Id) -> Result:
+    def _apply(self, instance: Id) -> Result | Refused:
         known = self.instances[instance]
         self._end(instance)
         command = known.command
@@ -198,5 +201,5 @@ class Execution:
         """The state machine of that key."""
         key = self.keys.get(name)
         if key is None:
-            key = self.keys[name] = Key(len(self.upto))
+            key = self.keys[name] = Key(len(self.upto), self.max_sessions)
         return key

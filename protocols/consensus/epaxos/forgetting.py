@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from ...eviction import Refused
 from ...node import Context, Durable, on, on_timer
 from ...statemachine import Result
 from .messages import Deps, Executed, Id
@@ -29,7 +30,7 @@ class Forgetting(Recovery):
         self.lent_until = 0  # somebody takes our states over; ns
         super().start(ctx, durable)
 
-    def _executed(self, ctx: Context, instance: Id, result: Result) -> None:
+    def _executed(self, ctx: Context, instance: Id, result: Result | Refused) -> None:
         """Now and then it is time for a checkpoint: in a turn of its own, so that nobody's answer waits for it."""
         super()._executed(ctx, instance, result)
         self.fresh += 1

@@ -10,9 +10,7 @@ from typing import Any
 from ...family import Invariant
 from ...requests import Read
 from ...statemachine import Command
-from .interference import interfere
 from .messages import Deps, Id
-from .quorum import covers, union
 from .replica import View
 from .states import NOWHERE
 
@@ -118,7 +116,9 @@ class Visibility:
                     theirs = self.decisions.found.get((place, each))
                     if (place, each) == instance or theirs is None or theirs[0][0] is None:
                         continue  # itself; forgotten; or since decided to be a no-op
-                    if interfere(command, theirs[0][0]) and not covers(theirs[0][1], instance):
+                    # Both are of this key. The rule is stated again, so that a mistake in the replicas' own shows.
+                    writes = any(type(one.request) is not Read for one in (command, theirs[0][0]))
+                    if writes and theirs[0][1][instance[0]] < instance[1]:
                         return f"neither of the interfering instances {instance} and {(place, each)} knows the other"
             if before is None or before[0] is None:
                 insort(self.numbers[command.request.key, instance[0]], instance[1])
@@ -184,9 +184,9 @@ class KeptForAll:
         if self.forgotten.get(node) == view.forgotten:
             return None
         self.forgotten[node] = view.forgotten
-        self.owed = union(self.owed, view.owed) if self.owed else view.owed
+        self.owed = tuple(map(max, self.owed, view.owed)) if self.owed else view.owed
         for other, saved in self.saved.items():
-            if any(map(gt, view.forgotten, union(saved, self.owed))):
+            if any(map(gt, view.forgotten, map(max, saved, self.owed))):
                 return f"{node} forgot instances up to {view.forgotten}, and {other} has saved those up to {saved}"
         return None
 

@@ -8,6 +8,7 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from ...eviction import Refused
 from ...family import Glance
 from ...node import SECOND, Context, Durable, Node, on, on_batch_end, on_timer
 from ...statemachine import Command, Result
@@ -109,7 +110,7 @@ class Replica(Node):
         self.interference = Interference(self.n)
         self.forgotten: Deps = durable.get("forgotten", (0,) * self.n)  # instances up to these
         self._saved(durable.get("saved", (0,) * self.n))
-        self.execution = Execution(self.n, self.instances)
+        self.execution = Execution(self.n, self.instances, max_sessions=self.config.max_sessions)
         self.committed: Journal[Id] = Journal()
         self.attempts: dict[Id, Attempt] = {}
         self.waiting: dict[Id, int] = {}  # recoveries elsewhere that wait, and how many agreed with the leader
@@ -130,7 +131,7 @@ class Replica(Node):
                 place, _, number = rest.partition(".")
                 self.instances[int(place), int(number)] = known
             elif kind == "key":
-                keys[rest] = Key.load(known)
+                keys[rest] = Key.load(known, self.config.max_sessions)
         self._resume(ctx, keys)
 
     def _resume(self, ctx: Context, keys: dict[str, Key]) -> None:
@@ -139,7 +140,9 @@ class Replica(Node):
         self.interference = Interference(self.n)
         for name, key in keys.items():
             self.interference.resume(name, key.last)
-        self.execution = Execution(self.n, self.instances, keys, self.saved, self.execution.order)
+        self.execution = Execution(
+            self.n, self.instances, keys, self.saved, self.execution.order, self.config.max_sessions
+        )
         exist, committed = tuple(self.highest), []
         for instance in sorted(self.instances):
             known = self.instances[instance]
@@ -217,7 +220,7 @@ class Replica(Node):
                 if number > self.highest[place]:
                     self._exists(ctx, (place, number))
 
-    def _executed(self, ctx: Context, instance: Id, result: Result) -> None:
+    def _executed(self, ctx: Context, instance: Id, result: Result | Refused) -> None:
         """Answer the client, if it is one of ours that waits for this."""
 
     def _decided(self, ctx: Context, instance: Id, command: Command | None, deps: Deps) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Generic, TypeVar
 
-from ...statemachine import KeyValue
+from ...eviction import MAX_SESSIONS, EvictingKeyValue
 from .messages import Id, State
 
 NOWHERE = -1
@@ -48,8 +48,8 @@ class Key:
 
     __slots__ = ("last", "machine", "writes")
 
-    def __init__(self, n: int) -> None:
-        self.machine = KeyValue()
+    def __init__(self, n: int, max_sessions: int = MAX_SESSIONS) -> None:
+        self.machine = EvictingKeyValue(max_sessions)
         self.writes = 0
         self.last = ([0] * n, [0] * n)
 
@@ -77,9 +77,9 @@ class Key:
         return State(self.machine.snapshot(), self.writes, (tuple(writes), tuple(all_kinds)))
 
     @classmethod
-    def load(cls, saved: State) -> Key:
+    def load(cls, saved: State, max_sessions: int = MAX_SESSIONS) -> Key:
         """From there."""
-        key = cls(0)
+        key = cls(0, max_sessions)
         key.machine.restore(saved.machine)
         key.writes, key.last = saved.writes, (list(saved.last[0]), list(saved.last[1]))
         return key

@@ -145,7 +145,7 @@ class Transfer(Forgetting):
         ctx.mark("transferred", keys=len(arrival.keys))
         keys, changed = self.execution.keys, self.execution.changed
         for name, state in arrival.keys.items():
-            theirs, mine = Key.load(state), keys.get(name)
+            theirs, mine = Key.load(state, self.config.max_sessions), keys.get(name)
             if mine is None or mine.writes < theirs.writes:
                 keys[name] = theirs
             else:

@@ -41,7 +41,7 @@ family = Family(
         {"phase1_quorum": 2, "window": 8},
         {"mode": "basic"},
         {"mode": "basic", "election_timeout_s": (0.03, 0.06), "snapshot_slots": 10, "snapshot_trailing": 0},
-        {"snapshot_slots": 5, "snapshot_trailing": 2, "window": 1, "operation_timeout_s": 0.4},
+        {"snapshot_slots": 5, "snapshot_trailing": 2, "window": 1, "operation_timeout_s": 0.4, "max_sessions": 3},
     ),
 )
 

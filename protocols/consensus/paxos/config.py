@@ -6,7 +6,9 @@ from typing import Literal
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS
 from ...node import SECOND
+from ...sessions import check_max_sessions
 from .synod import intersect, quorums
 
 
@@ -25,6 +27,8 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         window: slots proposed and not yet chosen at most; commands that come meanwhile share the next one.
         snapshot_slots: slots executed since the last snapshot after which the next is taken.
         snapshot_trailing: slots before a snapshot that are kept for servers that are a little behind.
+        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+            may belong to an evicted session is refused, and its outcome is unknown.
     """
 
     mode: Literal["multi", "basic"] = "multi"
@@ -35,6 +39,7 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     window: int = 64
     snapshot_slots: int = 10_000
     snapshot_trailing: int = 1000
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -59,6 +64,7 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
                 f"heartbeat_s {self.heartbeat_s:g} is out of range: from 0.0003 to half the minimum election timeout "
                 f"{low:g}, or one lost message deposes a leader"
             )
+        check_max_sessions(self.max_sessions)
         if self.window < 1:
             raise ValueError(f"window {self.window} is out of range: at least 1 slot")
         if self.snapshot_slots < 1:

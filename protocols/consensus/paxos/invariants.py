@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from ...eviction import EvictingKeyValue
 from ...family import Invariant
 from ...statemachine import KeyValue
 from .messages import Ballot, Snapshot, Value, Vote
@@ -129,8 +130,8 @@ class OneValueChosen:
             if slot > len(chosen) + 1:
                 return f"{node} executed slot {slot}, and nobody the one before"
             voters = max((len(each.voters) for each in self.seen.cast.get(slot, {}).values()), default=0)
-            if voters < view.phase2:
-                return f"{node} executed a value for slot {slot} that {voters} acceptors voted for, not {view.phase2}"
+            if voters < (needed := _votes_needed(view)):
+                return f"{node} executed a value for slot {slot} that {voters} acceptors voted for, not {needed}"
             chosen.append(vote)
         return None
 
@@ -182,7 +183,7 @@ class SnapshotTrue:
         self.judged[node] = snapshot
         if snapshot.slot > len(self.seen.chosen):
             return f"{node} has a snapshot of {snapshot.slot} slots, and nobody has executed the last"
-        expected, found = KeyValue(), KeyValue()
+        expected, found = EvictingKeyValue(view.config.max_sessions), KeyValue()
         for vote in self.seen.chosen[: snapshot.slot]:
             for command in vote.value:
                 expected.apply(command)
@@ -190,6 +191,12 @@ class SnapshotTrue:
         if (found.data, found.sessions) != (expected.data, expected.sessions):
             return f"{node}'s snapshot at slot {snapshot.slot} is not what the values chosen up to there make"
         return None
+
+
+def _votes_needed(view: View) -> int:
+    """The phase 2 quorum that the parameters ask for. It is stated again here, so that a server's miscount shows."""
+    phase1, phase2 = view.config.phase1_quorum, view.config.phase2_quorum
+    return phase2 or (view.servers - phase1 + 1 if phase1 else view.servers // 2 + 1)
 
 
 def _stays(chosen: Vote, ballot: Ballot, value: Value) -> bool:

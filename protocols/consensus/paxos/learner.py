@@ -7,8 +7,9 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
+from ...eviction import EvictingKeyValue
 from ...node import Context, Durable, Node, on, on_timer
-from ...statemachine import Command, KeyValue
+from ...statemachine import Command
 from ..clients import Done
 from .config import PaxosConfig
 from .messages import NO_BALLOT, Ballot, Chosen, Missing, Snapshot, Vote
@@ -29,7 +30,8 @@ class Learner(Node):
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """Execute again what is known to be chosen."""
-        self.machine = KeyValue()
+        self.machine = EvictingKeyValue(self.config.max_sessions)
+        self.size = len(ctx.bootstrap)
         self.votes: dict[int, Vote] = {
             int(name.partition(":")[2]): vote for name, vote in durable.keys.items() if name.startswith("vote:")
         }

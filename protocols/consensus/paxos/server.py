@@ -9,6 +9,7 @@ from typing import Any, ClassVar
 import msgspec
 
 from ...family import Glance
+from .config import PaxosConfig
 from .handover import HandOver
 from .messages import Ballot, Snapshot, Vote
 from .proposer import LEADER
@@ -23,7 +24,7 @@ class View(msgspec.Struct):
         settled: the highest ballot in which one of them was.
         last: the highest slot that it ever voted for.
         votes: by slot; forgotten where only ``snapshot`` has them. ``kept`` counts those written in this life.
-        phase2: how many votes choose a value.
+        phase2: how many votes it takes to choose a value. Invariants derive that from ``config`` and ``servers``.
     """
 
     role: str
@@ -37,6 +38,8 @@ class View(msgspec.Struct):
     data: dict[str, bytes]
     snapshot: Snapshot | None
     phase2: int
+    config: PaxosConfig = PaxosConfig()
+    servers: int = 1
 
 
 def leads(view: View) -> bool:
@@ -78,4 +81,6 @@ class Server(HandOver):
             self.machine.data,
             self.snapshot,
             self.phase2,
+            self.config,
+            self.size,
         )

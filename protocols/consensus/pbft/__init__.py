@@ -7,7 +7,6 @@ from .core import View, glance, leads
 from .invariants import invariants
 from .lies import LIES
 from .mutants import MUTANTS
-from .quorum import faults, quorum
 from .server import Server
 
 family = Family(
@@ -23,16 +22,17 @@ family = Family(
     leader=leads,
     glance=glance,
     recovery=("suspected", "elected", "serving"),
-    tolerates=lambda n: n - quorum(n),
+    # Promises do not use the replicas' arithmetic. Two quorums of n - t must share more than the liars: n - 2t > f.
+    tolerates=lambda n: (n - (n - 1) // 3 - 1) // 2,
     lies=LIES,
-    liars=faults,
+    liars=lambda n: (n - 1) // 3,
     # A majority is no quorum: of five replicas four must hear each other.
     lives_partitioned=lambda config: False,
     # Between a request and its execution lie three delays between replicas, and as many syncs.
     timescale=lambda config: config.view_timeout_s / 3,
     variants=(
         {},
-        {"checkpoint_interval": 10, "window": 20, "view_timeout_s": 0.25},
+        {"checkpoint_interval": 10, "window": 20, "view_timeout_s": 0.25, "max_sessions": 3},
         {"checkpoint_interval": 1, "window": 2, "max_batch": 4},
         {"checkpoint_interval": 5, "window": 40, "max_batch": 1, "view_timeout_s": 0.15, "retransmit_s": 0.05},
         {"view_timeout_s": 0.15, "retransmit_s": 0.03, "operation_timeout_s": 0.6},

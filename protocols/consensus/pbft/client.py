@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, ClassVar
 
 from ...deadlines import Deadlines
+from ...eviction import Numbering, Refused
 from ...node import SECOND, Context, Durable, Fail, Node, Ok, on, on_disconnect, on_request, on_timer
 from ...requests import Cas, Read, Write
 from ...statemachine import Command
@@ -44,6 +45,7 @@ class Client(Node):
         self.asked: dict[int, Asked] = {}
         self.sessions: dict[str, Asked] = {}  # with an operation under way
         self.idle: list[tuple[str, int]] = []  # without one, and their last numbers
+        self.numbering = Numbering()
         self.deadlines = Deadlines("retry")
         self.retry = round(self.config.retry_s * SECOND)
         self.patience = round(self.config.operation_timeout_s * SECOND)
@@ -52,7 +54,7 @@ class Client(Node):
     def request(self, ctx: Context, operation: int, request: Read | Write | Cas) -> None:
         """Sign it, so that no replica can make up or change what a client wants, and ask the primary."""
         session, last = self.idle.pop() if self.idle else (f"{ctx.id}.{ctx.rng.getrandbits(64):016x}", 0)
-        command = Command(session, last + 1, request)
+        command = Command(session, self.numbering.after(ctx, last), request)
         now = ctx.monotonic()
         asked = Asked(operation, Request(command, ctx.sign(encode(command))), now + self.patience)
         self.asked[operation] = self.sessions[session] = asked
@@ -71,13 +73,21 @@ class Client(Node):
         if asked is None or asked.request.command.sequence != message.sequence or source not in ctx.bootstrap:
             return
         asked.replies[source] = message
-        equal = [each for each in asked.replies.values() if each.result == message.result]
+        result = message.result
+        # Replicas that refuse different copies of a request may name different numbers.
+        refused = [each.result.latest for each in asked.replies.values() if isinstance(each.result, Refused)]
+        if len(refused) > self.faults:
+            del self.asked[asked.operation], self.sessions[message.session]
+            self.numbering.refused(ctx, asked.operation, min(refused))  # a liar cannot raise the lowest
+        if isinstance(result, Refused):
+            return
+        equal = [each for each in asked.replies.values() if each.result == result]
         if len(equal) <= self.faults:
             return
         self.view = min(each.view for each in equal)
         del self.asked[asked.operation], self.sessions[message.session]
         self.idle.append((message.session, message.sequence))
-        ctx.reply(asked.operation, Ok(message.result))
+        ctx.reply(asked.operation, Ok(result))
 
     @on_timer("retry")
     def retry_timeout(self, ctx: Context, key: Any) -> None:

@@ -4,6 +4,9 @@ from __future__ import annotations
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS
+from ...sessions import check_max_sessions
+
 LONGEST = 3
 """How often a time doubles at most that was waited in vain: the paper sets no limit, and then a storm is remembered."""
 
@@ -20,6 +23,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         window: how many numbers above the last stable checkpoint may be under way (L); two intervals at least, or
             everybody waits for each checkpoint to become stable.
         max_batch: requests under one sequence number at most.
+        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+            may belong to an evicted session is refused, and its outcome is unknown.
     """
 
     view_timeout_s: float = 0.5
@@ -27,6 +32,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     checkpoint_interval: int = 100
     window: int = 200
     max_batch: int = 256
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -36,6 +42,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         for name in ("checkpoint_interval", "window", "max_batch"):
             if not 1 <= getattr(self, name) <= 1_000_000:
                 raise ValueError(f"{name} {getattr(self, name)} is out of range: 1 to 1000000")
+        check_max_sessions(self.max_sessions)
         if self.window < 2 * self.checkpoint_interval:
             raise ValueError(
                 f"window {self.window} is out of range: at least two checkpoint intervals, "

@@ -8,9 +8,9 @@ from typing import Any
 
 import msgspec
 
+from ...eviction import EvictingKeyValue
 from ...family import Glance
 from ...node import SECOND, Context, Durable, Node
-from ...statemachine import KeyValue
 from .config import ServerConfig
 from .messages import (
     NULL,
@@ -138,7 +138,7 @@ class Core(Node):
         self.accepted: dict[int, tuple[Accepted, ...]] = _numbered(kept, "accepted")
         self.prepared: dict[int, Vote] = _numbered(kept, "prepared")
         self.snapshots: dict[int, Snapshot] = _numbered(kept, "checkpoint")
-        self.machine = KeyValue()
+        self.machine = EvictingKeyValue(self.config.max_sessions)
         if not self.snapshots:
             self.snapshots[0] = Snapshot(0, b"", self.machine.snapshot())
         self.checkpoints = {number: snapshot.digest() for number, snapshot in self.snapshots.items()}

@@ -11,7 +11,6 @@ from itertools import islice
 
 from ...family import Invariant
 from .core import Certificate, View
-from .quorum import faults, quorum
 
 
 class _Certificates:
@@ -130,7 +129,9 @@ class StableIsHeld:
         held = self.holders.get((view.stable, view.checkpoints.get(view.stable, b"")), set())
         # who caught up in one turn may have taken this state and a later one that is stable, and holds that
         count = len(held | {name for name, stable in self.known.items() if stable > view.stable})
-        if count < quorum(view.servers) - faults(view.servers):
+        # Not the replicas' own arithmetic, or their miscount would pass: n > 3f, and two quorums share f + 1 replicas.
+        liars = (view.servers - 1) // 3
+        if 2 * (count + liars) - view.servers <= liars:
             return f"{node} forgot what led to number {view.stable}, whose state {count} replicas held"
         return None
 

@@ -10,6 +10,7 @@ import hashlib
 
 import msgspec
 
+from ...eviction import Refused
 from ...statemachine import Command, Result
 
 encode = msgspec.msgpack.Encoder().encode
@@ -29,7 +30,7 @@ class Reply(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     view: int
     session: str
     sequence: int
-    result: Result
+    result: Result | Refused
 
 
 Batch = tuple[Request, ...]

@@ -30,7 +30,7 @@ family = Family(
         {"view_timeout_s": (0.05, 0.06)},
         {"view_timeout_s": (0.02, 0.03)},
         {"view_timeout_s": (0.06, 0.12), "operation_timeout_s": 0.4},
-        {"snapshot_entries": 20, "snapshot_trailing": 5, "page_bytes": 1000},
+        {"snapshot_entries": 20, "snapshot_trailing": 5, "page_bytes": 1000, "max_sessions": 3},
         {"snapshot_entries": 1, "snapshot_trailing": 0, "page_bytes": 2000, "view_timeout_s": (0.05, 0.06)},
     ),
 )

@@ -6,7 +6,9 @@ from collections.abc import Sequence
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS
 from ...node import SECOND
+from ...sessions import check_max_sessions
 from ..log import check_compaction
 
 
@@ -22,6 +24,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         snapshot_entries: requests executed since the last checkpoint after which the next is taken.
         snapshot_trailing: requests before a checkpoint that stay in the log for replicas that are a little behind.
         page_bytes: bytes of a log or a checkpoint that travel in one message.
+        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+            may belong to an evicted session is refused, and its outcome is unknown.
     """
 
     view_timeout_s: tuple[float, float] = (0.15, 0.3)
@@ -30,6 +34,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     snapshot_entries: int = 10_000
     snapshot_trailing: int = 1000
     page_bytes: int = 2**20
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -43,6 +48,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
                 f"heartbeat_s {self.heartbeat_s:g} is out of range: at least 0.0005 and below the minimum timeout "
                 f"{low:g}, or backups miss a primary that is alive"
             )
+        check_max_sessions(self.max_sessions)
         check_compaction(self)
 
     @property

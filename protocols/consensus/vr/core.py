@@ -7,9 +7,9 @@ from operator import attrgetter
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS, EvictingKeyValue
 from ...family import Glance
 from ...node import Context, Durable, Node, on_timer
-from ...statemachine import KeyValue
 from ..clients import Done
 from ..log import Log, Snapshot
 from ..raft.quorum import majority
@@ -36,6 +36,7 @@ class View(msgspec.Struct):
     base: int = 0
     base_view: int = 0
     snapshot: Snapshot | None = None
+    max_sessions: int = MAX_SESSIONS
 
 
 def leads(view: View) -> bool:
@@ -78,7 +79,7 @@ class Core(Node):
         self.status = NORMAL if self.normal == self.view else VIEW_CHANGE
         self.log: Log[Entry] = Log("log", durable, attrgetter("view"), disk=self.config.durable)
         self.commit = 0  # executed up to here, which is final
-        self.machine = KeyValue()
+        self.machine = EvictingKeyValue(self.config.max_sessions)
         if self.log.snapshot is not None:
             self.commit = self.log.snapshot.index
             self.machine.restore(self.log.snapshot.state)
@@ -122,6 +123,7 @@ class Core(Node):
             log.base,
             log.base_term,
             log.snapshot,
+            self.config.max_sessions,
         )
 
     @property

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS
 from ...node import SECOND
+from ...sessions import check_max_sessions
 from ..log import check_compaction
 
 
@@ -18,6 +20,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         snapshot_entries: transactions delivered since the last snapshot after which the next is taken.
         snapshot_trailing: transactions before a snapshot that stay, for followers that are a little behind.
         page_bytes: bytes of a history or a snapshot that travel in one message.
+        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+            may belong to an evicted session is refused, and its outcome is unknown.
     """
 
     timeout_s: tuple[float, float] = (0.15, 0.3)
@@ -26,6 +30,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     snapshot_entries: int = 10_000
     snapshot_trailing: int = 1000
     page_bytes: int = 2**20
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -41,6 +46,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             )
         if not 1 <= self.setup <= 100:
             raise ValueError(f"setup {self.setup:g} is out of range: 1 to 100 times the maximum timeout")
+        check_max_sessions(self.max_sessions)
         check_compaction(self)
 
     @property

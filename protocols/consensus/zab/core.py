@@ -7,9 +7,9 @@ from operator import attrgetter
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS, EvictingKeyValue
 from ...family import Glance
 from ...node import Context, Durable, Node, on_timer
-from ...statemachine import KeyValue
 from ..clients import Done
 from ..log import Log, Snapshot
 from ..raft.quorum import majority
@@ -37,6 +37,7 @@ class View(msgspec.Struct):
     base: int = 0
     base_epoch: int = 0
     snapshot: Snapshot | None = None
+    max_sessions: int = MAX_SESSIONS
 
 
 def leads(view: View) -> bool:
@@ -73,7 +74,7 @@ class Core(Node):
         self.promised, self.current = epochs.promised, epochs.current
         self.history: Log[Transaction] = Log("history", durable, attrgetter("epoch"))
         self.delivered = 0
-        self.machine = KeyValue()
+        self.machine = EvictingKeyValue(self.config.max_sessions)
         if self.history.snapshot is not None:
             self.delivered = self.history.snapshot.index
             self.machine.restore(self.history.snapshot.state)
@@ -117,6 +118,7 @@ class Core(Node):
             history.base,
             history.base_term,
             history.snapshot,
+            self.config.max_sessions,
         )
 
     def _save(self, ctx: Context) -> None:

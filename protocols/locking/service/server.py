@@ -11,6 +11,7 @@ from typing import Any, ClassVar, Protocol
 
 import msgspec
 
+from ...eviction import FLOOR
 from ...node import SECOND, Context, Drain, Durable, Node, on, on_admin, on_event, on_timer
 from ...requests import namespace
 from ...requests.namespace import Directory, ServiceCall
@@ -30,7 +31,9 @@ class Advanced(msgspec.Struct, frozen=True):
 class Replica(Protocol):
     """A server of Zab, Raft or Paxos that emits :class:`Advanced`."""
 
-    machine: KeyValue
+    @property
+    def machine(self) -> KeyValue:
+        """The replicated state."""
 
     def tenure(self) -> object:
         """The term, epoch or ballot in which it leads; None if it does not."""
@@ -113,7 +116,8 @@ class Service(Guarded):
         if session in self.timed and self.replica.tenure() == self.tenure:
             ctx.mark("expiring", session=session)
             ctx.set_timer("expire", round(self.config.election_timeout_s[1] * SECOND), session)
-            self.proposals += 1
+            floor, _ = self.replica.machine.sessions.get(FLOOR, (0, None))
+            self.proposals = max(self.proposals, floor) + 1  # a number up to the floor would be refused
             call = ServiceCall("expire", value=self.timed[session], session=session)
             self.replica.order(self.log, Command(self.proposer, self.proposals, call))
 

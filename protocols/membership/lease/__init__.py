@@ -22,7 +22,7 @@ family = Family(
     timescale=lambda config: config.term_s / 3,
     variants=(
         {},
-        {"term_s": 0.2},
+        {"term_s": 0.2, "max_tokens": 2},
         {"term_s": 0.6, "drift_bound": 0.002},
         {"term_s": 0.3, "renew_s": 0.2, "operation_timeout_s": 0.5},
     ),

@@ -18,12 +18,15 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         deadline_s: seconds without a renewal after which a holder stops, as ``RenewDeadline`` of Kubernetes' leader
             election, where clocks may differ in speed by the ratio of term and deadline (15 to 10); 0: as long as
             ``drift_bound`` allows.
+        max_tokens: the most answers to changes that a holder keeps, to recognise retries. A change that may be older
+            than those is refused, and its outcome is unknown.
     """
 
     term_s: float = 0.5
     drift_bound: float = 0.01
     renew_s: float = 0.0
     deadline_s: float = 0.0
+    max_tokens: int = 100_000
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -31,6 +34,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             raise ValueError(f"term_s {self.term_s:g} is out of range: 0.01 to 86400 seconds")
         if not 0 <= self.drift_bound <= 0.5:
             raise ValueError(f"drift_bound {self.drift_bound:g} is out of range: 0 to 0.5")
+        if self.max_tokens < 1:
+            raise ValueError(f"max_tokens {self.max_tokens} is out of range: at least 1")
         longest = self.term_s * (1 - self.drift_bound)
         if self.deadline_s and not self.renew < self.deadline_s * SECOND <= longest * SECOND:
             raise ValueError(

@@ -41,6 +41,7 @@ from .messages import (
     Stored,
 )
 from .state import NOBODY, Change, View
+from .tokens import Tokens
 
 
 class Server(Node):
@@ -90,7 +91,7 @@ class Server(Node):
         self.count = 0
         self.changes: dict[int, Change] = {}
         self.waiting: dict[str, list[tuple[str, Do]]] = {}  # per key with a change under way
-        self.tokens: dict[tuple[str, int], Done | None] = {}  # of this ballot; None: under way
+        self.tokens = Tokens(self.config.max_tokens)  # of this ballot
         self.reads = 0
         self._campaign_later(ctx, now)
 
@@ -224,7 +225,7 @@ class Server(Node):
             return
         ctx.mark("committed")
         self.holding, self.began, self.asking = True, self.ballot, False
-        self.changes, self.waiting, self.renewals, self.tokens = {}, {}, {}, {}
+        self.changes, self.waiting, self.renewals, self.tokens = {}, {}, {}, Tokens(self.config.max_tokens)
         ctx.cancel_timer("campaign")
         ctx.set_timer("expire", self.until - ctx.monotonic())
         self.renew(ctx, None)
@@ -335,19 +336,24 @@ class Server(Node):
             entry = self.newest.get(message.request.key)
             ctx.send(source, Done(message.operation, None if entry is None else entry.value))
             return
-        if (source, message.token) in self.tokens:
-            answer = self.tokens[source, message.token]
+        if (source, message.token) in self.tokens.answers:
+            answer = self.tokens.answers[source, message.token]
             if answer is not None:
                 ctx.send(source, answer)
             return
-        self.tokens[source, message.token] = None
+        if self.tokens.forgot(source, message.token):
+            ctx.mark("request_refused")
+            ctx.send(source, NotHolder(message.operation))  # the client then reports an unknown outcome
+            return
+        self.tokens.answers[source, message.token] = None
         if message.request.key in self.waiting:
             self.waiting[message.request.key].append((source, message))
         else:
             self._change(ctx, source, message)
 
     def _done(self, ctx: Context, source: str, message: Do, result: bytes | None) -> None:
-        answer = self.tokens[source, message.token] = Done(message.operation, result)
+        answer = Done(message.operation, result)
+        self.tokens.answered(source, message.token, answer)
         ctx.send(source, answer)
 
     def _change(self, ctx: Context, source: str, message: Do) -> None:

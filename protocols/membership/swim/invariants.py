@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from math import log
 from typing import TYPE_CHECKING
 
 from ...family import Invariant
-from .formulas import suspicion_timeout
 from .messages import STATUS
 
 if TYPE_CHECKING:
@@ -134,7 +134,9 @@ class TimeToRefute:
         if view.waited < 0:
             return None
         others = len(set(view.accusers)) - 1
-        owed = suspicion_timeout(others, view.wanted, view.least, view.most)
+        # Lifeguard's formula (section IV-B) is stated again, so that a mistake in the members' own shows.
+        confirmed = log(others + 1, view.wanted + 1) if others < view.wanted else 1.0
+        owed = view.most - confirmed * (view.most - view.least)
         if view.waited < 0.99 * owed:
             waited, owed = view.waited / 1e9, owed / 1e9
             accused = f"which {others} others confirmed" if others else "by one member's word"

@@ -36,7 +36,7 @@ family = Family(
     lies=LIES,
     variants=(
         {},
-        {"snapshot_entries": 5},
+        {"snapshot_entries": 5, "max_sessions": 2},
         {"timeout_s": 0.15, "period_s": 0.03, "flush_s": 0.03, "rejoin_s": 0.05},
         {"timeout_s": 0.15, "period_s": 0.03, "flush_s": 0.001, "rejoin_s": 0.05, "snapshot_entries": 20},
         {"delivery": "agreed"},

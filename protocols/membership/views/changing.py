@@ -6,8 +6,8 @@ import zlib
 from typing import Any, ClassVar
 
 from ...events import Delivered, Installed
+from ...eviction import EvictingKeyValue
 from ...node import SECOND, Context, on
-from ...statemachine import KeyValue
 from .group import Base, Change, Group
 from .messages import (
     MESSAGES,
@@ -155,7 +155,7 @@ class Changing(Group):
     def _decision(self, members: tuple[str, ...], flushed: list[Promise]) -> Decision:
         union = {entry.index: entry for answer in flushed for entry in answer.entries}
         end = max(answer.last for answer in flushed)
-        state, digest = KeyValue(), self.digest
+        state, digest = EvictingKeyValue(self.config.max_sessions), self.digest
         state.restore(self.machine.snapshot())
         for index in range(self.delivered + 1, end + 1):
             entry = union[index]

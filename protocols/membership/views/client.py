@@ -10,6 +10,7 @@ from typing import Any, ClassVar
 import msgspec
 
 from ...deadlines import Deadlines
+from ...eviction import Numbering, Refused
 from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, on, on_request, on_timer
 from ...requests import Cas, Read, Write
 from ...statemachine import Command
@@ -37,6 +38,7 @@ class Client(Node):
         self.asked: dict[int, Asked] = {}
         self.idle: list[tuple[str, int]] = []
         self.holder = ""
+        self.numbering = Numbering()
         self.deadlines = Deadlines("retry")
         self.retry = round(self.config.retry_s * SECOND)
         self.backoff = round(self.config.backoff_s * SECOND)
@@ -48,7 +50,8 @@ class Client(Node):
         session, number = "", 0
         if type(request) is not Read:
             session, number = self.idle.pop() if self.idle else (f"{ctx.id}.{ctx.rng.getrandbits(64):016x}", 0)
-        self.asked[operation] = Asked(Command(session, number + 1, request), ctx.monotonic() + self.patience)
+        command = Command(session, self.numbering.after(ctx, number), request)
+        self.asked[operation] = Asked(command, ctx.monotonic() + self.patience)
         self._ask(ctx, operation, self.holder)
 
     def _ask(self, ctx: Context, operation: int, server: str) -> None:
@@ -71,6 +74,9 @@ class Client(Node):
         self.holder = source
         asked = self.asked.pop(message.operation, None)
         if asked is not None:
+            if isinstance(message.result, Refused):
+                self.numbering.refused(ctx, message.operation, message.result.latest)
+                return
             if asked.command.session:
                 self.idle.append((asked.command.session, asked.command.sequence))
             ctx.reply(message.operation, Ok(message.result))

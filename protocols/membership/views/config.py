@@ -6,7 +6,9 @@ from typing import Literal
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS
 from ...node import SECOND
+from ...sessions import check_max_sessions
 from ..heartbeat.config import DetectorConfig
 
 
@@ -23,6 +25,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         rejoin_s: seconds between two changes that only take somebody in.
         least: members that a view has at least; 0: a majority of all servers. So many disks, less one, may be lost.
         snapshot_entries: messages that a member has delivered before it replaces them by a snapshot.
+        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+            may belong to an evicted session is refused, and its outcome is unknown.
     """
 
     delivery: Literal["safe", "agreed"] = "safe"
@@ -32,6 +36,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     rejoin_s: float = 0.2
     least: int = 0
     snapshot_entries: int = 1000
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -44,6 +49,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             raise ValueError(
                 f"least {self.least} is out of range: 0 to {nodes // 2 + 1}, or no view outlives a failure"
             )
+        check_max_sessions(self.max_sessions)
         if self.snapshot_entries < 1:
             raise ValueError(f"snapshot_entries {self.snapshot_entries} is out of range: at least 1")
 

@@ -6,6 +6,7 @@ import zlib
 
 import msgspec
 
+from ...eviction import EvictingKeyValue, Refused
 from ...node import Context, Durable, Node
 from ...statemachine import KeyValue, Result
 from .config import ServerConfig
@@ -114,7 +115,7 @@ class Group(Node):
                 ctx.mark("deemed_up", subject=name)
 
     def _restore(self, base: Base) -> None:
-        self.machine = KeyValue()
+        self.machine = EvictingKeyValue(self.config.max_sessions)
         self.machine.restore(base.state)
         self.delivered, self.digest = base.index, base.digest
 
@@ -133,7 +134,7 @@ class Group(Node):
         """Whether it orders messages: of those who are in the view the first by name."""
         return self.inside and not self.stopped and self.view.members[0] == self.me
 
-    def _apply(self, entry: Entry) -> Result:
+    def _apply(self, entry: Entry) -> Result | Refused:
         self.foreign += entry.view != self.view.number
         self.delivered = entry.index
         self.digest = zlib.crc32(f"{entry.index}/{entry.source}/{entry.operation}".encode(), self.digest)

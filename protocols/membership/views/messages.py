@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from ...eviction import Refused
 from ...statemachine import Command, Result
 
 MESSAGES = "messages"
@@ -151,7 +152,7 @@ class Done(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     """It was delivered."""
 
     operation: int
-    result: Result
+    result: Result | Refused
 
 
 class NotMine(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

@@ -6,8 +6,10 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from ...eviction import Numbering
 from ...node import SECOND, Context, Durable, Fail, Node, Ok, on, on_request, on_timer
 from ...requests import Cas, Read, Write
+from ...sessions import Evicted
 from ..ring import natural
 from .config import ClientConfig
 from .messages import Ask, Done, Elsewhere, Entry
@@ -21,7 +23,7 @@ HOPS = 4
 class Client(Node):
     """Each operation under way has a session of its own, so that a command asked twice is carried out once."""
 
-    messages: ClassVar[Any] = Done | Elsewhere
+    messages: ClassVar[Any] = Done | Elsewhere | Evicted
 
     config: ClientConfig
 
@@ -34,6 +36,7 @@ class Client(Node):
         self.pending: dict[int, Ask] = {}
         self.idle: list[str] = []
         self.sequences: dict[str, int] = {}
+        self.numbering = Numbering()
 
     # --- asking ------------------------------------------------------------------------------------------------------
 
@@ -48,7 +51,7 @@ class Client(Node):
 
     def _session(self, ctx: Context) -> str:
         session = self.idle.pop() if self.idle else f"{ctx.id}.{ctx.rng.getrandbits(64):016x}"
-        self.sequences[session] = self.sequences.get(session, 0) + 1
+        self.sequences[session] = self.numbering.after(ctx, self.sequences.get(session, 0))
         return session
 
     def _try(self, ctx: Context, operation: int) -> None:
@@ -79,6 +82,16 @@ class Client(Node):
         ctx.cancel_timer("again", message.operation)
         ctx.cancel_timer("give_up", message.operation)
         ctx.reply(message.operation, Ok(message.found))
+
+    @on(Evicted)
+    def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
+        """The partition cannot tell whether it has carried the command out. Its session is abandoned."""
+        ask = self.pending.pop(message.number, None)
+        if ask is not None:
+            self.sequences.pop(ask.session, None)
+            ctx.cancel_timer("again", message.number)
+            ctx.cancel_timer("give_up", message.number)
+            self.numbering.refused(ctx, message.number, message.latest)
 
     @on(Elsewhere)
     def elsewhere(self, ctx: Context, source: str, message: Elsewhere) -> None:

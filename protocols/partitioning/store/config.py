@@ -6,7 +6,9 @@ from typing import Literal
 
 import msgspec
 
+from ...eviction import MAX_SESSIONS
 from ...node import SECOND
+from ...sessions import check_max_sessions
 
 Placement = Literal["modulo", "hash", "range"]
 
@@ -35,6 +37,8 @@ class StoreConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         even: what all servers should have as much of: ``keys`` or ``rate``; empty: no matter.
         per_node: partitions that a server should have: one with fewer gets halves of others' (0: no matter).
         reshape_every_s: seconds between splits and merges that serve no purpose but to split and merge; 0: none.
+        max_sessions: the most client sessions whose last result is kept per partition, to recognise retries. A write
+            that may belong to an evicted session is refused, and its outcome is unknown.
     """
 
     placement: Placement = "modulo"
@@ -55,6 +59,7 @@ class StoreConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     even: Literal["", "keys", "rate"] = ""
     per_node: int = 0
     reshape_every_s: float = 0.0
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -74,6 +79,7 @@ class StoreConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0 to 86400 seconds")
         if 0 < self.report_s < 0.001:
             raise ValueError(f"report_s {self.report_s:g} is out of range: at least 0.001 seconds, or 0 for none")
+        check_max_sessions(self.max_sessions)
         self._validate_shaping()
         if not 0.001 <= self.retry_s <= 86400:
             raise ValueError(f"retry_s {self.retry_s:g} is out of range: 0.001 to 86400 seconds")

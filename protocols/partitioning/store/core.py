@@ -7,8 +7,10 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from ...eviction import FLOOR, floor_for
 from ...node import Context, Durable, Node, on
 from ...requests import Cas, Read, Write
+from ...sessions import Evicted
 from ..ring import natural
 from .config import StoreConfig
 from .messages import (
@@ -84,6 +86,8 @@ class Core(Node):
             return
         for stored in sorted(durable.keys):  # holdings before items and sessions
             self._load(ctx, stored, durable.keys[stored])
+        for partition in self.sessions:
+            self._evict(ctx, partition)  # an interrupted move may have left sessions that were evicted since
 
     def _load(self, ctx: Context, stored: str, value: Any) -> None:
         kind, _, name = stored.partition(":")
@@ -163,7 +167,11 @@ class Core(Node):
             # All that is read here is on disk before the answer leaves, by prefix durability.
             ctx.send(message.client, Done(message.operation, data.get(request.key), told))
             return
-        known = self.sessions[partition].get(message.session)
+        sessions = self.sessions[partition]
+        if FLOOR in sessions and message.sequence <= sessions[FLOOR][1]:
+            ctx.send(message.client, Evicted(message.operation, max(each[1] for each in sessions.values())))
+            return
+        known = sessions.get(message.session)
         if known is not None and message.sequence <= known[1]:
             # Carried out before. The sessions move with the data, so the next owner knows that too.
             if message.sequence == known[1]:
@@ -175,7 +183,28 @@ class Core(Node):
         out = self.outgoing.get(partition)
         if out is not None:
             out.changed(message.session, request.key if request.key in data else None)
+        if len(sessions) - (FLOOR in sessions) > self.config.max_sessions:
+            self._evict(ctx, partition)
         ctx.send(message.client, Done(message.operation, found, told))
+
+    def _evict(self, ctx: Context, partition: int) -> None:
+        """Raise the partition's floor if it has too many sessions, and drop those that are not above the floor."""
+        sessions = self.sessions[partition]
+        numbers = {name: each[1] for name, each in sessions.items()}
+        floor = floor_for(numbers, self.config.max_sessions)
+        gone = sorted(name for name, number in numbers.items() if number <= floor and name != FLOOR)
+        if not gone:
+            return
+        ctx.mark("session_evicted")
+        for name in gone:
+            del sessions[name]
+            ctx.delete(f"session:{partition}/{name}")
+        sessions[FLOOR] = (FLOOR, floor, None)
+        ctx.persist(f"session:{partition}/{FLOOR}", Result(floor, None))
+        out = self.outgoing.get(partition)
+        if out is not None:
+            out.sessions.difference_update(gone)  # the target drops those that it has, when it has the floor
+            out.changed(FLOOR, None)
 
     def _execute(self, ctx: Context, partition: int, request: Read | Write | Cas) -> bytes | None:
         data = self.data[partition]

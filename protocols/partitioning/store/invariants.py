@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
+from ...eviction import FLOOR
 from ...family import Invariant
 from .messages import FENCED, SERVES, Entry, Holding
 from .placing import position
@@ -121,7 +122,7 @@ class NothingLost(_OfChanges):
                     return f"{begins} nobody has {key}, which what ended there had"
             for name, known in sessions.items():
                 for at in heirs:
-                    if view.sessions[at].get(name, ("", -1, None))[1] < known[1]:
+                    if max(view.sessions[at].get(each, ("", -1, None))[1] for each in (name, FLOOR)) < known[1]:
                         return f"{begins} partition {at} lacks session {name}, which what ended there had"
         return None
 

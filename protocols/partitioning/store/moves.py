@@ -133,6 +133,7 @@ class Moves(Core):
             self._store(ctx, message)
             known.number = message.number
             if message.last:
+                self._evict(ctx, partition)
                 # In one turn with the last data: it serves all of it, or does not serve.
                 ctx.mark("taken", keys=len(self.data[partition]))
                 self._hold(ctx, partition, Holding(SERVES, message.epoch, "", message.low, message.high))

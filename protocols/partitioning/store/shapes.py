@@ -118,6 +118,7 @@ class Shapes(Core):
         self.sessions[number] = dict(sessions)
         for session, sequence, found in sessions.values():
             ctx.persist(f"session:{number}/{session}", Result(sequence, found))
+        self._evict(ctx, number)
         self._hold(ctx, number, holding)
 
 

@@ -75,5 +75,8 @@ def atomic(client: ClientConfig, n: int) -> bool:
 
     The first phase of a write then meets every write completed before, so its version is larger; that of a read meets
     every write completed and, for the write-back, every value returned before it began.
+
+    The sizes are not taken from :func:`quorum`, which clients count with: a miscount there must not cancel the promise.
     """
-    return client.write_back and intersect(quorum(client.read_quorum, n), quorum(client.write_quorum, n), n)
+    majority = n - (n - 1) // 2
+    return client.write_back and intersect(client.read_quorum or majority, client.write_quorum or majority, n)

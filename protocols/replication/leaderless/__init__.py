@@ -1,7 +1,7 @@
 """A Dynamo-style replicated store (DeCandia et al., SOSP 2007), with Cassandra's levels and repairs."""
 
 from ...family import Family
-from . import levels
+from . import required
 from .claims import allows, claimed, converges, reads, remembers
 from .client import Client
 from .config import ClientConfig, ServerConfig
@@ -18,9 +18,11 @@ def lives_partitioned(config: ServerConfig) -> bool:
     tombstones go soon, as only all replicas together can say that a key was deleted and forgotten.
     """
     n = config.replicas
-    counts = [levels.count(level, n) for level in (config.read_level, config.write_level)]
-    one_less = all(count is not None and count <= max(1, n - 1) for count in counts) and n > 1
-    found = levels.strict(config.read_level, config.write_level, n) and remembers(config)
+    one_less = all(
+        level not in ("LOCAL_QUORUM", "EACH_QUORUM") and required.replies(level, n) < n
+        for level in (config.read_level, config.write_level)
+    )
+    found = required.overlap(config.read_level, config.write_level, n) and remembers(config)
     return one_less and (not config.sessions or found)
 
 

@@ -17,7 +17,7 @@ That takes two phases, versions above all that a quorum has seen and write-back:
 from __future__ import annotations
 
 from ...family import Reads
-from . import levels
+from . import required
 from .config import ClientConfig, ServerConfig
 
 
@@ -51,7 +51,7 @@ def reads(server: ServerConfig, client: ClientConfig, nodes: int) -> Reads:
 
 
 def _strict(server: ServerConfig, client: ClientConfig, nodes: int) -> bool:
-    return not server.sloppy and levels.strict(client.read_level, client.write_level, min(server.replicas, nodes))
+    return not server.sloppy and required.overlap(client.read_level, client.write_level, min(server.replicas, nodes))
 
 
 def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:

@@ -26,12 +26,15 @@ class Writing:
         done: the client has its answer; the rest of the replicas may still answer.
     """
 
-    __slots__ = ("asked", "client", "done", "heard", "item", "key", "operation", "replicas", "stand_ins", "wanted")
+    __slots__ = (
+        "asked", "client", "done", "heard", "item", "key", "level", "operation", "replicas", "stand_ins", "wanted",
+    )  # fmt: skip
 
     def __init__(self, client: str, put: Put, item: Item, wanted: Requirement, replicas: tuple[str, ...]) -> None:
         self.client = client
         self.operation = put.operation
         self.key = put.key
+        self.level = put.level
         self.item = item
         self.wanted = wanted
         self.replicas = replicas
@@ -62,6 +65,7 @@ class Reading:
         "floor",
         "holders",
         "key",
+        "level",
         "merged",
         "missed",
         "operation",
@@ -75,6 +79,7 @@ class Reading:
         self.client = client
         self.operation = get.operation
         self.key = get.key
+        self.level = get.level
         self.floor: Version = get.floor
         self.wanted = wanted
         self.replicas = replicas
@@ -199,7 +204,7 @@ class Coordinator(Replica):
     def _stored(self, ctx: Context, work: Writing, standing: tuple[str, ...]) -> None:
         work.done = True
         ctx.send(work.client, Stored(work.operation, None if self.config.conflict == "lww" else work.item))
-        self.note_when_durable("wrote", work.key, work.item, work.wanted, tuple(work.heard), standing)
+        self.note_when_durable("wrote", work.key, work.item, work.level, tuple(work.heard), standing)
 
     # --- reads -------------------------------------------------------------------------------------------------------
 
@@ -332,7 +337,7 @@ class Coordinator(Replica):
     def _got(self, ctx: Context, number: int, work: Reading) -> None:
         work.done = True
         ctx.send(work.client, Got(work.operation, work.merged))
-        self.note("read", number, work.key, work.merged, work.wanted, work.counted, work.standing)
+        self.note("read", number, work.key, work.merged, work.level, work.counted, work.standing)
 
     # --- the end of an operation -------------------------------------------------------------------------------------
 

@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ...family import Invariant
-from . import items, levels
+from . import items, required
 from .items import Context, Item
 from .ledgers import Disks, Ledgers, holds, replicas
 from .replica import View
@@ -99,17 +99,20 @@ class QuorumsAreCounted(Ledgers):
         if event[0] not in ("wrote", "read"):
             return None
         if event[0] == "wrote":
-            what, (_, key, _, wanted, heard, standing) = "acknowledgements", event
+            what, (_, key, _, level, heard, standing) = "acknowledgements", event
         else:
-            what, (_, _, key, _, wanted, heard, standing) = "answers", event
+            what, (_, _, key, _, level, heard, standing) = "answers", event
         strangers = sorted(set(heard) - set(replicas(view, key)))
         if strangers:
             return f"{node} counted {', '.join(strangers)} as replicas of {key}, which they are not"
         if len(set(heard)) < len(heard):
             return f"{node} counted a replica of {key} twice: {', '.join(heard)}"
         zones = _zones(view)
-        if not levels.met(wanted, [*heard, *standing], lambda each: zones[each]):
-            return f"{node} answered for {key} after {len(heard) + len(standing)} {what}, too few for the level"
+        for zone, needed in required.per_zone(level, replicas(view, key), zones, node).items():
+            count = sum(zone in (None, zones[each]) for each in (*heard, *standing))
+            if count < needed:
+                where = "" if zone is None else f" from zone {zone}"
+                return f"{node} answered for {key} after {count} {what}{where}, too few for the level {level}"
         return None
 
 
@@ -153,19 +156,21 @@ class QuorumsIntersect(Disks):
             self.written.pop(event[1], None)
             self.floors = {}
         elif event[0] == "wrote":
-            _, key, item, wanted, heard, standing = event
-            if not standing and len(wanted) == 1 and wanted[0][0] == levels.ANYWHERE:
-                self._acknowledged(how, views, key, Acknowledged(item, wanted[0][1], set(heard)))
+            _, key, item, level, heard, standing = event
+            quorum = required.per_zone(level, replicas(view, key), _zones(view), node).get(None)
+            if not standing and quorum is not None:
+                self._acknowledged(how, views, key, Acknowledged(item, quorum, set(heard)))
         elif event[0] == "began":
             self.floors[node, event[1]] = list(self.written.get(event[2], ()))
         elif event[0] == "read":
-            _, number, key, found, wanted, heard, _ = event
+            _, number, key, found, level, heard, _ = event
             floors = self.floors.pop((node, number), [])
             n = len(replicas(view, key))
-            if len(wanted) != 1 or wanted[0][0] != levels.ANYWHERE or len(heard) < wanted[0][1]:
+            quorum = required.per_zone(level, replicas(view, key), _zones(view), node).get(None)
+            if quorum is None or len(heard) < quorum:
                 return None
             for each in floors:
-                if each.holders and wanted[0][1] + each.quorum > n and not holds(how, found, each.item):
+                if each.holders and quorum + each.quorum > n and not holds(how, found, each.item):
                     return (
                         f"{node} read {items.newest(found)} of {key} from {', '.join(heard)}, though "
                         f"{items.newest(each.item)} had been acknowledged by {each.quorum} of {n} before"

@@ -36,8 +36,8 @@ family = Family(
     converged=unsettled,
     variants=(
         {},
-        {"work_s": 0.01, "patience_s": 0.05},
-        {"work_s": 0.001, "semantic_lock": True, "commutative": False},
+        {"work_s": 0.01, "patience_s": 0.05, "max_ended": 4},
+        {"work_s": 0.001, "semantic_lock": True, "commutative": False, "max_ended": 2},
         {"work_s": 0.005, "commutative": False, "reread": True, "patience_s": 0.2},
         {"recovery": "backward", "refusals": 0.1, "more": 2},
         {"patience_s": 0.0, "cancel_s": 0.3, "refusals": 0.05},

@@ -6,12 +6,13 @@ from typing import Any, ClassVar
 
 import msgspec
 
-from ...node import SECOND, Context, Durable, Fail, Node, Ok, on, on_request, on_timer
+from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, on, on_request, on_timer
 from ...requests import Balances, Order, Supply
 from ...requests.transactions import balances_as
 from ..services import server_of, service_of
 from .config import ClientConfig
-from .messages import Begin, Cancel, Ended, Look, Seen, There, Where
+from .messages import Begin, Cancel, Ended, Forgotten, Look, Seen, There, Where
+from .table import orchestrator_of
 
 
 class Reading(msgspec.Struct):
@@ -29,7 +30,7 @@ class Client(Node):
     Marks: ``cancelled``; ``located`` (the ``action`` at which an order hangs, after so many ``questions``).
     """
 
-    messages: ClassVar[Any] = Ended | Seen | There
+    messages: ClassVar[Any] = Ended | Forgotten | Seen | There
 
     config: ClientConfig
 
@@ -43,7 +44,7 @@ class Client(Node):
 
     def place(self, request: Order | Supply) -> str:
         """Who is asked for an order: always the same orchestrator, which knows whether it has it already."""
-        return self.servers[request.number % len(self.servers)]
+        return orchestrator_of(request.number, self.servers)
 
     @on_request(Order, Supply)
     def order(self, ctx: Context, operation: int, request: Order | Supply) -> None:
@@ -100,13 +101,17 @@ class Client(Node):
         if looked is not None:
             ctx.mark("located", action=place[1], questions=len(looked))
 
-    @on(Ended)
-    def ended(self, ctx: Context, source: str, message: Ended) -> None:
+    @on(Ended, Forgotten)
+    def ended(self, ctx: Context, source: str, message: Ended | Forgotten) -> None:
         """Nothing of the order is under way any more."""
         found = self.ordered.pop(message.number, None)
         if found is not None:
             for timer in ("again", "cancel", "give_up"):
                 ctx.cancel_timer(timer, message.number)
+            if isinstance(message, Forgotten):
+                ctx.mark("request_refused")
+                ctx.reply(found[0], Info("its saga may have been forgotten (max_ended)"))
+                return
             ctx.reply(found[0], Ok(None if isinstance(found[1].request, Supply) else message.ending.encode()))
 
     @on_timer("give_up")

@@ -57,16 +57,21 @@ class ServerConfig(ServiceConfig, frozen=True, kw_only=True, forbid_unknown_fiel
             is asked for until it is done.
         recovery: what an orchestrator does, once it is back, with sagas that can still be undone. ``forward``: it goes
             on. ``backward``: it undoes them.
+        max_ended: the most ended sagas that an orchestrator keeps, and with them their lines in the services' journals.
+            An order that may be one of the forgotten ones is not run, and its outcome is unknown.
     """
 
     patience_s: float = 1.0
     recovery: Literal["forward", "backward"] = "forward"
+    max_ended: int = 100_000
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
         if not 0 <= self.patience_s <= 86400:
             raise ValueError(f"patience_s {self.patience_s:g} is out of range: 0 to 86400 seconds")
+        if self.max_ended < 1:
+            raise ValueError(f"max_ended {self.max_ended} is out of range: at least 1")
         if self.recovery not in ("forward", "backward"):
             raise ValueError(f"recovery {self.recovery!r} is unknown: forward or backward")
 

@@ -28,6 +28,18 @@ class Ended(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     ending: str
 
 
+class Forgotten(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """The orchestrator can no longer tell whether it has run this order, and will not run it now."""
+
+    number: int
+
+
+class Settled(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """Every saga of the sender up to this number has ended or will never begin, so services may forget them."""
+
+    number: int
+
+
 class Do(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     """Do the action of that name for an order; to the service that has it."""
 
@@ -91,7 +103,7 @@ class There(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
 
 class Entry(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """A line in a service's journal: what became of an action. It is never forgotten, for it may be asked for again.
+    """A line in a service's journal: what became of an action. It stays until its order is :class:`Settled`.
 
     ``barred``: it was undone before it was done, so that it never will be. ``kept``: as in :class:`Undid`.
     """

@@ -15,7 +15,7 @@ from ...node import SECOND, Context, Durable, on, on_timer
 from ..services import server_of
 from .actions import action
 from .config import ServerConfig
-from .messages import Begin, Cancel, Did, Ended, Saga, There, Undid, Undo, Where
+from .messages import Begin, Cancel, Did, Ended, Forgotten, Saga, Settled, There, Undid, Undo, Where
 from .messages import Do as Act
 from .service import Service
 from .table import COMPENSABLE, Step, steps_of
@@ -25,7 +25,7 @@ class Orchestrator(Service):
     """Marks: ``turned_back`` (with ``why``), ``resumed`` (after a crash), ``step`` (how far)."""
 
     messages: ClassVar[Any] = Service.messages | Begin | Cancel | Did | Undid | Where
-    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({**Service.stored, "saga:": Saga})
+    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({**Service.stored, "saga:": Saga, "floor": int})
 
     config: ServerConfig
 
@@ -33,6 +33,7 @@ class Orchestrator(Service):
         """Sagas go on from where they were, or go back."""
         self.sagas: dict[int, Saga] = {}
         self.open: dict[int, tuple[int, int]] = {}  # number -> since when it waits for this step, and its next pause
+        self.floor: int = durable.get("floor", -1)  # the highest number of a saga that it has forgotten
         super().start(ctx, durable)
         for number in [number for number, saga in self.sagas.items() if not saga.ending]:
             saga = self.sagas[number]
@@ -64,7 +65,7 @@ class Orchestrator(Service):
         """The first step; or, if the saga has ended, how."""
         number = message.request.number
         saga = self.sagas.get(number)
-        if self.silent:
+        if self.silent or self._forgot(ctx, source, number):
             return
         if saga is None:
             self._go(ctx, number, Saga(message.request, source))
@@ -85,6 +86,8 @@ class Orchestrator(Service):
             self.open.pop(number, None)
             ctx.cancel_timer("again", number)
             ctx.send(saga.client, Ended(number, saga.ending))
+            if len(self.endings) > self.config.max_ended:
+                self._forget(ctx)
         else:
             self.open[number] = ctx.monotonic(), round(self.config.retry_s * SECOND)
             self._tell(ctx, number, saga)
@@ -121,6 +124,27 @@ class Orchestrator(Service):
             return None
         return saga
 
+    # --- forgetting --------------------------------------------------------------------------------------------------
+
+    def _forget(self, ctx: Context) -> None:
+        """Drop the ended sagas with the lowest numbers, a quarter at once. A lost notice is made up for by the next."""
+        ctx.mark("sagas_forgotten")
+        for number in sorted(self.endings)[: self.config.max_ended // 4 - self.config.max_ended]:
+            del self.endings[number], self.sagas[number]
+            ctx.delete(f"saga:{number}")
+            self.floor = max(self.floor, number)
+        ctx.persist("floor", self.floor)
+        settled = Settled(min([self.floor, *(number - 1 for number in self.open)]))
+        for server in self.servers:
+            ctx.send(server, settled)
+
+    def _forgot(self, ctx: Context, client: str, number: int) -> bool:
+        """Whether the order may have been run and forgotten. If so, the client is told."""
+        if number > self.floor or number in self.sagas:
+            return False
+        ctx.send(client, Forgotten(number))
+        return True
+
     # --- turning back ------------------------------------------------------------------------------------------------
 
     def _turned(self, ctx: Context, saga: Saga, why: str) -> Saga:
@@ -143,7 +167,7 @@ class Orchestrator(Service):
         """Back from wherever it is, unless the pivot may be done; what was never begun never will be."""
         number = message.request.number
         saga = self.sagas.get(number)
-        if self.silent:
+        if self.silent or self._forgot(ctx, source, number):
             return
         if saga is None:
             self._go(ctx, number, Saga(message.request, source, at=-1, back=True))

@@ -36,6 +36,11 @@ FREEING = (Step("free buyer", RETRYABLE), Step("free article", RETRYABLE))
 """What comes last where accounts are marked as an order's until it has ended."""
 
 
+def orchestrator_of(number: int, servers: tuple[str, ...]) -> str:
+    """The server that runs the saga of an order."""
+    return servers[number % len(servers)]
+
+
 def steps_of(request: Request, more: int, *, locks: bool) -> tuple[Step, ...]:
     """The table for a request; ``more`` further compensable steps come before the parcel is sent."""
     if type(request) is Supply:

@@ -22,6 +22,7 @@ from bench.runtime.systems.members.guarded import Guarded
 from bench.runtime.systems.members.holders import LOCK_DEFAULTS, Holder, Library, lacking
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
+from bench.trial.sessions import SLOW_LOG, scripted
 from bench.units import nanoseconds
 from bench.workload.lock import lost
 from bench.workload.script import parse_call
@@ -109,6 +110,18 @@ def test_a_lock_is_renewed_until_its_holder_is_paused(system: str, nodes: int, s
     result, record = run(system, nodes, 3.5, pause, lock_ttl_s=0.8, lock_work_s=2.0, lock_fence=True, **settings)
     assert 1.5 < granted_s(record, "c2") < 3.5
     assert [result.figures[name] for name in ("mutual-exclusion.overlaps", "fencing.refused", "lock.lost")] == [1, 1, 0]
+
+
+@real
+def test_zookeeper_and_its_model_keep_one_holder_while_the_leader_is_paused() -> None:
+    """The pause outlasts the session timeout, but the holder is healthy and the next leader renews its session."""
+    pause = ["pause leader at 1s for 3s"]
+    params = SLOW_LOG | {"session_s": 2.0, "work_s": 8.0, "recheck": False, "election_timeout_s": (2.0, 2.4)}
+    simulated = run_trial(scripted("zkrecipes", TWO, pause, 18, params))
+    measured = run("zookeeper", 3, 9, pause, lock_ttl_s=2.0, lock_work_s=8.0, lock_wait_s=15.0, tickTime=400)
+    for result, record in (simulated, measured):
+        assert result.figures["mutual-exclusion.overlaps"] == 0
+        assert granted_s(record, "c1") < 1 and granted_s(record, "c2") > granted_s(record, "c1") + 8
 
 
 @real

@@ -347,6 +347,16 @@ def test_pysyncobj_accepts_any_election_timeout(election_s: float) -> None:
     assert chosen.connectionTimeout > chosen.raftMaxTimeout, "what its documentation asks for"
 
 
+@pytest.mark.long
+@pytest.mark.external
+@pytest.mark.skipif(importlib.util.find_spec("pysyncobj") is None, reason="PySyncObj is not installed")
+@pytest.mark.parametrize("module", ["bench.runtime.systems.syncobj_member", "tests.benchmarks.pysyncobj_peer"])
+def test_importing_pysyncobj_leaves_the_socket_module_intact(module: str) -> None:
+    """It runs in a new process, because only the first import of PySyncObj replaces ``socket.inet_ntop``."""
+    program = f"import socket, {module}; assert socket.inet_ntop(socket.AF_INET, bytes([127, 0, 0, 1])) == '127.0.0.1'"
+    subprocess.run([sys.executable, "-c", program], cwd=ROOT, check=True, timeout=60)
+
+
 @pytest.mark.live
 @pytest.mark.external
 @present("etcd")
