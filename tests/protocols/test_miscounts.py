@@ -10,6 +10,8 @@ from bench.network import Constant, Network
 from bench.run import run_trial
 from bench.trial import Trial
 from protocols.consensus.pbft.quorum import faults, quorum
+from protocols.membership.heartbeat import phi
+from protocols.membership.heartbeat.invariants import _deviations
 from protocols.registry import load
 from protocols.replication.abd import ClientConfig, config
 from protocols.replication.leaderless import levels, required
@@ -32,6 +34,12 @@ def test_a_quorum_that_is_one_short_is_caught_without_any_fault(
     slow = Network(latency=Constant(10_000_000))  # so that the missing replica has not got it yet
     result, _ = run_trial(Trial(protocol=protocol, nodes=3, duration=50_000_000, network=slow))
     assert invariant in [each.name for each in result.violations]
+
+
+@pytest.mark.parametrize("threshold", [0.01, 1.0, 8.0, 16.0, 200.0])
+def test_both_solutions_for_a_threshold_of_phi_agree(threshold: float) -> None:
+    for detector, solve in (("phi-normal", phi.deviations_normal), ("phi-akka", phi.deviations_logistic)):
+        assert _deviations(detector, threshold) == pytest.approx(solve(threshold), rel=1e-12)
 
 
 def test_abd_promises_atomicity_even_if_its_clients_miscount(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -6,11 +6,13 @@ That everybody finds out in the end is no property of a step: the opinions are j
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import cache
+from math import asinh, expm1, log, sinh, sqrt
+from statistics import NormalDist
 from typing import TYPE_CHECKING
 
 from ...family import Invariant
 from ...node import SECOND
-from .phi import deviations_logistic, deviations_normal
 
 if TYPE_CHECKING:
     from .server import View
@@ -48,6 +50,17 @@ class TwoSamples:
         return None
 
 
+@cache
+def _deviations(detector: str, threshold: float) -> float:
+    """How many deviations beyond the mean phi reaches the threshold: in closed form, not by the detectors' solver."""
+    threshold = min(threshold, 300.0)  # a float holds no smaller probability, and a lower bound is enough
+    if detector == "phi-normal":
+        return -NormalDist().inv_cdf(10.0**-threshold)
+    linear, cubic = 1.5976, 0.070566  # Akka's: the odds of a heartbeat by now are exp(linear * y + cubic * y^3)
+    scale = 2 * sqrt(linear / cubic / 3)
+    return scale * sinh(asinh(3 * log(expm1(threshold * log(10))) / linear / scale) / 3)
+
+
 class Patient:
     """A node is not suspected sooner after its last sign of life than the parameters allow.
 
@@ -65,8 +78,7 @@ class Patient:
         if config.detector == "fixed":
             least = config.timeout_s
         elif config.detector in ("phi-normal", "phi-akka"):
-            solve = deviations_normal if config.detector == "phi-normal" else deviations_logistic
-            least = config.pause_s + solve(config.threshold) * config.floor_s
+            least = config.pause_s + _deviations(config.detector, config.threshold) * config.floor_s
         else:
             return None
         for peer in view.peers:

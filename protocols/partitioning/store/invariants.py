@@ -7,12 +7,21 @@ from typing import TYPE_CHECKING
 
 from ...eviction import FLOOR
 from ...family import Invariant
-from .messages import FENCED, SERVES, Entry, Holding
+from .messages import FENCED, SERVES, Holding
 from .placing import position
-from .table import overlap, within
 
 if TYPE_CHECKING:
     from .core import View
+
+
+def _share(one: Holding, other: Holding) -> bool:
+    """Whether two ranges have a position in common."""
+    return all(_holds(each, max(one.low, other.low)) for each in (one, other))
+
+
+def _holds(holding: Holding, where: str) -> bool:
+    """The rule for boundaries is stated again, so that a mistake in the servers' own shows."""
+    return not (where < holding.low or "" < holding.high <= where)
 
 
 class _OfChanges:
@@ -60,12 +69,11 @@ class OneOwner(_OfChanges):
         before = self.owners.setdefault((partition, epoch), node)
         if before != node:
             return f"{before} and {node} both served partition {partition} in epoch {epoch}"
-        mine = Entry(holding.low, holding.high, partition, epoch, node)
         for other, theirs in views.items():
             for at, held in theirs.holdings.items():
                 if held.state != SERVES or (other, at) == (node, partition):
                     continue
-                if overlap(mine, Entry(held.low, held.high, at, held.epoch, other)):
+                if _share(holding, held):
                     return (
                         f"{other} serves partition {at} in epoch {held.epoch}, and {node} partition {partition} in "
                         f"epoch {epoch}; both have positions from {max(holding.low, held.low)!r} on"
@@ -106,19 +114,16 @@ class NothingLost(_OfChanges):
         """All of what ended is there still, in what serves the same positions."""
         config = view.config
         for ended, pairs, sessions in view.ended:
-            here = Entry(ended.low, ended.high, 0, 0, node)
-            if not overlap(here, Entry(holding.low, holding.high, 0, 0, node)):
+            if not _share(ended, holding):
                 continue
             heirs = {
                 at: held
                 for at, held in view.holdings.items()
-                if held.state in (SERVES, FENCED) and overlap(here, Entry(held.low, held.high, 0, 0, node))
+                if held.state in (SERVES, FENCED) and _share(ended, held)
             }
             for key, value in pairs.items():
                 where = position(key, config.placement, config.partitions)
-                if not any(
-                    within(where, held.low, held.high) and view.data[at].get(key) == value for at, held in heirs.items()
-                ):
+                if not any(_holds(held, where) and view.data[at].get(key) == value for at, held in heirs.items()):
                     return f"{begins} nobody has {key}, which what ended there had"
             for name, known in sessions.items():
                 for at in heirs:
