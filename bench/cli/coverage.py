@@ -23,23 +23,31 @@ testing makes a sample of mechanical mistakes in that code (a dropped persist or
 comparison, a quorum off by one) and shows which of them survive. A seed that the real protocol fails catches nothing.
 
 To mark a survivor as harmless, write ID = "the argument" into harmless.toml in the protocol's package. Every trial is
-stored, so the same command resumes after Ctrl-C. Any edit of the code starts it anew.
+stored, so the same command resumes after Ctrl-C. After an edit, only the protocols that run the edited code start anew.
 
 \b
 Examples:
   bench coverage abd
   bench coverage abd setnx --sample 20 --sample-seed 7
   bench coverage raft --sample 0 --seeds 50        branch coverage only
-  bench coverage --all --json coverage.json
+  bench coverage --all --campaign 1000 --json coverage.json
 
 \b
 Exit codes: 0 measured, whatever survived; 1 the real protocol failed at a seed;
 2 wrong input; 3 its verdict was unknown at a seed; 130 interrupted.
 """
-BRANCHES, MISTAKES, RUNNING, OUTPUT = "Branch coverage", "Mutation testing", "Running", "Output"
+BRANCHES, MISTAKES, CAMPAIGN = "Branch coverage", "Mutation testing", "Campaign"
+RUNNING, OUTPUT = "Running", "Output"
 SAY_EVERY_S = 5.0
 """Seconds between lines of progress, where they cannot replace each other."""
-RANGES = {"seeds": (1, 100_000), "sample": (0, 100_000), "mistake_seeds": (1, 100_000), "jobs": (1, 1024)}
+RANGES = {
+    "seeds": (1, 100_000),
+    "sample": (0, 100_000),
+    "mistake_seeds": (1, 100_000),
+    "campaign": (0, 1_000_000),
+    "campaign_minutes": (1, 100_000),
+    "jobs": (1, 1024),
+}
 
 
 @verb("coverage", HELP)
@@ -49,6 +57,8 @@ RANGES = {"seeds": (1, 100_000), "sample": (0, 100_000), "mistake_seeds": (1, 10
 @option(MISTAKES, "--sample-seed", type=int, default=1, show_default=True, help="Seed that selects the mistakes.")
 @option(MISTAKES, "--mistake-seeds", type=int, default=40, show_default=True, help="Seeds that a mistake must survive.")
 @option(MISTAKES, "--mistake", multiple=True, metavar="ID", help="Test this mistake instead of a sample; repeatable.")
+@option(CAMPAIGN, "--campaign", type=int, default=0, metavar="N", help="Also run the real protocol up to seed N.")
+@option(CAMPAIGN, "--campaign-minutes", type=int, default=10, show_default=True, help="CPU limit of it, per protocol.")
 @option(RUNNING, "--all", "every", is_flag=True, help="Measure every protocol, including those of plug-ins.")
 @option(RUNNING, "--jobs", type=int, help="Processes that run at once.  [default: one per core]")
 @option(RUNNING, "--out", default="runs/coverage", show_default=True, metavar="FOLDER", help="Where trials are stored.")

@@ -26,6 +26,10 @@ def details(result: Measured, settings: Settings) -> str:
     if branches.unreached:
         rows = [(f"{each.file}:{each.line}", each.what, each.source) for each in branches.unreached]
         lines += ["", *(f"  {line}" for line in _aligned(rows, left=3))]
+    if settings.campaign:
+        ran = result.campaign
+        told = f"{plural(ran.seeds, 'seed')} in {ran.cpu_s / 60:.1f} CPU-minutes, and {ran.counted:,} of them count"
+        lines += ["", f"{name}: the real protocol ran {told}."]
     if failed := result.real_not_valid:
         lines += [
             "",

@@ -85,6 +85,14 @@ def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = Fal
     )
 
 
+def judge_real(protocol: str, mutant: str, seed: int) -> Outcome:
+    """The real protocol in the mutant's trial; in its own if it refuses the mutant's parameters."""
+    try:
+        return judge(protocol, mutant, seed, corrected=True)
+    except UsageError:
+        return judge(protocol, None, seed)
+
+
 def _judge(work: tuple[str, str | None, int]) -> Outcome:
     return judge(*work)
 
@@ -215,10 +223,7 @@ def matrix(protocol: str, names: tuple[str, ...], limit: int, jobs: int, say: An
         for outcome in outcomes:
             tried += 1
             if outcome.failed:
-                try:
-                    real = judge(protocol, mutant.name, outcome.seed, corrected=True)
-                except UsageError:  # the real protocol refuses the mutant's parameters, so it gets its own
-                    real = judge(protocol, None, outcome.seed)
+                real = judge_real(protocol, mutant.name, outcome.seed)
                 if real.failed == outcome.failed == ("liveness",):
                     continue
                 caught = outcome

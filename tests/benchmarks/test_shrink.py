@@ -18,7 +18,8 @@ def test_two_hundred_faults_become_five_or_fewer(benchmark: Any) -> None:
     nemesis = Nemesis(
         kinds=("crash", "partition", "pause", "crash-at-write"), interval=16 * MS, length=50 * MS, quiet=100 * MS
     )
-    trial = torture("raft", 16, "log-comparison-by-length", duration=5000 * MS, nemesis=nemesis, liveness=1)
+    mutant = "log-comparison-by-length"
+    trial = torture("raft", 16, mutant, duration=5000 * MS, nemesis=nemesis, liveness=1, extremes=())
     result, _ = run_trial(trial)
     assert [verdict.name for verdict in result.violations] == ["leader_completeness"]
     assert len(result.faults) >= 200

@@ -32,7 +32,7 @@ def restarting(protocol: str, seed: int, mutant: str | None = None, **workload: 
     An incarnation lasts for a few operations, so that a client that counts from 0 soon repeats its numbers. One message
     in ten between clients and servers takes up to two incarnations, and every third one arrives twice.
     """
-    trial, family, rng = torture(protocol, seed, mutant), load(protocol), Random(f"{seed}/restarts")
+    trial, family, rng = torture(protocol, seed, mutant, extremes=()), load(protocol), Random(f"{seed}/restarts")
     hop = int(family.timescale(build_configs(family, trial.params, 3)[0]) * 1e9 / 150)
     life = rng.choice((60, 150)) * MS
     crashes = []

@@ -1,7 +1,7 @@
 """Every classic mistake is caught by the general nemesis at the seed noted with it; the real protocol passes there.
 
-Seeds are found by ``python -m bench.hunt.campaign PROTOCOL --matrix``; a change of the protocol, the simulator or the
-nemesis may call for others. ``make test`` looks at one or two mistakes of each protocol, ``make long`` at all.
+A change of the protocol, the simulator or the torture may call for other seeds: ``python -m bench.hunt.renew`` finds
+and notes them. ``make test`` looks at one or two mistakes of each protocol, ``make long`` at all.
 """
 
 from __future__ import annotations
@@ -44,10 +44,11 @@ def _real(protocol: str, seed: int) -> Outcome:
 def test_the_nemesis_catches_it_and_passes_the_real_protocol(protocol: str, name: str) -> None:
     mutant = next(each for each in load(protocol).mutants if each.name == name)
     outcome = judge(protocol, name, mutant.seed)
-    assert outcome.failed, f"seed {mutant.seed} no longer catches it: search for another"
+    assert outcome.failed, f"seed {mutant.seed} no longer catches it: run python -m bench.hunt.renew {protocol}"
     assert set(outcome.failed) & set(mutant.caught_by), f"caught by {outcome.failed}, not by {mutant.caught_by}"
+    own = mutant.params or mutant.extremes is not None
     try:
-        real = judge(protocol, name, mutant.seed, corrected=True) if mutant.params else _real(protocol, mutant.seed)
+        real = judge(protocol, name, mutant.seed, corrected=True) if own else _real(protocol, mutant.seed)
     except UsageError:  # the mistake is to accept such parameters
         real = _real(protocol, mutant.seed)
     assert not real.failed, f"the real protocol fails at seed {mutant.seed} too: {real.reason}"

@@ -124,7 +124,7 @@ def test_a_caught_mistake_stays_caught_by_check_and_after_a_client_crashes(
 
 
 def test_the_log_has_the_boot_of_a_client_that_crashed() -> None:
-    trial = torture("commit", 1)
+    trial = torture("commit", 1, extremes=())
     crash = Crash(at=100 * MS, target="c1", down=MS)
     _, record = run_trial(msgspec.structs.replace(trial, duration=300 * MS, nemesis=None, faults=(crash,)))
     lives = [each.name for each in events_of(record).rows if each.node == "c1" and each.name.islower()]

@@ -8,13 +8,13 @@ from pathlib import Path
 from typing import Literal
 
 import msgspec
-import xxhash
 
-from ...provenance import code_version
-from .scope import source_files
+from .sources import version_of
 
 REAL = ""
 """In place of a mistake's id: the protocol as it is."""
+CAMPAIGN = "campaign"
+"""Likewise, for a trial of the real protocol whose coverage was not recorded."""
 
 Ending = Literal["valid", "unknown", "check", "crash", "hang"]
 """How a trial ended. ``check``: a check found a violation. ``crash``: an exception was raised.
@@ -26,6 +26,7 @@ class Run(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 
     Attributes:
         checks: those that failed.
+        counts: whether it was rich enough to prove something (:class:`bench.hunt.campaign.Outcome`).
         arcs: by module, the jumps between lines that no lower seed of the same worker process had made.
     """
 
@@ -34,18 +35,16 @@ class Run(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
     ending: Ending
     checks: tuple[str, ...] = ()
     reason: str = ""
+    counts: bool = False
     cpu_s: float = 0.0
     arcs: dict[str, list[tuple[int, int]]] = {}
 
 
 class Journal:
-    """The trials of one protocol. The file's name holds a hash of the code, so an edit starts a new one."""
+    """The trials of one protocol. The file's name holds a hash of the code that they run, so an edit starts anew."""
 
     def __init__(self, folder: Path, protocol: str) -> None:
-        digest = xxhash.xxh3_64(code_version().encode())
-        for file in source_files(protocol):
-            digest.update(file.read_bytes())
-        self.path = folder / f"{protocol}-{digest.hexdigest()}.jsonl"
+        self.path = folder / f"{protocol}-{version_of(protocol)}.jsonl"
         self.runs: dict[tuple[str, int], Run] = {}
         self._lock = threading.Lock()
         stored = self.path.read_bytes() if self.path.exists() else b""

@@ -13,7 +13,7 @@ import msgspec
 from ...errors import unknown_name
 from .branches import Arc, Branches, FileReport, analyze, branch_coverage
 from .harmless import harmless_file, read_arguments
-from .journal import REAL, Ending, Journal, Run
+from .journal import CAMPAIGN, REAL, Ending, Journal, Run
 from .mistakes import Mistake, all_mistakes, sample
 from .pool import run_tasks
 from .scope import Function, handler_code
@@ -35,6 +35,8 @@ class Settings:
     sample_seed: int = 1
     mistake_seeds: int = 40
     mistake: tuple[str, ...] = ()
+    campaign: int = 0
+    campaign_minutes: int = 10
 
 
 @dataclass(frozen=True)
@@ -92,6 +94,14 @@ class Skipped(msgspec.Struct, frozen=True):
     reason: str
 
 
+class Campaign(msgspec.Struct, frozen=True, kw_only=True):
+    """All trials of the real protocol, with those under coverage; ``counted`` were rich enough to prove something."""
+
+    seeds: int
+    counted: int
+    cpu_s: float
+
+
 class Measured(msgspec.Struct, frozen=True, kw_only=True):
     """The result for one protocol.
 
@@ -109,6 +119,7 @@ class Measured(msgspec.Struct, frozen=True, kw_only=True):
     mistakes: list[Tried]
     score: Score
     stale_arguments: list[str]
+    campaign: Campaign
 
 
 def plan(protocols: Iterable[str], settings: Settings) -> list[Plan]:
@@ -168,6 +179,7 @@ def measure(planned: Plan, settings: Settings, folder: Path, jobs: int, say: Cal
     tasks = [Task(protocol=protocol, seeds=left(each), paths=paths, mistake=each) for each in planned.chosen]
     run_tasks([task for task in tasks if task.seeds], journal, jobs, tick)
 
+    every = _campaign(protocol, settings, real(), journal, jobs, say)
     covering = [run for run in real() if run.seed <= settings.seeds]
     reports, of_early = _reports(planned, covering), _reports(planned, early)
     tried = [
@@ -179,13 +191,38 @@ def measure(planned: Plan, settings: Settings, folder: Path, jobs: int, say: Cal
         seeds=len(covering),
         branches=branch_coverage(planned.functions, reports),
         real_not_valid=[
-            Skipped(run.seed, run.ending, run.checks, run.reason) for run in real() if run.ending != "valid"
+            Skipped(run.seed, run.ending, run.checks, run.reason) for run in every if run.ending != "valid"
         ],
         possible_mistakes=dict(sorted(Counter(each.kind for each in planned.possible).items())),
         mistakes=tried,
         score=score(tried),
         stale_arguments=sorted(planned.arguments.keys() - {each.id for each in planned.possible}),
+        campaign=Campaign(
+            seeds=len(every),
+            counted=sum(run.counts for run in every),
+            cpu_s=round(sum(run.cpu_s for run in every), 1),
+        ),
     )
+
+
+def _campaign(
+    protocol: str, settings: Settings, covered: list[Run], journal: Journal, jobs: int, say: Callable[[str], None]
+) -> list[Run]:
+    """The trials under coverage and further ones, until there are enough or the CPU time is used up."""
+    seeds = range(max((run.seed for run in covered), default=0) + 1, settings.campaign + 1)
+
+    def every() -> list[Run]:
+        return [*covered, *(run for seed in seeds if (run := journal.runs.get((CAMPAIGN, seed))) is not None)]
+
+    left_s = 60 * settings.campaign_minutes - sum(run.cpu_s for run in every())
+    if left_s > 0 and not any(run.ending == "hang" for run in every()):
+        todo = [(seed, REAL_LIMIT_S) for seed in seeds if (CAMPAIGN, seed) not in journal.runs]
+        share = min(jobs, len(todo))
+        tasks = [
+            Task(protocol=protocol, seeds=todo[job::share], paths={}, budget_s=left_s / share) for job in range(share)
+        ]
+        run_tasks(tasks, journal, jobs, lambda: say(f"{protocol}: {len(every())} of {settings.campaign} seeds done"))
+    return every()
 
 
 def _reports(planned: Plan, runs: Iterable[Run]) -> dict[str, FileReport]:

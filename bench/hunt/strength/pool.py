@@ -15,7 +15,7 @@ import msgspec
 
 from ...errors import HarnessError
 from . import worker
-from .journal import REAL, Journal, Run
+from .journal import Journal, Run
 from .worker import Task
 
 _RUNAWAY: dict[int, str] = {
@@ -59,7 +59,7 @@ class _Workers:
 
     def run(self, task: Task) -> None:
         """Run one task in a new process."""
-        name = REAL if task.mistake is None else task.mistake.id
+        name = task.name
         with tempfile.TemporaryFile() as given, tempfile.TemporaryFile() as errors:
             given.write(msgspec.json.encode(task))
             given.seek(0)

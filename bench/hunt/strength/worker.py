@@ -20,7 +20,7 @@ import psutil
 
 from ...trial.mutation import edit_on_import
 from ..campaign import judge
-from .journal import REAL, Ending, Run
+from .journal import CAMPAIGN, REAL, Ending, Run
 from .mistakes import Mistake
 
 MEMORY = 2**30
@@ -35,12 +35,21 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         seeds: (seed, CPU seconds that its simulation may take), in ascending order.
         paths: the files of the protocol's code, by module. Without a mistake, their coverage is recorded.
+        budget_s: of a campaign: CPU seconds after which no further seed starts.
     """
 
     protocol: str
     seeds: list[tuple[int, float]]
     paths: dict[str, str]
     mistake: Mistake | None = None
+    budget_s: float | None = None
+
+    @property
+    def name(self) -> str:
+        """What its trials are stored under."""
+        if self.mistake is not None:
+            return self.mistake.id
+        return REAL if self.budget_s is None else CAMPAIGN
 
 
 class _Hang(BaseException):
@@ -53,8 +62,12 @@ def _out_of_time(number: int, frame: FrameType | None) -> None:
         raise _Hang
 
 
-def _trial(protocol: str, seed: int, limit_s: float, memory: int) -> tuple[Ending, tuple[str, ...], str]:
-    """(how it ended, the checks that failed, why). The limit is CPU time, so a busy machine causes no hang."""
+def _trial(protocol: str, seed: int, limit_s: float, memory: int) -> Run:
+    """How the trial of that seed ended. The limit is CPU time, so a busy machine causes no hang."""
+
+    def ended(ending: Ending, reason: str, checks: tuple[str, ...] = (), *, counts: bool = False) -> Run:
+        return Run(mistake=REAL, seed=seed, ending=ending, checks=checks, reason=reason[:500], counts=counts)
+
     out_of_memory = f"it needed more than {MEMORY // 2**20:,} MiB of memory"
     soft, hard = resource.getrlimit(resource.RLIMIT_AS)
     resource.setrlimit(resource.RLIMIT_AS, (memory if soft == resource.RLIM_INFINITY else min(memory, soft), hard))
@@ -64,21 +77,21 @@ def _trial(protocol: str, seed: int, limit_s: float, memory: int) -> tuple[Endin
     try:
         outcome = judge(protocol, None, seed)
     except _Hang:
-        return "hang", (), f"the simulation had not ended after {limit_s:.0f} s of CPU time"
+        return ended("hang", f"the simulation had not ended after {limit_s:.0f} s of CPU time")
     except MemoryError:
-        return "hang", (), out_of_memory
+        return ended("hang", out_of_memory)
     except (Exception, SystemExit) as error:  # as from an invariant or a checker that met an impossible state
-        return "crash", (), f"{type(error).__name__}: {error}"
+        return ended("crash", f"{type(error).__name__}: {error}")
     finally:
         resource.setrlimit(resource.RLIMIT_AS, (soft, hard))  # reporting needs memory too
         signal.setitimer(signal.ITIMER_PROF, 0)
     if not outcome.failed:
-        return ("unknown" if outcome.unknown else "valid"), outcome.unknown, ""
+        return ended("unknown" if outcome.unknown else "valid", "", outcome.unknown, counts=outcome.counts)
     if not outcome.crashes:  # after a crash, any other failed check may be only its consequence
-        return "check", outcome.failed, outcome.reason
+        return ended("check", outcome.reason, outcome.failed)
     if "MemoryError" in outcome.crashes:
-        return "hang", (), out_of_memory
-    return "crash", outcome.failed, outcome.crashes
+        return ended("hang", out_of_memory)
+    return ended("crash", outcome.crashes, outcome.failed)
 
 
 def main() -> None:
@@ -91,21 +104,25 @@ def main() -> None:
         path = Path(task.paths[task.mistake.module])
         source = path.read_text()
         edit_on_import(task.mistake.module, path, [(source, task.mistake.applied(source))])
-    else:
+    elif task.paths:
         from .branches import tracer
 
         tracing = tracer()
-        tracing.set_option("run:include", list(task.paths.values()) or [__file__])
+        tracing.set_option("run:include", list(task.paths.values()))
         tracing.start()
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     memory = psutil.Process().memory_info().vms + MEMORY
     signal.signal(signal.SIGPROF, _out_of_time)
     out.write(b"ready\n")
     known: dict[str, set[tuple[int, int]]] = {module: set() for module in task.paths}
+    spent_s = 0.0
     for seed, limit_s in task.seeds:
+        if task.budget_s is not None and spent_s >= task.budget_s:
+            return
         began = time.process_time()
-        ending, checks, reason = _trial(task.protocol, seed, limit_s, memory)
+        run = _trial(task.protocol, seed, limit_s, memory)
         cpu_s = round(time.process_time() - began, 3)
+        spent_s += cpu_s
         arcs = {}
         if tracing is not None:
             data = tracing.get_data()
@@ -113,10 +130,9 @@ def main() -> None:
                 if new := set(data.arcs(file) or ()) - known[module]:
                     known[module] |= new
                     arcs[module] = sorted(new)
-        name = REAL if task.mistake is None else task.mistake.id
-        run = Run(mistake=name, seed=seed, ending=ending, checks=checks, reason=reason[:500], cpu_s=cpu_s, arcs=arcs)
+        run = msgspec.structs.replace(run, mistake=task.name, cpu_s=cpu_s, arcs=arcs)
         out.write(msgspec.json.encode(run) + b"\n")
-        if ending == "hang" or (ending == "check" and task.mistake is not None):
+        if run.ending == "hang" or (run.ending == "check" and task.mistake is not None):
             return
 
 

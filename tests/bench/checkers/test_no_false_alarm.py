@@ -58,7 +58,7 @@ def test_correct_runs_are_valid() -> None:
     searched: Counter[str] = Counter()
     counted = 0
     for seed in range(1, RUNS + 1):
-        _, record = run_trial(torture("raft", seed))
+        _, record = run_trial(torture("raft", seed, extremes=()))
         history = record.history
         assert len(undecided(history)) == 0, f"seed {seed}: all at once"
         assert check(history).verdict == "valid", f"seed {seed}: {check(history).reason}"

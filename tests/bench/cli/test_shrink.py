@@ -236,7 +236,7 @@ class TestScenario:
         assert "there is no file no.py" in bench("run", "no.py").stderr
 
     def test_a_trial_as_a_script_is_the_same_trial(self, tmp_path):
-        trial = torture("raft", 7, "vote-not-persisted")
+        trial = torture("raft", 7, "vote-not-persisted", extremes=())
         trial = msgspec.structs.replace(
             trial,
             nemesis=None,

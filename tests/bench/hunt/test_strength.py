@@ -17,11 +17,12 @@ from bench.errors import HarnessError, UsageError
 from bench.hunt.strength import measure as measuring
 from bench.hunt.strength.branches import analyze, branch_coverage, tracer
 from bench.hunt.strength.harmless import read_arguments
-from bench.hunt.strength.journal import REAL, Journal, Run
+from bench.hunt.strength.journal import CAMPAIGN, REAL, Journal, Run
 from bench.hunt.strength.measure import Settings, measure, plan
 from bench.hunt.strength.mistakes import all_mistakes, sample
 from bench.hunt.strength.pool import run_tasks
 from bench.hunt.strength.scope import Function, handler_code
+from bench.hunt.strength.sources import version_of
 from bench.hunt.strength.worker import Task
 from protocols.registry import MODULES
 
@@ -240,3 +241,23 @@ def test_every_mistake_compiles_and_every_argument_names_one(protocol):
         compile(mistake.applied(sources[mistake.module]), mistake.id, "exec")
     assert planned.arguments.keys() <= {each.id for each in planned.possible}
     assert len({each.id for each in planned.possible}) == len(planned.possible) > 0
+
+
+def test_a_campaign_resumes_and_ends_at_its_last_seed_or_its_time(tmp_path):
+    def ran(last):
+        settings = Settings(seeds=1, sample=0, campaign=last, campaign_minutes=1)
+        return measure(plan(["null"], settings)[0], settings, tmp_path, 1, lambda text: None).campaign
+
+    Journal(tmp_path, "null").add(Run(mistake=REAL, seed=1, ending="valid", cpu_s=1.0))
+    first = ran(3)
+    assert (first.seeds, first.counted) == (3, 2)
+    Journal(tmp_path, "null").add(Run(mistake=CAMPAIGN, seed=4, ending="valid", cpu_s=60.0))
+    assert ran(9).seeds == 4
+
+
+def test_an_edit_restarts_only_the_protocols_that_run_the_edited_code(monkeypatch):
+    names = ("raft", "etcdlock", "abd")
+    before = [version_of(name) for name in names]
+    read = Path.read_bytes
+    monkeypatch.setattr(Path, "read_bytes", lambda path: read(path) + b"#" * path.match("raft/election.py"))
+    assert [version_of(name) != old for name, old in zip(names, before, strict=True)] == [True, True, False]

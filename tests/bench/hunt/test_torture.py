@@ -62,7 +62,7 @@ def test_a_torture_trial_follows_from_its_seed() -> None:
 
 
 def test_seeds_differ_in_everything_a_seed_can_vary() -> None:
-    trials = [torture("raft", seed) for seed in range(200)]
+    trials = [torture("raft", seed, extremes=()) for seed in range(200)]
     assert {trial.nodes for trial in trials} == {3, 4, 5}
     assert len({type(trial.network.latency) for trial in trials}) == 4
     assert len({trial.network.fifo for trial in trials}) == 2
@@ -80,7 +80,7 @@ def test_some_seeds_have_faults_before_the_first_leader() -> None:
     early = [seed for seed in range(200) if torture("raft", seed).early]
     assert 15 < len(early) < 50
     assert not any(torture("abd", seed).early for seed in early), "who has no leader, has no such time"
-    _, record = run_trial(torture("lease", early[0], duration=1_000_000_000, liveness=1))
+    _, record = run_trial(torture("lease", early[0], duration=1_000_000_000, liveness=1, extremes=()))
     first = next(at for at, _ in record.leaders)
     assert first > 0, "counted from the start of the load"
     assert any(fault.start < first for fault in record.faults)

@@ -264,7 +264,7 @@ def test_a_real_violation() -> None:
     from bench.stats.assess import assess
 
     for seed in range(1, 20):
-        trial = torture("raft", seed, "double-vote", trace=True)
+        trial = torture("raft", seed, "double-vote", trace=True, extremes=())
         family, server_config, client_config = prepare(trial)
         record = simulate(trial, family, server_config, client_config)
         result = assess(trial, record, family, {})

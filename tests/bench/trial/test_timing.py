@@ -80,14 +80,14 @@ def test_ten_seconds_that_were_given_apply_also_after_storing() -> None:
 
 
 def test_a_torture_trial_derives_from_its_own_default() -> None:
-    assert derived(torture("raft", 1)) == {}
+    assert derived(torture("raft", 1, extremes=())) == {}
     slow = {"election_timeout_s": (15.0, 30.0)}
-    assert derived(torture("raft", 1, params=slow))["liveness_s"] >= 300
-    assert derived(torture("raft", 1, params=slow, liveness=1)) == {}
+    assert derived(torture("raft", 1, params=slow, extremes=()))["liveness_s"] >= 300
+    assert derived(torture("raft", 1, params=slow, liveness=1, extremes=())) == {}
 
 
 def test_the_parameters_of_a_mutant_buy_it_no_time() -> None:
-    assert derived(torture("twolocks", 1, "opposite-order")) == {}
+    assert derived(torture("twolocks", 1, "opposite-order", extremes=())) == {}
 
 
 @pytest.mark.parametrize(

@@ -29,7 +29,7 @@ def workload(name: str, **fields: object) -> Workload:
 
 
 def tortured(name: str, seed: int, mutant: str | None = None) -> Result:
-    trial = torture("raft", seed, mutant, duration=1500 * MS, invariants=False)
+    trial = torture("raft", seed, mutant, duration=1500 * MS, invariants=False, extremes=())
     kind, mix = other_mixes()[name]
     changed = msgspec.structs.replace(trial.workload, kind=kind.name, functions=mix)
     return run_trial(msgspec.structs.replace(trial, workload=changed))[0]

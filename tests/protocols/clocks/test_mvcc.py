@@ -79,7 +79,7 @@ def test_of_three_servers_a_good_one_may_shut_down_for_one_bad_clock() -> None:
 
 
 def test_torture_steps_clocks_up_to_the_assumed_error_and_no_further() -> None:
-    drawn = torture("mvcc", 1, params={"clock": "truetime", "epsilon_s": 0.002})
+    drawn = torture("mvcc", 1, params={"clock": "truetime", "epsilon_s": 0.002}, extremes=())
     offsets: Counter[str] = Counter()
     worst = 0
     for fault in drawn.faults:
@@ -87,7 +87,7 @@ def test_torture_steps_clocks_up_to_the_assumed_error_and_no_further() -> None:
         offsets[fault.target] += fault.offset
         worst = max(worst, abs(offsets[fault.target]))
     assert 1.5 * MS < worst < 2 * MS
-    assert not torture("mvcc", 1, params={"clock": "lamport"}).faults
+    assert not torture("mvcc", 1, params={"clock": "lamport"}, extremes=()).faults
 
 
 def test_a_negative_max_offset_is_refused() -> None:
@@ -117,5 +117,5 @@ def test_a_stale_read_beyond_the_bound_is_told_as_such_or_is_a_figure() -> None:
 
 
 def test_a_mistake_within_the_bound_is_not_blamed_on_clocks() -> None:
-    result, _ = run_trial(torture("mvcc", 1, "no-uncertainty-restart"))
+    result, _ = run_trial(torture("mvcc", 1, "no-uncertainty-restart", extremes=()))
     assert verdict_line(result).plain == "INVALID"

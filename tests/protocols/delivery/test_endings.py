@@ -59,7 +59,7 @@ def test_slow_work_is_no_violation(name: str, params: dict[str, Any]) -> None:
 
 
 def test_a_run_waits_for_the_relay_while_late_retries_still_commit() -> None:
-    assert run_trial(torture("outbox", 157))[0].checks["effects"] == "valid"
+    assert run_trial(torture("outbox", 157, extremes=()))[0].checks["effects"] == "valid"
 
 
 def test_a_relay_that_has_stopped_is_a_violation(monkeypatch: pytest.MonkeyPatch) -> None:

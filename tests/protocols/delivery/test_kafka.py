@@ -163,7 +163,7 @@ def test_longer_transactions_carry_more_and_delay_other_producers_records() -> N
 def with_killed_clients(seed: int, mutant: str | None = None) -> Trial:
     """A torture trial in which clients crash too: the nemesis only pauses them and cuts them off."""
     kills = tuple(Crash(at=at * MS, target="client", down=50 * MS) for at in range(450, 3500, 230))
-    return torture("kafka", seed, mutant, faults=kills)
+    return torture("kafka", seed, mutant, faults=kills, extremes=())
 
 
 @pytest.mark.long

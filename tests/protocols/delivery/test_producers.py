@@ -12,7 +12,7 @@ CRASHES = tuple(Crash(at=at * MS, target=f"c{1 + at % 3}", down=10 * MS) for at 
 
 
 def anomalies(name: str, seed: int, mutant: str | None = None, **params: str) -> list[tuple[str, ...]]:
-    result, _ = run_trial(torture(name, seed, mutant, duration=1200 * MS, faults=CRASHES, params=params))
+    result, _ = run_trial(torture(name, seed, mutant, duration=1200 * MS, faults=CRASHES, params=params, extremes=()))
     return [each.anomalies for each in result.violations]
 
 

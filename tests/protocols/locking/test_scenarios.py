@@ -60,7 +60,8 @@ def test_a_fence_has_to_see_the_read(fence_reads: bool, lost: bool, refused: int
 @pytest.mark.parametrize("protocol", ["setnx", "failoverlock", "redlock"])
 def test_a_fence_loses_nothing_under_the_nemesis(protocol: str) -> None:
     params = {"fence": True, "recheck": False, "ttl_s": 0.04, "work_s": 0.03, "poll_s": 0.02}
-    runs = [run_trial(torture(protocol, seed, params=params, duration=1000 * MS))[0].figures for seed in range(10)]
+    trials = [torture(protocol, seed, params=params, duration=1000 * MS, extremes=()) for seed in range(10)]
+    runs = [run_trial(trial)[0].figures for trial in trials]
     assert sum(figures["fencing.refused"] for figures in runs) > 0
     assert not any(figures["lock.lost"] for figures in runs)
 

@@ -317,14 +317,14 @@ def test_survives_the_full_nemesis(seed: int) -> None:
 )
 @pytest.mark.parametrize("seed", range(1, 4))
 def test_other_clients_survive_it_too(seed: int, params: dict[str, Any]) -> None:
-    result, _ = run_trial(torture("indexed", seed, params=params))
+    result, _ = run_trial(torture("indexed", seed, params=params, extremes=()))
     assert result.violations == (), f"seed {seed}: {result.violations}"
     assert result.operations.ok > 20
 
 
 def queried(seed: int, mutant: str | None = None, **params: Any) -> Result:
     kind, mix = other_mixes()["query"]
-    wanted = torture("indexed", seed, mutant, duration=2000 * MS, invariants=False)
+    wanted = torture("indexed", seed, mutant, duration=2000 * MS, invariants=False, extremes=())
     load = Workload(clients=4, keys=6, rate=120.0, kind=kind.name, functions=mix)
     return run_trial(msgspec.structs.replace(wanted, workload=load, params=wanted.params | params))[0]
 

@@ -17,7 +17,7 @@ DURATION = 2000 * MS
 
 def with_client_crashes(protocol: str, seed: int) -> Trial:
     """The torture trial of that seed, with a crash of each client about twice a second."""
-    trial, rng = torture(protocol, seed, duration=DURATION), Random(f"{seed}/clients")
+    trial, rng = torture(protocol, seed, duration=DURATION, extremes=()), Random(f"{seed}/clients")
     crashes = []
     for number in range(trial.workload.clients):
         at = 0

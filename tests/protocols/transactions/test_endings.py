@@ -47,7 +47,7 @@ def test_a_decision_that_was_lost_is_waited_for(
 @pytest.mark.long
 def test_a_run_waits_for_ballots_that_have_backed_off() -> None:
     """More than a second after the last fault, a transaction of this trial is still in doubt."""
-    result, record = run_trial(torture("paxoscommit", 1002))
+    result, record = run_trial(torture("paxoscommit", 1002, extremes=()))
     assert result.checks["atomic-commitment"] == "valid"
     assert result.figures["atomic-commitment.blocking_max_s"] > 3
     assert "Pending" in {each.name for each in record.emitted}

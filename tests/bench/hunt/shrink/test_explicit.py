@@ -67,7 +67,7 @@ def test_a_partition_becomes_its_links() -> None:
 
 
 def test_what_was_asked_of_the_liveness_phase_is_still_asked() -> None:
-    trial = torture("raft", 3, duration=300 * MS)
+    trial = torture("raft", 3, duration=300 * MS, extremes=())
     _, record = run_trial(trial)
     faults, _ = explicit(trial, record)
     assert faults.split is True

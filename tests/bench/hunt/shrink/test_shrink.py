@@ -37,7 +37,7 @@ def recorded(trial: Trial, check: str) -> Schedule:
 
 
 def test_recording_does_not_change_a_run() -> None:
-    trial = torture("raft", 12, duration=600 * MS)
+    trial = torture("raft", 12, duration=600 * MS, extremes=())
     _, record = record_steps(trial, *prepare(trial))
     assert record.trace_hash == run_trial(trial)[0].trace_hash
 
@@ -45,7 +45,7 @@ def test_recording_does_not_change_a_run() -> None:
 @pytest.mark.parametrize("seed", [3, 7, 11])
 def test_the_steps_of_a_run_can_all_be_carried_out_again(seed: int) -> None:
     """Under the full nemesis: no step finds another world than the simulator's."""
-    trial = torture("raft", seed, duration=700 * MS)
+    trial = torture("raft", seed, duration=700 * MS, extremes=())
     steps, record = record_steps(trial, *prepare(trial))
     cluster, verdict = play(trial, steps, "election_safety")
     missed = len(steps) - len(cluster.done)
@@ -112,7 +112,7 @@ def test_a_failure_that_is_a_matter_of_time_shrinks_as_a_trial() -> None:
 
 def test_what_is_kept_fails_by_itself_where_a_write_was_denied_after_it_was_read() -> None:
     """Only then has nobody written what was read: the schedule must not end with the read."""
-    trial = torture("raft", 1, "expired-command-tried-anew", duration=400 * MS)
+    trial = torture("raft", 1, "expired-command-tried-anew", duration=400 * MS, extremes=())
     before = recorded(trial, "linearizable")
     assert "saw a value that nobody wrote" in before.verdict.reason, "the seed went stale"
     ticks = iter(range(10_000))

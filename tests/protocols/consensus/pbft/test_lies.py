@@ -67,9 +67,9 @@ def test_majorities_are_too_few_with_one_liar_of_five() -> None:
 def test_the_nemesis_has_as_many_liars_as_are_tolerated_and_always_the_same() -> None:
     told = Counter[int]()
     for seed in range(60):
-        trial = torture("pbft", seed)
+        trial = torture("pbft", seed, extremes=())
         liars = {fault.target for fault in trial.faults if isinstance(fault, Byzantine)}
         assert len(liars) <= faults(trial.nodes)
         told[trial.nodes] += bool(liars)
     assert told[3] == 0 and told[4] and told[5]
-    assert torture("raft", 1).faults == torture("heartbeat", 1).faults == ()
+    assert torture("raft", 1, extremes=()).faults == torture("heartbeat", 1, extremes=()).faults == ()

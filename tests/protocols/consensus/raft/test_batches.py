@@ -89,7 +89,7 @@ def test_a_batch_that_comes_twice_is_executed_once_also_after_a_snapshot() -> No
 @pytest.mark.parametrize("seed", range(1, 1 + amount(8)))
 def test_threads_that_share_commands_under_every_fault(seed: int) -> None:
     """The nemesis of the torture, with closed loops whose operations do come at once."""
-    trial = torture("raft", seed, workload=THREADS)
+    trial = torture("raft", seed, workload=THREADS, extremes=())
     result, _ = run_trial(with_batches(trial))
     assert not result.violations, result.violations[0].reason
 

@@ -207,7 +207,7 @@ def test_broken_streams_that_are_heeded_break_nothing_else(seed: int) -> None:
 
     more = ({}, {"max_entries": 2}, {"snapshot_entries": 20, "snapshot_trailing": 5}, {"membership_change": "single"})
     params = {"heed_disconnects": True, **more[seed % len(more)]}
-    result, _ = run_trial(torture("raft", seed, params=params))
+    result, _ = run_trial(torture("raft", seed, params=params, extremes=()))
     assert not result.violations, [violation.reason for violation in result.violations]
     assert result.trial == "void" or result.verdict == "valid", "void: faults left no room to serve"
 

@@ -135,5 +135,5 @@ def test_only_the_leader_of_the_epoch_sends_its_history() -> None:
 
 def test_a_follower_that_had_turned_to_another_asks_the_leader_that_it_hears() -> None:
     """In this trial one asked a server that led nobody, for as long as it heard its leader: so for ever."""
-    result, _ = run_trial(torture("zab", 698, duration=4000 * MS))
+    result, _ = run_trial(torture("zab", 698, duration=4000 * MS, extremes=()))
     assert result.violations == ()

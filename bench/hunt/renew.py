@@ -1,0 +1,118 @@
+"""Renews the seeds that are noted with mutants, after a change of a protocol, the simulator or the torture.
+
+``python -m bench.hunt.renew raft paxos`` tries each noted seed, searches from seed 1 on where it no longer catches the
+mutant, and writes the new seed into the mutant's definition. Without names it takes every protocol. The exit code is 1
+if a mutant that had a seed is left without one that works.
+"""
+
+from __future__ import annotations
+
+import ast
+import importlib.util
+from collections.abc import Iterable
+from pathlib import Path
+
+import click
+
+from protocols.family import Mutant
+from protocols.registry import MODULES
+
+from ..errors import EXIT_USAGE, EXIT_VALID, EXIT_VIOLATION, UsageError
+from ..trial.mutation import load_family
+from .campaign import judge, judge_real
+
+
+def catches(protocol: str, mutant: Mutant, seed: int) -> bool:
+    """Whether a check that is expected to catch the mutant does so at this seed, and the real protocol passes there."""
+    failed = judge(protocol, mutant.name, seed).failed
+    return bool(set(failed) & set(mutant.caught_by)) and judge_real(protocol, mutant.name, seed).verdict == "valid"
+
+
+def search(protocol: str, mutant: Mutant, limit: int) -> int | None:
+    """The noted seed if it still catches the mutant, else the first up to the limit that does."""
+    seeds = dict.fromkeys((mutant.seed or 1, *range(1, limit + 1)))
+    return next((seed for seed in seeds if catches(protocol, mutant, seed)), None)
+
+
+def noted(source: str, name: str, seed: int) -> str | None:
+    r"""The source with that seed in the call that defines the mutant; None if no call has this name as a literal.
+
+    >>> noted('M = Mutant(name="a", seed=7), Mutant(name="b", why="")', "a", 12)
+    'M = Mutant(name="a", seed=12), Mutant(name="b", why="")'
+    >>> print(noted('Mutant(\n    name="b",\n    why="",\n)', "b", 3))
+    Mutant(
+        name="b",
+        why="",
+        seed=3,
+    )
+    """
+    lines = source.encode().split(b"\n")  # columns of the syntax tree count bytes
+    for call in ast.walk(ast.parse(source)):
+        if not isinstance(call, ast.Call):
+            continue
+        given = {each.arg: each for each in call.keywords}
+        first = given["name"].value if "name" in given else next(iter(call.args), None)
+        if not (isinstance(first, ast.Constant) and first.value == name and call.keywords):
+            continue
+        place = given["seed"].value if "seed" in given else call.keywords[-1]
+        assert place.end_lineno is not None
+        line, end = lines[place.end_lineno - 1], place.end_col_offset
+        if "seed" in given:
+            changed = line[: place.col_offset] + b"%d" % seed
+        else:
+            apart = b" " if call.lineno == call.end_lineno else b"\n" + b" " * place.col_offset
+            changed = line[:end] + b"," + apart + b"seed=%d" % seed
+        lines[place.end_lineno - 1] = changed + line[end:]
+        return b"\n".join(lines).decode()
+    return None
+
+
+def _write(protocol: str, name: str, seed: int) -> bool:
+    """Note the seed in the protocol's own files; False if the mutant's definition is not found there."""
+    spec = importlib.util.find_spec(MODULES[protocol])
+    assert spec is not None
+    assert spec.origin is not None
+    origin = Path(spec.origin)
+    for file in sorted(origin.parent.glob("*.py")) if spec.submodule_search_locations else [origin]:
+        source = file.read_text()
+        if "Mutant" in source and (changed := noted(source, name, seed)) is not None:
+            file.write_text(changed)
+            return True
+    return False
+
+
+def renew(protocol: str, mutants: Iterable[Mutant], limit: int) -> bool:
+    """Renew these seeds and print each change. False if a mutant that had a seed has none that works now."""
+    done = True
+    for mutant in mutants:
+        seed = search(protocol, mutant, limit)
+        if seed is None:
+            done &= not mutant.seed
+            click.echo(f"{protocol} {mutant.name}: not caught in {limit} seeds; raise --limit, or set its extremes")
+        elif seed != mutant.seed:
+            written = _write(protocol, mutant.name, seed)
+            done &= written
+            click.echo(f"{protocol} {mutant.name}: seed {seed}" + ("" if written else "; note it by hand"))
+    return done
+
+
+@click.command()
+@click.argument("protocols", nargs=-1)
+@click.option("--limit", default=200, show_default=True, help="Seeds to try per mutant.")
+@click.option("--unnoted", is_flag=True, help="Also search for mutants that have no seed yet (seed=0).")
+def main(protocols: tuple[str, ...], limit: int, unnoted: bool) -> None:
+    """Find and note a seed for each mutant of PROTOCOLS whose noted seed no longer catches it."""
+    try:
+        families = {name: load_family(name) for name in protocols or MODULES}
+    except UsageError as error:
+        click.echo(f"bench: {error}", err=True)
+        raise SystemExit(EXIT_USAGE) from None
+    done = [
+        renew(name, [mutant for mutant in family.mutants if mutant.seed or unnoted], limit)
+        for name, family in families.items()
+    ]
+    raise SystemExit(EXIT_VALID if all(done) else EXIT_VIOLATION)
+
+
+if __name__ == "__main__":
+    main()
