@@ -140,7 +140,7 @@ def test_a_tiny_table_keeps_every_promise(protocol: str) -> None:
     refused = 0
     for seed in range(1, 1 + amount(15, 3)):
         trial = torture(protocol, seed)
-        result, _ = run_trial(replace(trial, params=trial.params | {BOUNDS[protocol]: 1 + seed % 3}))
+        result, _ = run_trial(replace(trial, params=trial.params | {BOUNDS[protocol]: 1 + seed % 3}, codec=seed == 1))
         assert result.violations == (), f"seed {seed}"
         refused += result.coverage.get("request_refused", 0)
     assert refused

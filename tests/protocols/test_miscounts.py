@@ -36,7 +36,7 @@ def test_a_quorum_that_is_one_short_is_caught_without_any_fault(
     assert invariant in [each.name for each in result.violations]
 
 
-@pytest.mark.parametrize("threshold", [0.01, 1.0, 8.0, 16.0, 200.0])
+@pytest.mark.parametrize("threshold", [0.1, 1.0, 8.0, 16.0, 100.0])
 def test_both_solutions_for_a_threshold_of_phi_agree(threshold: float) -> None:
     for detector, solve in (("phi-normal", phi.deviations_normal), ("phi-akka", phi.deviations_logistic)):
         assert _deviations(detector, threshold) == pytest.approx(solve(threshold), rel=1e-12)

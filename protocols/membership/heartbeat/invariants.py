@@ -53,7 +53,6 @@ class TwoSamples:
 @cache
 def _deviations(detector: str, threshold: float) -> float:
     """How many deviations beyond the mean phi reaches the threshold: in closed form, not by the detectors' solver."""
-    threshold = min(threshold, 300.0)  # a float holds no smaller probability, and a lower bound is enough
     if detector == "phi-normal":
         return -NormalDist().inv_cdf(10.0**-threshold)
     linear, cubic = 1.5976, 0.070566  # Akka's: the odds of a heartbeat by now are exp(linear * y + cubic * y^3)
