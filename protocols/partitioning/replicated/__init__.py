@@ -24,7 +24,7 @@ family = Family(
         {"groups": 3},
         {"groups": 2, "settle_s": 0.0},
         {"groups": 4, "settle_s": 0.1, "election_timeout_s": (0.05, 0.1), "reads": "lease"},
-        {"groups": 3, "snapshot_entries": 20, "pre_vote": False, "reads": "follower", "max_sessions": 8},
+        {"groups": 3, "snapshot_entries": 20, "pre_vote": False, "reads": "follower"},
     ),
 )
 

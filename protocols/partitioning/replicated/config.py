@@ -23,7 +23,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         replicas: servers a group: at most as many as there are, and 9; of one or two servers the usual three are all.
         settle_s: seconds between two looks at whether a group that is led here has another first server, which is then
             handed the lead, so that leads are spread as evenly as groups; 0: leads stay where elections leave them.
-        election_timeout_s, heartbeat_s, pre_vote, reads, snapshot_entries, max_sessions: of every group, as Raft's.
+        election_timeout_s, heartbeat_s, pre_vote, reads, snapshot_entries: of every group, as Raft's.
     """
 
     groups: int = 8
@@ -34,7 +34,6 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     pre_vote: bool = True
     reads: ReadMode = "index"
     snapshot_entries: int = 10_000
-    max_sessions: int = 0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -56,7 +55,6 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             reads=self.reads,
             snapshot_entries=self.snapshot_entries,
             snapshot_trailing=min(1000, self.snapshot_entries),
-            max_sessions=self.max_sessions,
         )
 
 
@@ -64,7 +62,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        groups, replicas, reads, max_sessions: as the servers'.
+        groups, replicas, reads: as the servers'.
         operation_timeout_s, retry_s, backoff_s: as of Raft's client.
     """
 
@@ -74,7 +72,6 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     operation_timeout_s: float = 5.0
     retry_s: float = 0.2
     backoff_s: float = 0.01
-    max_sessions: int = 0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -88,5 +85,4 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             retry_s=self.retry_s,
             backoff_s=self.backoff_s,
             reads=self.reads,
-            max_sessions=self.max_sessions,
         )
