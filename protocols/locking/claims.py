@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+KNOBS: dict[str, tuple[Any, ...]] = {"max_sessions": (1, 2, 4), "fence": (True,), "operation_timeout_s": (0.5, 1.0)}
+"""The :attr:`protocols.family.Family.knobs` that all locks have."""
+
 
 def of_the_resource(server: Any, client: Any) -> tuple[str, ...]:
     """A fence refuses late writes. If it also sees reads, no write comes between a read and its write: none is lost."""

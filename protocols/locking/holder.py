@@ -53,6 +53,7 @@ class Task(msgspec.Struct):
         until: when the lock runs out, as the client reckons.
         seen: what was read under the lock.
         stamp: of the write; see :mod:`protocols.sessions`.
+        sends: how many messages it has sent to the resource.
     """
 
     operation: int
@@ -67,6 +68,7 @@ class Task(msgspec.Struct):
     until: int = 0
     seen: int = 0
     stamp: int = 0
+    sends: int = 0
 
 
 class Holder(Node):
@@ -155,6 +157,7 @@ class Holder(Node):
             else Change(task.lock, self.session, task.number, task.token, task.value, task.stamp)
         )
         ctx.send(guarding(task.lock, self.servers), message)
+        task.sends += 1
         ctx.set_timer("answer", round(self.config.answer_s * SECOND), task.lock)
 
     def _of(self, message: Looked | Changed, stage: str) -> Task | None:

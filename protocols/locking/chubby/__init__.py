@@ -2,8 +2,9 @@
 
 from ...consensus.paxos import family as log
 from ...family import Family
+from ..audits import DRIFT_MARGIN, audits
 from ..claims import allows
-from ..service.config import VARIANTS, ServerConfig, promises
+from ..service.config import KNOBS, VARIANTS, ServerConfig, drift_ppm, promises
 from ..service.server import RECOVERY
 from .client import Client
 from .config import ClientConfig
@@ -30,6 +31,9 @@ family = Family(
     recovery=RECOVERY,
     timescale=lambda config: config.election_timeout_s[0] / 2,  # an update takes six round trips or more
     variants=(*VARIANTS, {"session_s": 0.4, "grace_s": 0.1, "lock_delay_s": 0.0, "work_s": 0.01}),
+    knobs=KNOBS | {"grace_s": (0.0, 0.2), "lock_delay_s": (0.0, 0.05)},
+    drift_ppm=drift_ppm,
+    audits=lambda: [*audits(), DRIFT_MARGIN],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

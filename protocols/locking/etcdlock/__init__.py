@@ -2,8 +2,9 @@
 
 from ...consensus.raft import family as log
 from ...family import Family
+from ..audits import DRIFT_MARGIN, audits
 from ..claims import allows
-from ..service.config import VARIANTS, ClientConfig, ServerConfig, promises
+from ..service.config import KNOBS, VARIANTS, ClientConfig, ServerConfig, drift_ppm, promises
 from ..service.server import RECOVERY
 from .client import Client
 from .mutants import MUTANTS
@@ -29,6 +30,9 @@ family = Family(
     recovery=RECOVERY,
     timescale=lambda config: config.election_timeout_s[0] / 2,  # an update takes six round trips or more
     variants=VARIANTS,
+    knobs=KNOBS | {"history_versions": (1, 2, 3)},
+    drift_ppm=drift_ppm,
+    audits=lambda: [*audits(), DRIFT_MARGIN],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

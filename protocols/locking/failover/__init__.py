@@ -3,9 +3,11 @@
 from dataclasses import replace
 
 from .. import setnx
+from ..audits import DRIFT_MARGIN, audits
+from ..claims import KNOBS
 from .client import Client
 from .config import ServerConfig, promises
-from .invariants import UniqueTokens, converged
+from .invariants import UniqueTokens, converged, on_disk
 from .mutants import MUTANTS
 from .server import Server
 
@@ -26,6 +28,8 @@ family = replace(
         {"fence": True, "lag_s": 0.05, "ttl_s": 0.15, "renew_s": 0.05, "answer_s": 0.02},
         {"fence": True, "quiet_s": 0.2, "ttl_s": 0.15, "answer_s": 0.02},
     ),
+    knobs=KNOBS | {"failover_s": (0.06, 0.1), "lag_s": (0.01, 0.1), "work_s": (0.01,), "renew_s": (0.01, 0.03)},
+    audits=lambda: [*audits(on_disk), DRIFT_MARGIN],
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "family"]

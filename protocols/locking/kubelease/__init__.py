@@ -3,8 +3,10 @@
 from dataclasses import replace
 
 from .. import setnx
+from ..audits import audits
+from ..claims import KNOBS
 from .client import Client
-from .config import ClientConfig, ServerConfig, promises
+from .config import ClientConfig, ServerConfig, drift_ppm, promises
 from .mutants import MUTANTS
 from .server import Server
 
@@ -24,6 +26,9 @@ family = replace(
         {"lease_s": 0.15, "renew_deadline_s": 0.12, "poll_s": 0.02, "work_s": 0.03},
         {"lease_s": 0.1, "renew_deadline_s": 0.08, "poll_s": 0.01, "work_s": 0.02, "mixed": 3.0, "fence": True},
     ),
+    knobs=KNOBS | {"renew_deadline_s": (0.06,), "answer_s": (0.02,), "recheck": (False,), "work_s": (0.02, 0.05)},
+    drift_ppm=drift_ppm,
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

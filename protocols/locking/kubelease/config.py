@@ -7,7 +7,7 @@ import msgspec
 from ...sessions import MAX_SESSIONS, check_max_sessions
 from ..claims import of_the_resource
 from ..holder import HolderConfig
-from ..setnx.config import DRIFT
+from ..setnx.config import DRIFT, tolerated_ppm
 
 JITTER = 1.2
 """client-go's ``JitterFactor``: a candidate waits for 1 to 2.2 retry periods."""
@@ -61,6 +61,11 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
             )
         if not 0.01 <= self.mixed <= 100:
             raise ValueError(f"mixed {self.mixed:g} is out of range: 0.01 to 100")
+
+
+def drift_ppm(server: ServerConfig, client: ClientConfig) -> float:
+    """The drift that is covered by the time between a leader's deadline and the end of its lease."""
+    return tolerated_ppm(max(0.0, 1 - (client.poll_s + client.renew_deadline_s) / client.lease_s))
 
 
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:

@@ -1,7 +1,9 @@
 """Redlock: a lock on a majority of stores that know nothing of each other."""
 
 from ...family import Family
+from .. import setnx
 from ..claims import allows
+from .audits import held_by_majority
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises
 from .mutants import MUTANTS
@@ -26,11 +28,15 @@ family = Family(
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,
     variants=(
-        {"clock": "monotonic", "keeps": "all", "agree": True, "fence": True},
+        {"clock": "monotonic", "keeps": "all", "agree": True, "fence": True, "drift_factor": 0.4},
         {"clock": "monotonic", "keeps": "all", "agree": True, "ttl_s": 0.15, "work_s": 0.01, "renew_s": 0.05},
         {"clock": "monotonic", "quiet_s": 0.3, "ttl_s": 0.25, "agree": True},
         {"agree": True, "fence": True, "recheck": False, "ttl_s": 0.15, "work_s": 0.01},
     ),
+    # An attempt must end within answer_s, so a short one would starve every client on a slow network.
+    knobs={**setnx.family.knobs, "answer_s": (0.06,), "agree": (True, True, False)},
+    drift_ppm=setnx.family.drift_ppm,
+    audits=lambda: [*setnx.family.audits(), held_by_majority()],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -10,7 +10,7 @@ from ...node import SECOND, Context, Durable, on
 from ..holder import Task
 from ..setnx.client import Client as OneStoreClient
 from ..setnx.messages import Busy, Extend, Extended, Free, Take, Taken
-from .config import ClientConfig, valid_until
+from .config import ClientConfig
 from .messages import Raise, Raised
 
 
@@ -79,7 +79,7 @@ class Client(OneStoreClient):
             self._enter(ctx, task, poll.token)
 
     def _enter(self, ctx: Context, task: Task, token: int) -> None:
-        until = valid_until(task.tried, self.config.ttl)
+        until = self.valid_until(task.tried)
         if ctx.monotonic() >= until:
             self.unheard(ctx, task.lock)
         else:
@@ -119,4 +119,4 @@ class Client(OneStoreClient):
             return
         stores.add(source)
         if len(stores) == self.majority and ctx.monotonic() < task.until:
-            self.renewed(ctx, task, valid_until(sent, self.config.ttl))
+            self.renewed(ctx, task, self.valid_until(sent))

@@ -17,6 +17,8 @@ class ClientConfig(OneStoreConfig, frozen=True, kw_only=True, forbid_unknown_fie
         ttl_s: seconds after which a lock is free although nobody gave it back.
         renew_s: seconds between renewals; 0: none.
         fence_reads: whether a fence sees the token of the read too; if not, it can still lose an update.
+        drift_factor: the share of the time to live that a holder does not count on, because clocks differ in speed.
+            Exclusion holds while no clock is slower than another by more than this share. From 0 to 0.5.
         work_s: seconds between reading what the lock guards and writing it.
         recheck: whether it looks at the clock before it writes, and begins anew if the lock has run out.
         poll_s: seconds (with jitter) before it asks again for a lock that another one has. Well above what it takes to

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...family import Mutant
 
-KEPT = {"clock": "monotonic", "keeps": "all", "agree": True, "ttl_s": 0.1, "work_s": 0.02}
+KEPT = {"clock": "monotonic", "keeps": "all", "agree": True, "ttl_s": 0.1, "work_s": 0.02, "drift_factor": 0.01}
 """Parameters under which exclusion is promised, and locks run out often enough."""
 
 MUTANTS: tuple[Mutant, ...] = (
@@ -14,8 +14,8 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(
             (
-                "        until = valid_until(task.tried, self.config.ttl)\n",
-                "        until = valid_until(ctx.monotonic(), self.config.ttl)\n",
+                "        until = self.valid_until(task.tried)\n",
+                "        until = self.valid_until(ctx.monotonic())\n",
             ),
         ),
         caught_by=("mutual-exclusion",),

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from typing import NamedTuple, TypeVar
+from typing import Any, NamedTuple, TypeVar
 
 import msgspec
 
+from ...requests.namespace import HISTORY_KEPT
 from ...sessions import MAX_SESSIONS, check_max_sessions
-from ..claims import of_the_resource
+from .. import claims
 from ..holder import HolderConfig
+from ..setnx.config import DRIFT, check_drift_factor, tolerated_ppm
 
 T = TypeVar("T", bound=type)
 
@@ -35,16 +37,21 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         fence: whether the guarded resource refuses a token older than one that it has seen.
         max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
             that is older than an evicted session is refused, and its outcome is unknown.
+        history_versions: (etcdlock) a watcher that is this many versions behind is told that they are compacted, and
+            reads the key again. From 1 to 128.
     """
 
     election_timeout_s: tuple[float, float] = (0.15, 0.3)
     snapshot_entries: int = 10_000
     fence: bool = False
     max_sessions: int = MAX_SESSIONS
+    history_versions: int = HISTORY_KEPT
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         check_max_sessions(self.max_sessions)
+        if not 1 <= self.history_versions <= HISTORY_KEPT:
+            raise ValueError(f"history_versions {self.history_versions} is out of range: 1 to {HISTORY_KEPT}")
         low, high = self.election_timeout_s
         check_seconds("the minimum of election_timeout_s", low, 0.001, 86400)
         check_seconds("the maximum of election_timeout_s", high, low, 86400)
@@ -77,14 +84,18 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
         session_s: the session timeout (the TTL of a lease) in seconds; 0: that of the preset, or 1 without one.
         connection_timeout_s: seconds after which a call without a reply ends in ConnectionLoss; 0: two thirds of the
             session timeout.
+        drift_factor: the share of the session timeout that a holder does not count on, because clocks differ in speed.
+            Exclusion holds while no clock is slower than another by more than this share. From 0 to 0.5.
     """
 
     session_s: float = 0.0
     connection_timeout_s: float = 0.0
+    drift_factor: float = DRIFT
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
+        check_drift_factor(self.drift_factor)
         for name in ("session_s", "connection_timeout_s"):
             if getattr(self, name):
                 check_seconds(name, getattr(self, name), 0.01, 86400)
@@ -107,11 +118,24 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
 
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:
     """The promise of a lock: no two holders within their sessions. Only a fence stops one that acts later."""
-    return ("mutual-exclusion", *of_the_resource(server, client))
+    return ("mutual-exclusion", *claims.of_the_resource(server, client))
 
 
+def drift_ppm(server: ServerConfig, client: ClientConfig) -> float:
+    """See :attr:`protocols.family.Family.drift_ppm`."""
+    return tolerated_ppm(client.drift_factor)
+
+
+KNOBS: dict[str, tuple[Any, ...]] = claims.KNOBS | {
+    "operation_timeout_s": (1.0,),
+    "snapshot_entries": (10, 30),
+    "drift_factor": (0.3,),
+    "recheck": (False,),
+    "work_s": (0.02,),
+}
+"""See :attr:`protocols.family.Family.knobs`."""
 VARIANTS: tuple[dict[str, object], ...] = (
-    {},
+    {"drift_factor": 0.4},
     {"session_s": 0.4, "work_s": 0.01, "fence": True, "election_timeout_s": (0.05, 0.1), "answer_s": 0.04},
     {"session_s": 0.5, "fence": True, "recheck": False, "snapshot_entries": 50},
     {
@@ -125,6 +149,7 @@ VARIANTS: tuple[dict[str, object], ...] = (
 """Parameters for torture: sessions that expire often, snapshots, and connections that are lost within a session."""
 EXPIRING = {
     "session_s": 0.3,
+    "drift_factor": DRIFT,
     "connection_timeout_s": 0.0,
     "work_s": 0.1,
     "answer_s": 0.04,

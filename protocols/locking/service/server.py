@@ -137,7 +137,7 @@ class Service(Guarded):
             return
         history = namespace.history_of(data, watch.path) if watch.replay else ()
         versions = tuple(item for item in history if item.modified > watch.revision)
-        compacted = len(versions) == namespace.HISTORY_KEPT
+        compacted = len(versions) >= self.config.history_versions
         ctx.send(client, Fired(watch.number, () if compacted else versions))
         self.unwatch(ctx, (watch.path, client, watch.number))
 

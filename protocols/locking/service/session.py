@@ -113,8 +113,8 @@ class SessionClient(Holder):
     def _extend(self, ctx: Context, session: str, sent: int) -> None:
         if self.in_jeopardy:
             ctx.mark("safe")
-        now = ctx.monotonic()
-        self.lease, self.lease_end, self.in_jeopardy = session, valid_until(sent, self.timeout), False
+        now, until = ctx.monotonic(), valid_until(sent, self.timeout, self.config.drift_factor)
+        self.lease, self.lease_end, self.in_jeopardy = session, until, False
         ctx.cancel_timer("grace")
         ctx.set_timer("jeopardy", max(0, self.lease_end - now))
         ctx.set_timer("keep-alive", max(0, sent + round(self.timeout * self.timing.renew_at) - now))

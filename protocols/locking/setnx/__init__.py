@@ -1,9 +1,11 @@
 """A lock that is a key of one store: set if absent, with a time to live."""
 
 from ...family import Family
-from ..claims import allows
+from ..audits import DRIFT_MARGIN, audits
+from ..claims import KNOBS, allows
+from .audits import store_on_disk
 from .client import Client
-from .config import ClientConfig, ServerConfig, promises
+from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
 from .mutants import MUTANTS
 from .server import Server, View
 
@@ -26,11 +28,15 @@ family = Family(
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,
     variants=(
-        {"clock": "monotonic", "keeps": "all", "fence": True},
+        {"clock": "monotonic", "keeps": "all", "fence": True, "drift_factor": 0.4},
         {"clock": "monotonic", "keeps": "all", "ttl_s": 0.15, "work_s": 0.01, "renew_s": 0.05},
         {"clock": "monotonic", "quiet_s": 0.3, "ttl_s": 0.25, "fence": True},
         {"fence": True, "recheck": False, "ttl_s": 0.15, "work_s": 0.01},
     ),
+    knobs=KNOBS
+    | {"reserved_tokens": (0, 1, 3), "drift_factor": (0.15, 0.3), "renew_s": (0.01, 0.03), "answer_s": (0.02,)},
+    drift_ppm=lambda server, client: tolerated_ppm(client.drift_factor),
+    audits=lambda: [*audits(store_on_disk), DRIFT_MARGIN],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

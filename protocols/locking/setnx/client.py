@@ -30,6 +30,10 @@ class Client(Holder):
         """See :meth:`.holder.Holder.lease_term`."""
         return self.config.ttl
 
+    def valid_until(self, sent: int) -> int:
+        """Until when a lock is certainly ours, if it was asked for or renewed at that time."""
+        return valid_until(sent, self.config.ttl, self.config.drift_factor)
+
     def _store(self, lock: str) -> str:
         return self.servers[place(lock, self.servers)]
 
@@ -55,7 +59,7 @@ class Client(Holder):
         if task is None:
             return
         ctx.cancel_timer("taking", task.lock)
-        until = valid_until(task.tried, self.config.ttl)
+        until = self.valid_until(task.tried)
         if ctx.monotonic() >= until:
             self.give(ctx, task)
             self.later(ctx, task)
@@ -81,7 +85,7 @@ class Client(Holder):
     def unheard(self, ctx: Context, lock: str) -> None:
         """Ask again under the same name: if only the answer was lost, the lock is ours already."""
         task = self.tasks[lock]
-        if ctx.monotonic() < min(task.deadline, valid_until(task.tried, self.config.ttl)):
+        if ctx.monotonic() < min(task.deadline, self.valid_until(task.tried)):
             self.take(ctx, task)
         else:
             self.give(ctx, task)
@@ -112,5 +116,5 @@ class Client(Holder):
         if not message.done:
             ctx.mark("lost")
             self.renewed(ctx, task, min(task.until, ctx.monotonic()))
-        elif (until := valid_until(message.sent, self.config.ttl)) > task.until:
+        elif (until := self.valid_until(message.sent)) > task.until:
             self.renewed(ctx, task, until)

@@ -13,6 +13,8 @@ from ..holder import HolderConfig
 
 DRIFT = 0.01
 """By how much clocks may differ in speed, as Redlock's specification assumes."""
+RESERVED = 1000
+"""The default of ``reserved_tokens``."""
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -26,6 +28,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         fence: whether resources refuse a token older than one that they have seen.
         max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
             that is older than an evicted session is refused, and its outcome is unknown.
+        reserved_tokens: how many fencing tokens one write to the disk reserves in advance. Those that are unused at a
+            crash are skipped. With 0, every grant writes its token.
     """
 
     clock: Literal["wall", "monotonic"] = "wall"
@@ -33,10 +37,13 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     quiet_s: float = 0.0
     fence: bool = False
     max_sessions: int = MAX_SESSIONS
+    reserved_tokens: int = RESERVED
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         check_max_sessions(self.max_sessions)
+        if not 0 <= self.reserved_tokens <= 10**9:
+            raise ValueError(f"reserved_tokens {self.reserved_tokens} is out of range: 0 to 1000000000")
         for name, known in (("clock", ("wall", "monotonic")), ("keeps", ("nothing", "tokens", "all"))):
             if getattr(self, name) not in known:
                 raise ValueError(f"{name} {getattr(self, name)!r} is unknown: {', '.join(known)}")
@@ -56,6 +63,8 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
         ttl_s: seconds after which a lock is free although nobody gave it back.
         renew_s: seconds between renewals; 0: none.
         fence_reads: whether a fence sees the token of the read too; if not, it can still lose an update.
+        drift_factor: the share of the time to live that a holder does not count on, because clocks differ in speed.
+            Exclusion holds while no clock is slower than another by more than this share. From 0 to 0.5.
         work_s: seconds between reading what the lock guards and writing it.
         recheck: whether it looks at the clock before it writes, and begins anew if the lock has run out.
         poll_s: seconds (with jitter) before it asks again for a lock that another one has.
@@ -66,10 +75,12 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
     ttl_s: float = 0.5
     renew_s: float = 0.0
     fence_reads: bool = True
+    drift_factor: float = DRIFT
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
+        check_drift_factor(self.drift_factor)
         if not 0.01 <= self.ttl_s <= 86400:
             raise ValueError(f"ttl_s {self.ttl_s:g} is out of range: 0.01 to 86400 seconds")
         if self.renew_s and not 0.001 <= self.renew_s < self.ttl_s:
@@ -86,15 +97,30 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
         return round(self.ttl_s * SECOND)
 
 
-def valid_until(sent: int, ttl: int) -> int:
+def check_drift_factor(value: float) -> None:
+    """Raise ``ValueError`` if the parameter ``drift_factor`` is out of range."""
+    if not 0 <= value <= 0.5:
+        raise ValueError(f"drift_factor {value:g} is out of range: 0 to 0.5")
+
+
+def tolerated_ppm(margin: float) -> float:
+    """The drift, either way, at which a slow holder that leaves this share of a lease unused ends with a fast server.
+
+    >>> round(tolerated_ppm(0.01)), round(tolerated_ppm(0.4))
+    (5025, 250000)
+    """
+    return 1e6 * margin / (2 - margin)
+
+
+def valid_until(sent: int, ttl: int, drift_factor: float = DRIFT) -> int:
     """Until when a lock is certainly ours, by the clock that said ``sent`` when it was asked for; in ns.
 
-    Redlock's formula: the time to live, less what it took to get the lock, less 1% of it and 2 ms for clocks.
+    Redlock's formula: the time to live, less what it took to get the lock, less a share of it and 2 ms for clocks.
 
     >>> (valid_until(0, 10_000_000_000) - 30_000_000) / 1e9
     9.868
     """
-    return sent + ttl - int(ttl * DRIFT) - 2 * MILLISECOND
+    return sent + ttl - int(ttl * drift_factor) - 2 * MILLISECOND
 
 
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:
@@ -103,6 +129,6 @@ def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[st
     Two never hold a lock at a time if its store forgets none, or gives none away while one may last that it has
     forgotten, by a clock that does not jump. That a holder acts in time, only a resource that checks can promise.
     """
-    waits = server.keeps == "tokens" and server.quiet_s * (1 - DRIFT) >= client.ttl_s
+    waits = server.keeps == "tokens" and server.quiet_s * (1 - client.drift_factor) >= client.ttl_s
     exclusive = server.clock == "monotonic" and (server.keeps == "all" or waits)
     return ("mutual-exclusion",) * exclusive + of_the_resource(server, client)

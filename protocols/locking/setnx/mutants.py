@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...family import Mutant
 
-KEPT = {"clock": "monotonic", "keeps": "all", "ttl_s": 0.1, "work_s": 0.02}
+KEPT = {"clock": "monotonic", "keeps": "all", "ttl_s": 0.1, "work_s": 0.02, "drift_factor": 0.01}
 """Parameters under which exclusion is promised, and locks run out often enough."""
 
 MUTANTS: tuple[Mutant, ...] = (
@@ -27,8 +27,8 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(
             (
-                "        until = valid_until(task.tried, self.config.ttl)\n",
-                "        until = valid_until(ctx.monotonic(), self.config.ttl)\n",
+                "        until = self.valid_until(task.tried)\n",
+                "        until = self.valid_until(ctx.monotonic())\n",
             ),
         ),
         caught_by=("mutual-exclusion",),
@@ -94,12 +94,12 @@ MUTANTS: tuple[Mutant, ...] = (
         file="config",
         edits=(
             (
-                '    waits = server.keeps == "tokens" and server.quiet_s * (1 - DRIFT) >= client.ttl_s\n',
+                '    waits = server.keeps == "tokens" and server.quiet_s * (1 - client.drift_factor) >= client.ttl_s\n',
                 '    waits = server.keeps == "tokens"\n',
             ),
         ),
         caught_by=("mutual-exclusion",),
-        params={"clock": "monotonic", "keeps": "tokens", "quiet_s": 0.0, "ttl_s": 0.3, "work_s": 0.05},
+        params={"clock": "monotonic", "keeps": "tokens", "quiet_s": 0.0, "ttl_s": 0.3, "work_s": 0.05, "drift_factor": 0.01},
     ),
     Mutant(
         name="numbers-reused",

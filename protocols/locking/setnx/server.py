@@ -10,11 +10,9 @@ import msgspec
 
 from ...node import SECOND, Context, Durable, on
 from ..guarded import Guarded
+from .config import RESERVED as RESERVED
 from .config import ServerConfig
 from .messages import Busy, Extend, Extended, Free, Take, Taken
-
-RESERVED = 1000
-"""Tokens that are reserved by one write to the disk: after a crash those that were not given are left out."""
 
 
 class Key(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -82,8 +80,8 @@ class Server(Guarded):
         """The next token is greater than this one, after a crash, too."""
         self.tokens[lock] = token
         if self.config.keeps != "nothing" and token > self.reserved.get(lock, 0):
-            self.reserved[lock] = token + RESERVED
-            ctx.persist("token:" + lock, token + RESERVED)
+            self.reserved[lock] = token + self.config.reserved_tokens
+            ctx.persist("token:" + lock, self.reserved[lock])
 
     @on(Take)
     def take(self, ctx: Context, source: str, message: Take) -> None:

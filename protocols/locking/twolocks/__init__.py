@@ -3,7 +3,9 @@
 from dataclasses import replace
 
 from .. import setnx
-from .client import Client
+from ..audits import DRIFT_MARGIN, audits
+from ..setnx.audits import store_on_disk
+from .client import Client, partner
 from .config import ClientConfig
 from .mutants import MUTANTS
 from .server import Server
@@ -24,6 +26,9 @@ family = replace(
         _KEPT | {"renew_s": 0.02},
         {"fence": True, "recheck": False, "ttl_s": 0.1, "answer_s": 0.015},
     ),
+    # Two locks take twice as long to get, so the margin leaves more of the short time to live.
+    knobs={**setnx.family.knobs, "drift_factor": (0.2,), "work_s": (0.005,)},
+    audits=lambda: [*audits(store_on_disk, lambda lock: (lock, partner(lock))), DRIFT_MARGIN],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "family"]

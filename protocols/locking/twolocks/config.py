@@ -16,6 +16,8 @@ class ClientConfig(OneLockConfig, frozen=True, kw_only=True, forbid_unknown_fiel
         ttl_s: seconds after which a lock expires.
         renew_s: seconds between renewals, also of the first lock while the second is busy; 0: none.
         fence_reads: whether a fence sees the token of the read too; if not, it can still lose an update.
+        drift_factor: the share of the time to live that a holder does not count on, because clocks differ in speed.
+            Exclusion holds while no clock is slower than another by more than this share. From 0 to 0.5.
         work_s: seconds between the read and the write.
         recheck: whether it looks at the clock before it writes, and begins anew if either lock has expired.
         poll_s: seconds (with jitter) before it retries a busy lock.

@@ -2,8 +2,9 @@
 
 from ...consensus.zab import family as log
 from ...family import Family
+from ..audits import DRIFT_MARGIN, audits
 from ..claims import allows
-from ..service.config import VARIANTS, ServerConfig, promises
+from ..service.config import KNOBS, VARIANTS, ServerConfig, drift_ppm, promises
 from ..service.server import RECOVERY
 from .client import Client
 from .config import ClientConfig
@@ -34,6 +35,9 @@ family = Family(
         {"wake": "parent", "work_s": 0.005},
         {"wake": "poll", "poll_s": 0.01, "answer_s": 0.02, "election_timeout_s": (0.04, 0.08)},
     ),
+    knobs=KNOBS | {"grace_s": (0.0, 0.2)},
+    drift_ppm=drift_ppm,
+    audits=lambda: [*audits(), DRIFT_MARGIN],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

@@ -41,6 +41,7 @@ family = Family(
         {"style": "pull", "detector": "fixed", "timeout_s": 0.3},
         {"style": "pull", "detector": "phi-akka", "threshold": 3.0, "window": 10},
     ),
+    knobs={"window": (2, 3), "signed": (True,), "cap_s": (0.15,), "grace_s": (0.05,), "pause_s": (0.1,)},
 )
 
 __all__ = ["Client", "ClientConfig", "DetectorConfig", "Server", "View", "family"]

@@ -1,6 +1,7 @@
 """Leases: leadership for a time, granted by a majority, that serves reads without asking anybody."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import invariants
@@ -21,11 +22,14 @@ family = Family(
     leader=lambda view: view.holding,
     timescale=lambda config: config.term_s / 3,
     variants=(
-        {},
+        {"drift_bound": 0.3},
         {"term_s": 0.2, "max_tokens": 2},
         {"term_s": 0.6, "drift_bound": 0.002},
         {"term_s": 0.3, "renew_s": 0.2, "operation_timeout_s": 0.5},
     ),
+    knobs={"drift_bound": (0.2,), "renew_s": (0.02, 0.05), "max_tokens": (1, 4), "retry_s": (0.03,)},
+    drift_ppm=lambda server, client: 1e6 * server.drift_bound,
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

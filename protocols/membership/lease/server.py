@@ -235,8 +235,6 @@ class Server(Node):
     @on_timer("renew")
     def renew(self, ctx: Context, key: Any) -> None:
         """Ask for another term, well before this one ends."""
-        if not self.holding:
-            return
         self.renewal += 1
         self.renewals[self.renewal] = (ctx.monotonic(), set())
         self.renewals.pop(self.renewal - 16, None)
@@ -274,10 +272,9 @@ class Server(Node):
     @on_timer("expire")
     def expire(self, ctx: Context, key: Any) -> None:
         """The term is over, and no majority has granted another."""
-        if self.holding:
-            ctx.mark("expired")
-            self._lose(ctx)
-            self._campaign_later(ctx, ctx.monotonic())
+        ctx.mark("expired")
+        self._lose(ctx)
+        self._campaign_later(ctx, ctx.monotonic())
 
     @on_admin(Drain)
     def drain(self, ctx: Context, request: Drain) -> None:

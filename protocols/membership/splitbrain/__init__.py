@@ -1,6 +1,7 @@
 """Split brain: which side of a partition survives, and what makes sure that the other does not act."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import invariants
@@ -31,10 +32,19 @@ family = Family(
         {"strategy": "keep-oldest"},
         {"strategy": "keep-referee"},
         {"strategy": "lease-majority"},
-        {"strategy": "lease-majority", "timeout_s": 0.12, "stable_s": 0.02},
+        {"strategy": "lease-majority", "timeout_s": 0.12, "stable_s": 0.02, "drift_bound": 0.3},
         {"strategy": "keep-majority", "timeout_s": 0.12, "stable_s": 0.02},
         {"strategy": "keep-majority", "fence": False},
     ),
+    knobs={
+        "strategy": ("none", "static-quorum", "keep-oldest", "lease-majority"),
+        "stable_s": (0.005, 0.05),
+        "takeover_s": (0.01, 0.1),
+        "drift_bound": (0.3,),
+        "operation_timeout_s": (0.5,),
+    },
+    drift_ppm=lambda server, client: 1e6 * server.drift_bound,
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

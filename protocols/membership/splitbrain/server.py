@@ -337,8 +337,7 @@ class Server(Node):
         """Follow. Of two that act, which only happens without a fence, the one of the lower epoch stops: the merge."""
         if (message.epoch, source) < ((self.epoch, ctx.id) if self.active else (self.followed, self.oldest)):
             return
-        if source != ctx.id:
-            self._resign(ctx)
+        self._resign(ctx)
         self.epoch = max(self.epoch, message.epoch)
         self.oldest, self.followed = source, message.epoch
         self.failures = 0

@@ -2,6 +2,7 @@
 
 from ...family import Family, Opinions
 from ..asking import ClientConfig
+from .audits import audits
 from .client import Client
 from .config import SwimConfig
 from .invariants import invariants
@@ -25,7 +26,7 @@ family = Family(
     kinds={"membership": ()},
     tolerates=lambda n: n - 1,
     timescale=lambda config: config.probe_timeout_s,
-    background=("push_pull_s", "reconnect_s", "leave_s"),
+    background=("push_pull_s", "reconnect_s", "leave_s", "join_retry_s"),
     opinions=Opinions(down=lambda view: view.down, settles=lambda config, nodes: config.settles(nodes)),
     lies=LIES,
     variants=(
@@ -39,6 +40,17 @@ family = Family(
         {**QUICK, "push_pull_s": 0.0, "lifeguard_buddy": False, "piggyback_max": 1},
         {**QUICK, "seeds": 1},
     ),
+    knobs={
+        "max_relays": (1, 2),
+        "join_retry_s": (0.05,),
+        "leave_s": (0.01, 0.1),
+        "piggyback_max": (1, 2),
+        "retransmit_mult": (1,),
+        "suspicion_max_mult": (2,),
+        "awareness_max": (2,),
+        "indirect_checks": (1,),
+    },
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "SwimConfig", "View", "family"]

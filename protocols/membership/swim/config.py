@@ -11,6 +11,8 @@ from .formulas import suspicion_min
 
 CONTACTS = 3
 """Members that are asked or told at once, if nobody says otherwise (memberlist's)."""
+MOST_RELAYS, JOIN_RETRY_S = 256, 1.0
+"""The defaults of ``max_relays`` and ``join_retry_s``."""
 
 
 class SwimConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -42,6 +44,9 @@ class SwimConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
         seeds: 0: everybody of the initial servers is known from the start; else only the first so many, and the
             others join through them.
         leave_s: seconds after which a member that left, and still runs, joins again.
+        max_relays: the most unanswered pings that a member keeps for others. It forgets the oldest, and does not pass
+            on a later answer to that one. From 1 to 1,000,000.
+        join_retry_s: seconds without an answer after which a member that has booted asks another for the member list.
     """
 
     probe_interval_s: float = 1.0
@@ -64,10 +69,12 @@ class SwimConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     awareness_max: int = 8
     seeds: int = 0
     leave_s: float = 5.0
+    max_relays: int = MOST_RELAYS
+    join_retry_s: float = JOIN_RETRY_S
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
-        for name in ("probe_interval_s", "probe_timeout_s", "gossip_interval_s", "leave_s"):
+        for name in ("probe_interval_s", "probe_timeout_s", "gossip_interval_s", "leave_s", "join_retry_s"):
             if not 0.0005 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0005 to 86400 seconds")
         for name in ("push_pull_s", "reconnect_s"):
@@ -78,6 +85,8 @@ class SwimConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
                 f"probe_timeout_s {self.probe_timeout_s:g} is out of range: below the probe interval "
                 f"{self.probe_interval_s:g}, or nothing is left of the period for indirect probes"
             )
+        if not 1 <= self.max_relays <= 1_000_000:
+            raise ValueError(f"max_relays {self.max_relays} is out of range: 1 to 1000000")
         if not 0 <= self.awareness_max <= 1000:
             raise ValueError(f"awareness_max {self.awareness_max} is out of range: 0 to 1000")
         # the defaults hold for small clusters, too: more than there are was asked for

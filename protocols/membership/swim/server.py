@@ -9,17 +9,14 @@ import msgspec
 
 from ...node import SECOND, Context, Drain, Durable, Node, on, on_admin, on_timer
 from ..asking import Answer, Ask
+from .config import JOIN_RETRY_S as JOIN_RETRY_S
+from .config import MOST_RELAYS as MOST_RELAYS
 from .config import SwimConfig
 from .formulas import confirmations_wanted, health, retransmit_limit, scaled, suspicion_min, suspicion_timeout
 from .members import Known, Members
 from .messages import ALIVE, DEAD, LEFT, SUSPECT, Ack, Down, Gossip, Nack, Ping, PingReq, Sync, Up, Update, Updates
 from .news import News
 from .order import Order
-
-MOST_RELAYS = 256
-"""Pings for others under way, at most: older ones are forgotten."""
-JOIN_RETRY_S = 1.0
-"""Seconds until a member that has just booted asks somebody else what there is to know."""
 
 
 class Suspicion:
@@ -117,7 +114,7 @@ class Server(Node):
         names = self._pick(ctx, 1, ctx.id, dead=True)
         if names:
             ctx.send(names[0], Sync(True, self._state(ctx)))
-            ctx.set_timer("join", int(JOIN_RETRY_S * SECOND))
+            ctx.set_timer("join", int(self.config.join_retry_s * SECOND))
 
     @on_admin(Drain)
     def drain(self, ctx: Context, request: Drain) -> None:
@@ -194,7 +191,7 @@ class Server(Node):
             self._hear(ctx, message.updates)
         self.number += 1
         self.relays[self.number] = (source, message.number)
-        if len(self.relays) > MOST_RELAYS:
+        if len(self.relays) > self.config.max_relays:
             del self.relays[next(iter(self.relays))]
         ctx.send(message.target, Ping(self.number, self._updates()))
         if self.config.lifeguard_probe:

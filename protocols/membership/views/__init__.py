@@ -1,6 +1,7 @@
 """A process group: views agreed by consensus, messages delivered in the view in which they were sent."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import converged, invariants
@@ -41,6 +42,16 @@ family = Family(
         {"timeout_s": 0.15, "period_s": 0.03, "flush_s": 0.001, "rejoin_s": 0.05, "snapshot_entries": 20},
         {"delivery": "agreed"},
     ),
+    knobs={
+        "snapshot_entries": (1, 3),
+        "max_sessions": (1, 4),
+        "resend_entries": (16,),
+        "period_s": (0.02,),
+        "flush_s": (0.001,),
+        "rejoin_s": (0.001,),
+        "operation_timeout_s": (0.5, 1.0),
+    },
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

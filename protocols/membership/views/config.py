@@ -11,6 +11,9 @@ from ...node import SECOND
 from ...sessions import check_max_sessions
 from ..heartbeat.config import DetectorConfig
 
+BATCH = 64
+"""The default of ``resend_entries``."""
+
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """Parameters of a server.
@@ -27,6 +30,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         snapshot_entries: messages that a member has delivered before it replaces them by a snapshot.
         max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
+        resend_entries: the most messages that are sent again at once to a member whose acknowledgements have stalled
+            for a period. It limits how fast that member catches up. At least 1.
     """
 
     delivery: Literal["safe", "agreed"] = "safe"
@@ -37,6 +42,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     least: int = 0
     snapshot_entries: int = 1000
     max_sessions: int = MAX_SESSIONS
+    resend_entries: int = BATCH
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -50,8 +56,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
                 f"least {self.least} is out of range: 0 to {nodes // 2 + 1}, or no view outlives a failure"
             )
         check_max_sessions(self.max_sessions)
-        if self.snapshot_entries < 1:
-            raise ValueError(f"snapshot_entries {self.snapshot_entries} is out of range: at least 1")
+        for name in ("snapshot_entries", "resend_entries"):
+            if getattr(self, name) < 1:
+                raise ValueError(f"{name} {getattr(self, name)} is out of range: at least 1")
 
     @property
     def detector(self) -> DetectorConfig:

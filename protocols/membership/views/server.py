@@ -23,12 +23,10 @@ from ...node import SECOND, Context, Durable, on, on_event, on_timer
 from ..heartbeat.messages import Suspect, Trust
 from ..heartbeat.server import Server as Detector
 from .changing import Changing
+from .config import BATCH as BATCH
 from .group import Base, View
 from .messages import MESSAGES, Accepted, Decide, Decision, Entry, Hello, Order, Promised
 from .ordering import Ordering
-
-BATCH = 64
-"""Entries that are sent again at once."""
 
 
 class Server(Ordering, Changing):
@@ -82,7 +80,7 @@ class Server(Ordering, Changing):
                     acked = self.acks.get(name, 0)
                     first = max(acked, self.base.index)
                     late = acked < self.last and acked == self.before.get(name, 0)
-                    entries = self.entries[first - self.base.index :][:BATCH] if late else []
+                    entries = self.entries[first - self.base.index :][: self.config.resend_entries] if late else []
                     ctx.send(name, Order(self.view.number, tuple(entries), self.stable))
                     self.before[name] = acked
         lonely = now - self.heard > round(self.config.timeout_s * SECOND)

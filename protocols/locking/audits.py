@@ -1,0 +1,121 @@
+"""The audits that all locks share: of the guarded resource, and of the client that writes to it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any
+
+from ..audit import Audit, Servers, persisted
+from ..node import Context
+from ..sessions import NONE
+from .guarded import NOTHING, Changed, Guarded, Kept
+from .holder import Holder
+
+
+def resource_on_disk(ctx: Context, node: Guarded) -> dict[str, Any]:
+    """The values, their fences, and all that recognises a retry."""
+    tables: Mapping[str, Mapping[str, Any]] = {"value:": node.values, "done:": node.done, "stamps:": node.table.kept}
+    expected = {prefix + key: value for prefix, table in tables.items() for key, value in table.items()}
+    return expected if node.table.evicted == NONE else expected | {"evicted": node.table.evicted}
+
+
+class AppliedOnce:
+    """A server applies the changes of a session in order and once each, also after it has evicted the session."""
+
+    def __init__(self, node: Guarded) -> None:
+        self.node = node
+        self.answers: dict[str, Changed] = dict(node.done)
+
+    def problem(self) -> str | None:
+        """Look at the session that was used last."""
+        node = self.node
+        if not len(node.done) == len(node.table.kept) <= node.table.bound:
+            return f"keeps {len(node.done)} results for {len(node.table.kept)} of at most {node.table.bound} sessions"
+        session = next(reversed(node.table.kept), None)
+        if session is None or (answer := node.done[session]) is (before := self.answers.get(session)):
+            return None
+        self.answers[session] = answer
+        if before is not None and answer.number <= before.number:
+            return f"applied change {answer.number} of {session} after change {before.number}"
+        if not answer.accepted and not node.config.fence:
+            return f"refused a change of {answer.lock} although it has no fence"
+        if not answer.accepted and node.values.get(answer.lock, NOTHING).value != answer.found:
+            return f"refused a change of {answer.lock} and applied it"
+        return None
+
+
+class FencesRise:
+    """The token below which a resource refuses changes never falls. Many resources are compared less often."""
+
+    def __init__(self, node: Guarded) -> None:
+        self.node = node
+        self.values: dict[str, Kept] = {}
+        self.skip = 0
+
+    def problem(self) -> str | None:
+        """Compare with the last look."""
+        self.skip -= 1
+        if self.skip >= 0:
+            return None
+        before, self.values = self.values, dict(self.node.values)
+        self.skip = len(before) // 32
+        for lock, kept in before.items() if before != self.values else ():
+            if (token := self.values.get(lock, NOTHING).token) < kept.token:
+                return f"lowered the fence of {lock} from token {kept.token} to {token}"
+        return None
+
+
+def _each_incarnation(name: str, kind: type[AppliedOnce | FencesRise]) -> Audit:
+    """A crash may take back what nobody was told yet, so each incarnation of a server gets a new check."""
+    checks: dict[str, AppliedOnce | FencesRise] = {}
+
+    def step(ctx: Context, node: Guarded, servers: Servers) -> str | None:
+        if ctx.id not in checks or checks[ctx.id].node is not node:
+            checks[ctx.id] = kind(node)
+        problem = checks[ctx.id].problem()
+        return problem and f"{ctx.id} {problem}"
+
+    return Audit(name, step)
+
+
+def writes_while_held(needs: Callable[[str], Iterable[str]]) -> Audit:
+    """A client sends a write, or a retry of it, only with all its locks; with ``recheck``, only before they expire."""
+    seen: dict[tuple[str, str], tuple[int, int]] = {}
+
+    def step(ctx: Context, node: Holder, servers: Servers) -> str | None:
+        for task in node.tasks.values():
+            if task.stage != "writing" or seen.get((ctx.id, task.lock)) == (task.number, task.sends):
+                continue
+            seen[ctx.id, task.lock] = (task.number, task.sends)
+            for lock in needs(task.lock):
+                hold = node.tasks[lock]
+                if hold.stage == "taking" or (node.config.recheck and ctx.monotonic() >= hold.until):
+                    return f"{ctx.id} sent a write of {task.lock} when it did not hold {lock}"
+        return None
+
+    return Audit("writes_while_held", step, clients=True)
+
+
+def _leaves_margin(ctx: Context, node: Any, servers: Servers) -> str | None:
+    for task in node.tasks.values():
+        left = task.until - ctx.monotonic()
+        if task.stage != "taking" and left > node.lease_term() * (1 - node.config.drift_factor):
+            return f"{ctx.id} counts on {task.lock} for another {left / 1e9:g} s, which leaves no margin for drift"
+    return None
+
+
+DRIFT_MARGIN = Audit("drift_margin", _leaves_margin, clients=True)
+"""For clients with a ``drift_factor``."""
+
+
+def audits(
+    on_disk: Callable[[Context, Any], Mapping[str, Any]] = resource_on_disk,
+    needs: Callable[[str], Iterable[str]] = lambda lock: (lock,),
+) -> list[Audit]:
+    """A fresh set for one run. ``needs`` gives the locks that a write of a resource requires."""
+    return [
+        persisted(on_disk),
+        _each_incarnation("applied_once", AppliedOnce),
+        _each_incarnation("fences_rise", FencesRise),
+        writes_while_held(needs),
+    ]
