@@ -3,9 +3,9 @@
 from ...family import Family
 from ..audits import DRIFT_MARGIN, audits
 from ..claims import KNOBS, allows
-from .audits import store_on_disk
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
+from .disk import store_on_disk
 from .mutants import MUTANTS
 from .server import Server, View
 

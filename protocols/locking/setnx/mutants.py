@@ -99,7 +99,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("mutual-exclusion",),
-        params={"clock": "monotonic", "keeps": "tokens", "quiet_s": 0.0, "ttl_s": 0.3, "work_s": 0.05, "drift_factor": 0.01},
+        params=KEPT | {"keeps": "tokens", "quiet_s": 0.0, "ttl_s": 0.3, "work_s": 0.05},
     ),
     Mutant(
         name="numbers-reused",

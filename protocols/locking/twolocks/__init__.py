@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from .. import setnx
 from ..audits import DRIFT_MARGIN, audits
-from ..setnx.audits import store_on_disk
+from ..setnx.disk import store_on_disk
 from .client import Client, partner
 from .config import ClientConfig
 from .mutants import MUTANTS
