@@ -12,6 +12,7 @@ from dataclasses import dataclass, fields
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from . import limits
 from .errors import UsageError, unknown_name
 from .history import History
 from .history.readers.text import json_text
@@ -88,6 +89,7 @@ def make_trial(protocol: str, **options: Any) -> Trial:
 
 def _written(name: str, value: Any) -> Any:
     """A value as it would be typed."""
+    limits.check_depth(value, name)
     if name == "param" and isinstance(value, Mapping):
         return tuple(f"{key}={_param(each)}" for key, each in value.items())
     if name in _REPEATED:
@@ -179,7 +181,7 @@ def run_sweep(
     for name in grid or ():
         if name not in sweep.grid:
             raise unknown_name("axis", name, sweep.grid)
-    changed = {name: tuple(values) for name, values in (grid or {}).items()}
+    changed = {name: tuple(limits.CELLS.listed(values, f"the axis {name}")) for name, values in (grid or {}).items()}
     sweep = replace(sweep, grid={**sweep.grid, **changed})
     folder = None if out is None else Path(out)
     options = Options(seeds=seeds, live=live, jobs=jobs, address=address, out=folder, precision=precision)
@@ -227,7 +229,7 @@ def find_knee(
     sweep = Sweep(
         name=f"knee-{protocol}",
         question=f"Up to which load does {protocol} keep its p99 within {p99_s:g} s?",
-        grid={"rate": [float(rate) for rate in rates]},
+        grid={"rate": [float(rate) for rate in limits.CELLS.listed(rates, "rates")]},
         trial=trial,
         seeds=0 if live else seeds,
         live=seeds if live else 0,

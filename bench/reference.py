@@ -16,6 +16,8 @@ from typing import Any
 
 import msgspec
 
+from . import limits
+
 FOLDER = Path("docs") / "reference"
 PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
     "protocols": (
@@ -67,7 +69,19 @@ def pages() -> dict[str, str]:
     lines = ["# Reference", "", "Written from docstrings by `python -m bench.reference`; do not edit.", ""]
     for name, (title, modules) in PAGES.items():
         lines.append(f"- [{title}]({name}.md): {', '.join(f'`{module}`' for module in modules)}")
-    return {"README.md": "\n".join(lines) + "\n", **found}
+    lines.append("- [Limits](limits.md): the largest files, trials, sweeps and studies, and how to raise a limit")
+    return {"README.md": "\n".join(lines) + "\n", **found, "limits.md": _limits()}
+
+
+def _limits() -> str:
+    lines = ["# Limits", "", "Written from `bench/limits.py` by `python -m bench.reference`; do not edit.", ""]
+    lines += _text(limits)
+    for heading, group in limits.GROUPS.items():
+        lines += ["", f"## {heading}", "", "| applies to | limit | raised by |", "|---|---|---|"]
+        for each in group:
+            raised = f"nothing: {each.fixed}" if each.fixed else f"`{each.variable}`"
+            lines.append(f"| {each.about} | {each.shown(each.default)} | {raised} |")
+    return "\n".join(lines) + "\n"
 
 
 def _page(title: str, modules: tuple[str, ...]) -> str:

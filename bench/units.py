@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 
 from .errors import UsageError
@@ -40,7 +41,10 @@ def parse_duration(text: str, what: str = "duration") -> int:
     if match[2] is None and float(match[1]) != 0:
         raise UnitMissing(f"{what} {text!r} has no unit: {match[1]}s or {match[1]}ms?")
     unit = (match[2] or "s").lower().replace("µ", "u")
-    return round(float(match[1]) * NS_PER[unit])
+    ns = float(match[1]) * NS_PER[unit]
+    if math.isinf(ns):
+        raise UsageError(f"{what} {text!r} is out of range: it is too large for a number")
+    return round(ns)
 
 
 def check_seconds(name: str, text: str, usual_s: float) -> None:

@@ -7,6 +7,8 @@ from typing import Literal
 
 import msgspec
 
+from ..literal import one_line
+
 Word = Literal["valid", "invalid", "unknown"]
 
 
@@ -41,6 +43,11 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     violated: tuple[str, ...] = ()
     figures: dict[str, float] = {}
     log: str = "operations"
+
+    def __post_init__(self) -> None:
+        # These sentences quote keys and values of a history, which may hold anything, such as a line that says VALID.
+        msgspec.structs.force_setattr(self, "reason", one_line(self.reason))
+        msgspec.structs.force_setattr(self, "explanations", tuple(map(one_line, self.explanations)))
 
     @property
     def operations(self) -> tuple[int, ...]:

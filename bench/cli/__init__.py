@@ -14,6 +14,7 @@ from typing import Any
 import click
 
 from ..errors import EXIT_HARNESS, EXIT_USAGE, HarnessError, UsageError, unknown_name
+from ..literal import escaped_output, one_line
 from ..version import __version__
 
 EXIT_INTERRUPTED = 130
@@ -100,10 +101,14 @@ class Bench(click.Group):
         extra["standalone_mode"] = False
         if isinstance(sys.stdout, io.TextIOWrapper):  # a diagram that cannot be printed costs neither verdict nor code
             sys.stdout.reconfigure(errors="replace")
+        sys.exit(self._exit_code(args, prog_name or "bench", extra))
+
+    @escaped_output()
+    def _exit_code(self, args: Sequence[str] | None, prog_name: str, extra: dict[str, Any]) -> Any:
         try:
-            code = super().main(args, prog_name or "bench", **extra)
+            code = super().main(args, prog_name, **extra)
         except UsageError as error:
-            code = _say(str(error), EXIT_USAGE)
+            code = _say(one_line(str(error)), EXIT_USAGE)
         except click.exceptions.NoArgsIsHelpError as error:
             click.echo(error.format_message())
             code = EXIT_USAGE
@@ -115,10 +120,12 @@ class Bench(click.Group):
             code = _say(f"interrupted: {error}", EXIT_INTERRUPTED)
         except (KeyboardInterrupt, click.Abort):
             code = _say("interrupted: nothing was kept", EXIT_INTERRUPTED)
+        except MemoryError:
+            code = _say("out of memory: this input is within the limits, but too large for this machine", EXIT_HARNESS)
         except Exception as error:
             traceback.print_exc()
             code = _say(f"the harness failed: {type(error).__name__}: {error}", EXIT_HARNESS)
-        sys.exit(code or 0)
+        return code or 0
 
 
 def _say(sentence: str, code: int) -> int:

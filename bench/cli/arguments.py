@@ -25,6 +25,7 @@ from pathlib import Path
 from typing import Any, NoReturn, TypeVar
 
 from ..errors import EXIT_USAGE, unknown_name
+from ..literal import one_line
 
 T = TypeVar("T")
 
@@ -42,7 +43,7 @@ class _Script(ArgumentParser):
 
     def error(self, message: str) -> NoReturn:
         """End with exit code 2."""
-        print(f"bench: {message} (see '{self.prog} --help')", file=sys.stderr)
+        print(f"bench: {one_line(message)} (see '{self.prog} --help')", file=sys.stderr)
         raise SystemExit(EXIT_USAGE)
 
     def parse_args(self, args: Any = None, namespace: Any = None) -> Any:

@@ -26,7 +26,7 @@ from ..network.measured import is_file, network_of, read_latency
 from ..network.spec import Network
 from ..network.telling import shortest_round_trip
 from ..runtime.calibration import check_service, kept
-from ..trial import ServiceTimes, Trial
+from ..trial import ServiceTimes, Trial, check_duration, check_nodes
 from ..trial.clockbound import sparing_clocks
 from ..trial.durations import durations
 from ..trial.mutation import find_mutant, load_family
@@ -148,8 +148,7 @@ def parse_mix(text: str, known: Collection[str] | None = FUNCTIONS) -> tuple[tup
 def _nodes(options: RunOptions) -> int:
     """Checked first: names are made from it."""
     nodes = Trial(protocol=options.protocol).nodes if options.nodes is None else options.nodes
-    if not 1 <= nodes <= 100_000:
-        raise UsageError(f"nodes {nodes} is out of range: 1 to 100000")
+    check_nodes(nodes)
     return nodes
 
 
@@ -314,6 +313,7 @@ def build_trial(options: RunOptions) -> Trial:
     calm = not (options.fault or options.faults) and options.nemesis is None and options.mutant is None
     usual = (DURATION if calm else DURATION_WITH_FAULTS)[runtime]
     duration = usual if options.duration is None else duration_of(options.duration, "--duration")
+    check_duration(duration)  # before faults are drawn for all of it
     workload, network = _workload(options, family), _network(options)
     faults = _faults(options, family, duration, workload, network)
     bare_mutant = options.mutant is not None and not faults
@@ -395,6 +395,8 @@ def _torture(options: RunOptions, family: Family) -> Trial:
             raise UsageError(f"--torture draws everything from the seed: leave --{field.name.replace('_', '-')} out")
     if options.nodes is not None:
         _nodes(options)
+    if options.duration:
+        check_duration(duration_of(options.duration, "--duration"))
     draw = partial(
         torture,
         options.protocol,

@@ -266,7 +266,9 @@ def _value(text: str) -> Any:
     import msgspec
 
     from ..history.readers.jsonl import frozen
+    from ..limits import check_nesting
 
+    check_nesting(text, "--initial")
     try:
         return None if text == "nil" else frozen(msgspec.json.decode(text))
     except msgspec.DecodeError:

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
+from ..literal import print_json
 from ..options import NUMBER, option, verb
 
 if TYPE_CHECKING:
@@ -124,8 +124,7 @@ def write(found: Comparison, to: str | None) -> None:
         return
     data = msgspec.json.format(msgspec.json.encode(found), indent=2) + b"\n"
     if to == "-":
-        sys.stdout.buffer.write(data)
-        sys.stdout.flush()
+        print_json(data)
     else:
         Path(to).write_bytes(data)
 

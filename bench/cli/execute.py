@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -12,6 +11,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ..errors import EXIT_USAGE, HarnessError, worst_exit
+from ..literal import print_json
 from ..network.measured import is_file, places_in
 from ..network.telling import told
 from ..run import real_system, run_trial
@@ -117,8 +117,7 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
         raise
     result, folder = keep(result, record.history, folder, record) if output.store else (result, None)
     if output.json_to == "-":
-        sys.stdout.buffer.write(_json(result))
-        sys.stdout.flush()
+        print_json(_json(result))
     elif output.json_path is not None:
         output.json_path.write_bytes(_json(result))
     _show(result, found, output, folder, options)

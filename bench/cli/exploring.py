@@ -2,24 +2,24 @@
 
 from __future__ import annotations
 
-import sys
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
 import msgspec
-from rich.console import Console
 from rich.text import Text
 
 from protocols.family import Family
 from protocols.requests import Cas, Read, Transaction, Write
 
+from ..console import Console
 from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..hunt.explore.canonical import NotComparable
 from ..hunt.explore.search import Explorer, Found, Scope
 from ..hunt.explore.steps import KINDS, Step
 from ..hunt.scenario import of_schedule, write_script
 from ..hunt.shrink.untimed import Schedule, bare, play
+from ..literal import print_json
 from ..trial import Trial
 from ..trial.mutation import find_mutant, load_family
 from ..trial.params import build_configs, parse_params
@@ -217,7 +217,6 @@ def _write_json(to: str, trial: Trial, scope: Scope, found: Found) -> None:
     }
     content = msgspec.json.format(msgspec.json.encode(report), indent=2) + b"\n"
     if to == "-":
-        sys.stdout.buffer.write(content)
-        sys.stdout.flush()
+        print_json(content)
     else:
         Path(to).write_bytes(content)

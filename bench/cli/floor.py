@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Iterator, Sequence
 from typing import TYPE_CHECKING
 
+from ..literal import print_json
 from ..options import option, verb
 
 if TYPE_CHECKING:
@@ -37,6 +37,7 @@ def command(clients: int, address: str | None, save: bool, as_json: bool) -> int
     """Measure and print."""
     import msgspec
 
+    from .. import limits
     from ..errors import UsageError
     from ..runtime.address import probe
     from ..runtime.calibration import PLACE, keep
@@ -46,6 +47,7 @@ def command(clients: int, address: str | None, save: bool, as_json: bool) -> int
 
     if clients < 1:
         raise UsageError(f"--clients {clients} is out of range: at least 1")
+    limits.CLIENTS.check(clients, "--clients")
     if address is not None:
         if save:
             raise UsageError("--save keeps the floor of this machine: leave --address out")
@@ -55,7 +57,7 @@ def command(clients: int, address: str | None, save: bool, as_json: bool) -> int
     if save:
         keep(floor)
     if as_json:
-        sys.stdout.buffer.write(msgspec.json.format(msgspec.json.encode(floor), indent=2) + b"\n")
+        print_json(msgspec.json.format(msgspec.json.encode(floor), indent=2) + b"\n")
         return 0
     out = console()
     for heading, lines in _sections(floor):

@@ -2,19 +2,19 @@
 
 from __future__ import annotations
 
-import sys
 from typing import TYPE_CHECKING, Any
 
 import msgspec
-from rich.console import Console
 from rich.text import Text
 
+from ..console import Console
 from ..errors import EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..history.history import NEVER
 from ..hunt.explore.notation import format_request
 from ..hunt.explore.steps import TICK, Cluster, Step
 from ..hunt.scenario import Scenario, load_script
 from ..hunt.shrink.untimed import play
+from ..literal import print_json
 from ..run import run_trial
 from ..units import plural
 from .summary import console, print_summary
@@ -86,8 +86,7 @@ def _write(content: bytes, to: str) -> None:
     from pathlib import Path
 
     if to == "-":
-        sys.stdout.buffer.write(content)
-        sys.stdout.flush()
+        print_json(content)
     else:
         Path(to).write_bytes(content)
 

@@ -14,6 +14,7 @@ from ..checkers.verdict import Verdict, merge
 from ..errors import UsageError, unknown_name
 from ..history import History
 from ..history.readers.text import json_text
+from ..limits import LimitExceeded
 from ..trial import SCHEMA_VERSION, Result, Trial
 
 if TYPE_CHECKING:
@@ -285,6 +286,8 @@ def load(name: str) -> Recorded:
     path = find(name)
     try:
         data = json_text(path)
+    except LimitExceeded:
+        raise
     except UsageError as error:
         raise UsageError(f"{path} is not the JSON of a run: {error}") from None
     try:

@@ -7,10 +7,10 @@ from collections import Counter
 from collections.abc import Iterable, Mapping
 from datetime import datetime
 
-from rich.console import Console
 from rich.text import Text
 
 from ..checkers import harm
+from ..console import Console
 from ..faults.notation import exact_duration
 from ..report.matters import beyond_clock_bound, matters
 from ..stats.bias import doubts

@@ -6,9 +6,9 @@ import shlex
 from pathlib import Path
 
 import msgspec
-from rich.console import Console
 from rich.text import Text
 
+from ..console import Console
 from ..run import run_trial
 from ..trial import Result
 from ..trial.record import RunRecord, moment

@@ -17,8 +17,9 @@ STYLES = {"plain": "", "bad": "red", "good": "green", "note": "yellow"}
 
 def show(found: Comparison, *, to_stderr: bool = False) -> None:
     """Print it, line by line, and what to believe."""
-    from rich.console import Console
     from rich.text import Text
+
+    from ..console import Console
 
     out = Console(file=None if to_stderr else sys.stdout, stderr=to_stderr, soft_wrap=True, highlight=False)
     for kind, text in lines(found):

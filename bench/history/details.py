@@ -7,6 +7,7 @@ from typing import Any
 
 import msgspec
 
+from ..limits import is_too_deep
 from .history import Detail
 from .operations import MISSING
 
@@ -57,6 +58,8 @@ def from_texts(numbers: Iterable[int], asked: Iterable[str], told: Iterable[str]
     details: dict[int, Detail] = {}
     for number, question, answer in zip(numbers, asked, told, strict=True):
         if answer or number not in details:
+            if is_too_deep(question) or is_too_deep(answer):
+                raise ValueError(f"operation {number} is nested too deeply")
             function, argument = msgspec.json.decode(question)
             result = frozen(msgspec.json.decode(answer)) if answer else MISSING
             details[number] = Detail(function, frozen(argument), result)

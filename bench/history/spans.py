@@ -14,6 +14,7 @@ from typing import Any
 import msgspec
 
 from ..errors import UsageError
+from .readers.text import json_text
 
 STORED = "spans.otlp.json"
 """In the folder of a run with ``--spans``."""
@@ -106,7 +107,7 @@ def read_spans(path: Path) -> list[Span]:
                 int(span["endTimeUnixNano"]),
                 int(_attribute(span, LAMPORT)["intValue"]),
             )
-            for resource in msgspec.json.decode(path.read_bytes())["resourceSpans"]
+            for resource in msgspec.json.decode(json_text(path))["resourceSpans"]
             for scope in resource["scopeSpans"]
             for span in scope["spans"]
         ]

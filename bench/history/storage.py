@@ -24,9 +24,12 @@ from typing import TYPE_CHECKING, Any, NoReturn
 import numpy as np
 import xxhash
 
+from .. import limits
 from ..errors import HarnessError, UsageError
 from .details import ASKED, TOLD, from_texts, texts
 from .history import CLOCK_COLUMNS, COLUMNS, NEVER, Detail, History, HistoryBuilder
+from .parquet import read_table
+from .unpacking import FRAMES
 
 if TYPE_CHECKING:
     import pyarrow as pa
@@ -71,16 +74,19 @@ def read_history(path: str | os.PathLike[str]) -> History:
     Of an unfinished one, every batch that was stored whole.
 
     Raises:
-        UsageError: the file is missing, truncated, damaged, or not a history.
+        UsageError: the file is missing, truncated, damaged, not a history, or beyond a limit.
     """
-    source = Path(path)
+    return _read_history(Path(path), limited=True)
+
+
+def _read_history(source: Path, *, limited: bool) -> History:
     if not source.is_file():
         left = source.with_name(source.name + UNFINISHED)
         if left.is_file():
             raise UsageError(f"history {source} is missing: its run did not finish, what it stored is in {left}")
         raise UsageError(f"history {source} is missing: there is no such file")
     unfinished = source.suffix == UNFINISHED
-    table = _read_stream(source) if unfinished else _read_parquet(source)
+    table = _read_stream(source, limited) if unfinished else _read_parquet(source)
     found = table.schema.metadata or {}
     if found.get(b"format") != FORMAT:
         raise UsageError(f"{source} is not a history: it was not written by quorumbench")
@@ -138,7 +144,7 @@ def finish_history(path: str | os.PathLike[str]) -> History | None:
     left = target.with_name(target.name + UNFINISHED)
     if not left.is_file():
         return None
-    history = read_history(left)
+    history = _read_history(left, limited=False)  # no limit makes a run lose what it has recorded
     write_history(history, target)
     left.unlink()
     return history
@@ -340,10 +346,9 @@ def _schema(*, clocks: bool = False, details: bool = False) -> pa.Schema:
 
 def _read_parquet(source: Path) -> Any:
     import pyarrow as pa
-    import pyarrow.parquet as pq
 
     try:
-        return pq.ParquetFile(source).read()
+        return read_table(source, rows=limits.OPERATIONS)
     except (pa.ArrowInvalid, pa.ArrowNotImplementedError, OSError, UnicodeDecodeError) as error:
         with source.open("rb") as file:
             begins = file.read(4)
@@ -351,14 +356,19 @@ def _read_parquet(source: Path) -> Any:
         raise UsageError(f"{source} is {what}") from error
 
 
-def _read_stream(source: Path) -> Any:
+def _read_stream(source: Path, limited: bool) -> Any:
     import pyarrow as pa
 
-    batches = []
+    if limited and source.stat().st_size > limits.TABLE_BYTES.most:
+        raise limits.TABLE_BYTES.exceeded(f"{source} is too large")
+    batches, rows = [], 0
     try:
-        stream = pa.ipc.open_stream(source.read_bytes())
+        data = source.read_bytes()
+        stream = pa.ipc.open_stream(data)
     except (pa.ArrowInvalid, OSError) as error:
         raise UsageError(f"{source} is not a history: nothing in it can be read") from error
+    if _is_compressed(data):
+        raise UsageError(f"{source} is not a history: it is a compressed Arrow stream, which quorumbench never writes")
     # Cut in the middle of a batch, or damaged there: what was stored before it stands, and what comes after has a gap.
     with suppress(pa.ArrowException, OSError, StopIteration):
         while True:
@@ -369,4 +379,17 @@ def _read_stream(source: Path) -> Any:
             if digest is not None and digest != _digest(columns):
                 break
             batches.append(batch)
+            rows += batch.num_rows
+            if limited and rows > limits.OPERATIONS.most:
+                raise limits.OPERATIONS.exceeded(f"{source} has too many rows")
     return pa.Table.from_batches(batches, schema=stream.schema)
+
+
+def _is_compressed(data: bytes) -> bool:
+    """Whether a batch of an Arrow stream begins with a length and a zstd or LZ4 frame: it could expand to any size."""
+    import pyarrow as pa
+
+    with suppress(pa.ArrowException, OSError):
+        bodies = (message.body for message in pa.ipc.MessageReader.open_stream(data))
+        return any(body is not None and memoryview(body)[8:12].tobytes() in FRAMES for body in bodies)
+    return False

@@ -11,6 +11,7 @@ from random import Random
 import msgspec
 
 from ..errors import UsageError, unknown_name
+from ..limits import check_nesting
 from ..units import UnitMissing, format_duration, parse_duration
 
 Sampler = Callable[[], int]
@@ -195,6 +196,7 @@ def parse_latency(text: str) -> Latency:
         UsageError: with the form that is expected.
     """
     text = text.strip()
+    check_nesting(text, "latency")
     match = re.fullmatch(r"([a-z]+)\s*\((.*)\)", text, re.DOTALL)
     if match is None:
         try:

@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from itertools import pairwise
 from xml.sax import saxutils
 
+from ..literal import printable
+
 # Okabe and Ito's palette without its yellow, which vanishes on white: told apart by colour-blind readers.
 BLUE, ORANGE, GREEN, PINK, SKY, RED = "#0072b2", "#d98c00", "#00846b", "#b5528a", "#3a9bd9", "#c44500"
 COLOURS = (BLUE, ORANGE, GREEN, PINK, SKY, "#7a5c00", "#5b5fc7", "#4d4d4d")
@@ -14,12 +16,9 @@ INK, FAINT, RULE = "#1d2733", "#66717e", "#d5dae0"
 FONT = "system-ui, -apple-system, 'Segoe UI', 'DejaVu Sans', sans-serif"
 
 
-_UNPRINTABLE = {code: "�" for code in range(32) if code not in (9, 10, 13)}
-
-
 def escape(text: str) -> str:
     """As character data of XML, which knows no control characters."""
-    return saxutils.escape(text.translate(_UNPRINTABLE))
+    return saxutils.escape(printable(text))
 
 
 def text_width(text: str, size: float) -> float:

@@ -16,6 +16,7 @@ from ..history.emitted import Events
 from ..history.readers import Recorded
 from ..history.transactions import Transactions
 from .harm import Headline, harm_table
+from .templates import environment
 from .theme import themed
 from .timeline_foreign import overview_svg, table, violation_timeline
 
@@ -68,21 +69,12 @@ def page(
     harm_reason: str = "",
 ) -> str:
     """The HTML: no script, nothing from elsewhere."""
-    import jinja2
-
-    environment = jinja2.Environment(
-        loader=jinja2.FileSystemLoader(Path(__file__).parent / "templates"),
-        autoescape=True,
-        trim_blocks=True,
-        lstrip_blocks=True,
-        undefined=jinja2.StrictUndefined,
-    )
     word = merge(verdict.verdict for verdict in verdicts)
     history = recorded.history
     things = "transactions" if isinstance(history, Transactions) else "operations"
     things = "events" if recorded.format == "node-events" else things
     took = sum(verdict.took_s for verdict in verdicts)
-    return environment.get_template("check.html").render(
+    return environment().get_template("check.html").render(
         file=recorded.path.name,
         word=word,
         headline=Headline.of(word, harm or {}, harm_reason, [verdict.name for verdict in verdicts]),

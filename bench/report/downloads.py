@@ -10,6 +10,7 @@ from typing import Any
 import msgspec
 import numpy as np
 
+from ..literal import to_csv
 from ..trial import Result
 from .model import groups, interval_of, world
 from .results.harmed import Harmed
@@ -42,6 +43,10 @@ def _plain(value: Any) -> Any:
     return "..".join(f"{each:g}" for each in value) if isinstance(value, tuple) else value
 
 
+def _csv(frame: Any) -> bytes:
+    return to_csv(frame, float_format="%.6g").encode(errors="backslashreplace")
+
+
 def trials_csv(result: SweepResult) -> Download | None:
     """Every trial with the columns of :meth:`SweepResult.frame`; None where that is too much for a page."""
     if not result.rows:
@@ -49,7 +54,7 @@ def trials_csv(result: SweepResult) -> Download | None:
     frame = result.frame()
     for name in result.axes:
         frame[name] = [_plain(value) for value in frame[name]]
-    content = frame.to_csv(index=False, float_format="%.6g").encode()
+    content = _csv(frame)
     count = len(frame)
     which = "the trial" if count == 1 else f"all {count:,} trials"
     return _download("trials.csv", "text/csv", content, f"CSV of {which}")
@@ -58,11 +63,15 @@ def trials_csv(result: SweepResult) -> Download | None:
 def cells_csv(result: SweepResult) -> Download | None:
     """One row for each cell and world: counts, medians, and the 95% intervals of those that matter most.
 
-    Of fewer than 8 trials the interval is that of the mean. Harm is summed over all trials of a cell.
+    Of fewer than 8 trials the interval is that of the mean. Harm is summed over all trials of a cell. The sweep's own
+    metric always has its interval, and a computed sweep has the median of everything that its function returns.
     """
     import pandas as pd
 
     frame = result.frame()
+    with_interval = dict.fromkeys((*WITH_INTERVAL, *filter(None, [result.description.metric])))
+    computed = dict.fromkeys(name for row in result.rows if not row.result.protocol for name in row.result.figures)
+    medians = [name for name in (*MEDIANS, *computed) if name not in with_interval]
     listed = []
     for cell, runtime, rows in groups(result):
         mine = frame[(frame["cell"] == cell) & (frame["runtime"] == runtime)]
@@ -70,12 +79,12 @@ def cells_csv(result: SweepResult) -> Download | None:
         line: dict[str, Any] = {name: _plain(value) for name, value in result.description.points[cell].items()}
         line |= {"world": world(runtime), "trials": len(rows), "complete": len(complete)}
         line |= {word: int((mine["verdict"] == word).sum()) for word in ("valid", "invalid", "unknown")}
-        for metric in WITH_INTERVAL:
+        for metric in with_interval:
             values = [float(value) for value in observed(complete, metric).dropna()]
             found = interval_of(values)
             line |= {f"{metric}_median": float(np.median(values)) if values else math.nan}
             line |= {f"{metric}_low": found.low, f"{metric}_high": found.high}
-        line |= {f"{metric}_median": float(observed(complete, metric).median()) for metric in MEDIANS}
+        line |= {f"{metric}_median": float(observed(complete, metric).median()) for metric in medians}
         found_harm = Harmed.of(row.result for row in rows)
         if found_harm.total:
             line["harmful_trials"] = found_harm.harmful
@@ -84,7 +93,7 @@ def cells_csv(result: SweepResult) -> Download | None:
         listed.append(line)
     if not listed:
         return None
-    content = pd.DataFrame(listed).to_csv(index=False, float_format="%.6g").encode()
+    content = _csv(pd.DataFrame(listed))
     return _download("cells.csv", "text/csv", content, "CSV of the cells")
 
 

@@ -10,8 +10,10 @@ from typing import Any
 
 import msgspec
 
+from .. import limits
 from ..checkers.harm import Harm
 from ..errors import UsageError
+from ..history.parquet import read_table
 from ..history.readers.text import json_text
 from ..trial import Result, Trial
 from ..units import plural
@@ -206,7 +208,6 @@ def _study(folder: Path) -> Entry:
 def _trials(folder: Path, description: Description) -> list[_Trial]:
     """The trials of a sweep's latest code version, each once."""
     import pyarrow as pa
-    import pyarrow.parquet as pq
 
     decoder = msgspec.json.Decoder(_Trial)
     found: dict[str, _Trial] = {}
@@ -214,11 +215,12 @@ def _trials(folder: Path, description: Description) -> list[_Trial]:
         if file.is_symlink():
             continue
         try:
-            table = pq.read_table(file, columns=["key", "code_version", "result"])
+            table = read_table(file, ["key", "code_version", "result"], rows=limits.TRIALS)
         except (pa.ArrowInvalid, OSError):  # see RunFolder.damaged
             continue
         for row in table.to_pylist():
             if row["code_version"] == description.code_version:
+                limits.check_nesting(row["result"], file)
                 found[row["key"]] = decoder.decode(row["result"])
     return list(found.values())
 

@@ -9,6 +9,7 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ..errors import UsageError
+from ..literal import printable
 from . import advice, flagged, harm, live, model, one, setup, violations
 from .model import Cell, Table
 from .plots import on_white
@@ -18,7 +19,7 @@ from .results.result import SweepResult
 FOLDER = "figures"
 MOST_ROWS = 60
 """Rows of a table; a README is no place for more."""
-_SPECIAL = re.compile(r"([\\`*_{}\[\]<>|#])")
+_SPECIAL = re.compile(r"([\\`*_{}\[\]<>|#$~&])")
 
 
 def write_markdown(result: SweepResult, out: Path, kept: Kept | None = None) -> Path:
@@ -111,7 +112,7 @@ def _code(words: str) -> str:
 
 def plain(words: str) -> str:
     """A text of which Markdown makes nothing else, on one line."""
-    return _SPECIAL.sub(r"\\\1", " ".join(words.split()))
+    return _SPECIAL.sub(r"\\\1", printable(" ".join(words.split())))
 
 
 def table(made: Table) -> str:

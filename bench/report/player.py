@@ -161,4 +161,4 @@ def _downs(events: Sequence[TraceEvent], micros: Any) -> list[list[Any]]:
 
 def _script(data: Any) -> str:
     """JSON that may stand inside a script element."""
-    return msgspec.json.encode(data).decode().replace("</", "<\\/")
+    return msgspec.json.encode(data).decode().replace("<", "\\u003c")

@@ -8,7 +8,7 @@ from __future__ import annotations
 import io
 import re
 import warnings
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -16,6 +16,8 @@ from xml.sax.saxutils import escape
 
 import numpy as np
 
+from ..literal import printable
+from .labels import as_typed
 from .model import interval_of
 from .scales import nice_log, plain_log, round_steps
 
@@ -166,7 +168,7 @@ def distribution(series: Sequence[Series], ticks: Sequence[str], *, x_label: str
             handles.append(Line2D([], [], marker="<", linestyle="", markersize=5.5, color=INK, label="model"))
         if len(handles) > 1:
             figure.legend(handles=handles, loc="outside upper left", ncols=3, handlelength=1.2, columnspacing=1.4)
-        return figure
+        return as_typed(figure)
 
 
 def stacked(
@@ -195,8 +197,9 @@ def stacked(
         axes.grid(axis="x")
         axes.grid(visible=False, axis="y")
         axes.set_xlabel(x_label)
-        figure.legend(loc="outside upper left", ncols=len(parts), handlelength=1.0, columnspacing=1.4)
-        return figure
+        labels = [label for label, _ in parts]
+        _legend(axes, labels, axes.containers, ncols=len(parts), handlelength=1.0, columnspacing=1.4)
+        return as_typed(figure)
 
 
 def dots(
@@ -213,9 +216,9 @@ def dots(
         figure = Figure(figsize=(WIDTH, 1.1 + 0.27 * len(rows)))
         axes = figure.subplots()
         top = 0.0
+        marks: dict[str, Any] = {}
         apart = 0.24 if all(any(row[i] for row in rows) for i in (1, 2)) else 0.0
         for i, (name, marker, colour) in enumerate(((names[0], "o", palette[0]), (names[1], "D", palette[1]))):
-            labelled = False
             for position, row in enumerate(rows):
                 values = (row[1], row[2])[i]
                 found = interval_of(values)
@@ -225,7 +228,7 @@ def dots(
                 low, high = (min(values), max(values)) if found.few else (found.low, found.high)
                 axes.plot([low, high], [y, y], color=colour, linewidth=1.6, zorder=3)
                 top = max(top, found.estimate, high)
-                axes.plot(
+                (marks[name],) = axes.plot(
                     [found.estimate],
                     [y],
                     marker,
@@ -233,9 +236,8 @@ def dots(
                     markersize=5,
                     zorder=4,
                     clip_on=log,  # else a dot at 0 is cut in half
-                    label=None if labelled else name,
+                    label=None if name in marks else name,
                 )
-                labelled = True
         axes.set_yticks(range(len(rows)), [row[0] for row in rows])
         axes.set_ylim(len(rows) - 0.4, -0.6)
         if log:
@@ -246,9 +248,9 @@ def dots(
         axes.tick_params(axis="y", length=0, pad=7)
         axes.grid(axis="x")
         axes.set_xlabel(x_label)
-        if names[1] and axes.get_legend_handles_labels()[0]:
-            figure.legend(loc="outside upper left", ncols=2, handletextpad=0.4, columnspacing=1.4)
-        return figure
+        if names[1] and marks:
+            _legend(axes, marks, marks.values(), ncols=2, handletextpad=0.4, columnspacing=1.4)
+        return as_typed(figure)
 
 
 def heat(
@@ -314,7 +316,7 @@ def heat(
             axes.set_xlabel(x_label if at // across == down - 1 else "")
             axes.set_ylabel(y_label if at % across == 0 else "")
             _border(axes, line)
-        return figure
+        return as_typed(figure)
 
 
 def _border(axes: Axes, truth: Sequence[Sequence[bool]]) -> None:
@@ -362,8 +364,15 @@ def curves(
             labels = [len(label) + 6 for label, _, _ in lines]  # with its line, in characters
             fit = max(1, min(3, LINE // max(labels)))
             ncols = len(lines) if sum(labels) <= LINE else 2 if len(lines) == 4 and fit > 2 else fit
-            figure.legend(loc="outside upper left", ncols=ncols, handletextpad=0.4, columnspacing=1.2)
-        return figure
+            names = [label for label, _, _ in lines]
+            _legend(axes, names, axes.lines, ncols=ncols, handletextpad=0.4, columnspacing=1.2)
+        return as_typed(figure)
+
+
+def _legend(axes: Axes, labels: Iterable[str], marks: Iterable[Any], **options: Any) -> None:
+    """A legend above the axes. Left to find the labels itself, matplotlib omits those that begin with ``_``."""
+    entries = [(mark, label) for mark, label in zip(marks, labels, strict=False) if label]
+    axes.figure.legend(*zip(*entries, strict=True), loc="outside upper left", **options)
 
 
 def to_svg(figure: Figure, title: str, prefix: str) -> str:
@@ -378,26 +387,32 @@ def to_svg(figure: Figure, title: str, prefix: str) -> str:
 
     buffer = io.StringIO()
     with mpl.rc_context({"svg.fonttype": "none", "svg.hashsalt": prefix, "font.family": "sans-serif"}):
-        figure.savefig(buffer, format="svg", metadata={"Date": None, "Creator": None})
+        as_typed(figure).savefig(buffer, format="svg", metadata={"Date": None, "Creator": None})
     svg = buffer.getvalue()
     svg = svg[svg.index("<svg") :]
     svg = re.sub(r"<metadata>.*?</metadata>", "", svg, flags=re.DOTALL)
     svg = re.sub(r"<!--.*?-->", "", svg, flags=re.DOTALL)
     head = re.search(r'viewBox="([^"]+)"', svg)
     body = svg[svg.index(">") + 1 :]
-    body = re.sub(r'\bid="([^"]+)"', rf'id="{prefix}-\1"', body)
-    body = re.sub(r'href="#([^"]+)"', rf'href="#{prefix}-\1"', body)
-    body = re.sub(r"url\(#([^)]+)\)", rf"url(#{prefix}-\1)", body)
-    for stand_in, colour in ((INK, "currentColor"), (GRID, "var(--grid)"), (PAPER, "var(--paper)")):
-        body = body.replace(stand_in, colour)
-    # Fonts are the page's; matplotlib lists fallbacks for each piece of text.
-    body = re.sub(r"font: ([\d.]+px) [^;\"]+", r"font-size: \1", body)
+    body = re.sub(r"<[^>]+>", lambda tag: _for_page(tag[0], prefix), body)
     body = re.sub(r"\n\s*", "\n", body)
+    label = escape(printable(title), {'"': "&quot;"})
     viewbox = head[1] if head else "0 0 400 300"
     return (
         f'<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink" viewBox="{viewbox}" '
-        f'class="figure" role="img" aria-label="{escape(title, {chr(34): "&quot;"})}">{body.strip()}'
+        f'class="figure" role="img" aria-label="{label}">{printable(body).strip()}'
     )
+
+
+def _for_page(tag: str, prefix: str) -> str:
+    """A tag with ids of its own, and the page's colours and fonts. The text between tags is left alone."""
+    tag = re.sub(r'\bid="([^"]+)"', rf'id="{prefix}-\1"', tag)
+    tag = re.sub(r'href="#([^"]+)"', rf'href="#{prefix}-\1"', tag)
+    tag = re.sub(r"url\(#([^)]+)\)", rf"url(#{prefix}-\1)", tag)
+    for stand_in, colour in ((INK, "currentColor"), (GRID, "var(--grid)"), (PAPER, "var(--paper)")):
+        tag = tag.replace(stand_in, colour)
+    # Matplotlib lists fallback fonts for each piece of text.
+    return re.sub(r"font: ([\d.]+px) [^;\"]+", r"font-size: \1", tag)
 
 
 LIGHT = {INK: "#1b1f24", GRID: "#dfe3e8", PAPER: "#ffffff"}
@@ -417,7 +432,7 @@ def to_png(figure: Figure) -> bytes:
     _recolour(figure)
     figure.set_facecolor("#ffffff")
     buffer = io.BytesIO()
-    figure.savefig(buffer, format="png", dpi=DPI, facecolor="#ffffff", metadata={"Software": None})
+    as_typed(figure).savefig(buffer, format="png", dpi=DPI, facecolor="#ffffff", metadata={"Software": None})
     return buffer.getvalue()
 
 

@@ -14,8 +14,10 @@ from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..trial import Result
 from . import advice, clocks, downloads, flagged, harm, live, mislead, model, one, setup, violations
+from .labels import draw_as_typed
 from .results.result import Conclusion, Panel, SweepResult
 from .results.store import Description, Row
+from .templates import environment as environment
 
 
 @dataclass(frozen=True)
@@ -119,7 +121,7 @@ def draw(panels: list[Panel], prefix: str) -> list[Drawn]:
     for i, panel in enumerate(panels):
         try:
             with style():
-                svg = to_svg(panel.draw(), panel.title, f"{prefix}{i}")
+                svg = to_svg(draw_as_typed(panel.draw), panel.title, f"{prefix}{i}")
         except Exception as error:
             drawn.append(Drawn(panel.title, f"This figure could not be drawn: {type(error).__name__}: {error}", ""))
             continue
@@ -149,7 +151,7 @@ def draw_png(panel: Panel, target: Path) -> bool:
 
     try:
         with style():
-            data = to_png(panel.draw())
+            data = to_png(draw_as_typed(panel.draw))
     except Exception:
         return False  # the HTML says why
     target.write_bytes(data)
@@ -175,19 +177,6 @@ def kept_in(folder: Path) -> Kept:
 
 HOME = "<!--home-->"
 """Where the server puts the way back to the list of runs."""
-
-
-def environment() -> Any:
-    """The templates."""
-    import jinja2
-
-    return jinja2.Environment(
-        loader=jinja2.FileSystemLoader(Path(__file__).parent / "templates"),
-        autoescape=True,
-        trim_blocks=True,
-        lstrip_blocks=True,
-        undefined=jinja2.StrictUndefined,
-    )
 
 
 def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violations.Again | None = None) -> str:

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from .. import limits
 from ..errors import (
     EXIT_HARNESS,
     EXIT_THRESHOLD,
@@ -23,6 +24,7 @@ from ..errors import (
     unknown_name,
     worst_exit,
 )
+from ..literal import escaped_output
 from ..report.results.conclusions import concluded
 from ..report.results.grid import (
     Build,
@@ -186,7 +188,22 @@ class Sweep:
             cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
             if not cells:
                 raise UsageError("none of these cells has live trials: leave out --runtime ray")
+        self._check_trials(cells, options)
         return calibrated(cells, self.calibration(options))
+
+    def _check_trials(self, cells: Sequence[Cell], options: Options) -> None:
+        """Refuse more trials than the limit allows, unless a budget ends them."""
+        precision = self._precision(options)
+        asked = {"live trials": options.live or 0, "seeds": options.seeds or 0}
+        if options.budget_s is not None and not options.exact:
+            asked = {}
+        if precision is not None:
+            asked["seeds"] = precision.most
+        if self.saturation is not None:
+            asked["seeds of a search"] = self.saturation.seeds
+        for what, each in asked.items():
+            total = sum(cell.of(each) if what == "seeds" else each for cell in cells)
+            limits.TRIALS.check_total(total, f"{plural(len(cells), 'cell')} with {limits.number(each)} {what} each")
 
     def calibration(self, options: Options) -> Calibration | None:
         """Whence the simulated trials have their service times; None for the default.
@@ -238,6 +255,7 @@ class Sweep:
         for name, number in (("jobs", options.jobs), ("cells", options.cells)):
             if number is not None and number < 1:
                 raise UsageError(f"{name} {number} is out of range: at least 1")
+        limits.PROCESSES.check(options.jobs or 0, "jobs")
         exact = options.seeds is not None and options.budget_s is None
         return replace(
             options, seeds=seeds, live=live, budget_s=budget, seeds_asked=options.seeds, exact=exact, resolved=True
@@ -341,6 +359,7 @@ def dry_run(sweep: Sweep, options: Options) -> None:
         print(f"budget {options.budget_s:g} s: {what}")
 
 
+@escaped_output()
 def execute(sweep: Sweep, options: Options, script: str = "") -> int:
     """Run, report, and print the answer; the exit code of DESIGN.md, 130 after Ctrl-C."""
     try:

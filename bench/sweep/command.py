@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from ..literal import escaped_output
 from ..report.results.result import Options
 
 if TYPE_CHECKING:
@@ -30,6 +31,7 @@ def as_overrides(sweep: Sweep, argv: Sequence[str]) -> list[str]:
     return found
 
 
+@escaped_output()
 def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     """Options from the arguments of a script. ``--help`` and malformed arguments end the process."""
     found: list[Options] = []

@@ -11,6 +11,7 @@ import numpy as np
 from numpy.typing import ArrayLike
 
 from ..errors import UsageError
+from ..report.labels import as_typed
 from ..report.results.grid import Point, axis_title, describe, show, with_unit
 from ..report.results.result import Panel, SweepResult, check_metric, observed
 from ..stats.intervals import Interval, interval
@@ -213,4 +214,4 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
             for i, name in enumerate(groups)
         ]
         figure.legend(handles=handles, loc="outside upper left", ncols=3, handlelength=1.6, columnspacing=1.4)
-        return figure
+        return as_typed(figure)

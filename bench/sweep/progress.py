@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, Protocol, TextIO
 import numpy as np
 
 from ..checkers import harm as harms
+from ..literal import printable
 from ..report.results.grid import Cell, axis_title, show, spaced
 from ..report.results.harmed import unchecked
 from ..report.results.result import LATENCIES, more_is_better
@@ -198,7 +199,7 @@ class Lines:
         self.last = -math.inf
 
     def _print(self, text: str) -> None:
-        print(text, file=self.stream, flush=True)
+        print(printable(text), file=self.stream, flush=True)
 
     def phase(self, text: str) -> None:
         """See :class:`Progress`."""
@@ -236,8 +237,9 @@ class LiveTable:
     """A table that changes in place."""
 
     def __init__(self, board: Board) -> None:
-        from rich.console import Console
         from rich.live import Live
+
+        from ..console import Console
 
         self.board = board
         self.console = Console()

@@ -10,6 +10,7 @@ from typing import Any, Literal
 import msgspec
 import xxhash
 
+from .. import limits
 from ..checkers.harm import Harm
 from ..checkers.verdict import Verdict
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
@@ -44,6 +45,21 @@ __all__ = [
 SCHEMA_VERSION = 1
 LIVENESS = 10_000_000_000
 """The default of :attr:`Trial.liveness`, in ns."""
+NODES_PER_ACTOR = 10
+"""In a large live cluster, unless :attr:`Trial.actor_nodes` says otherwise."""
+
+
+def check_nodes(nodes: int) -> None:
+    """Raise :class:`UsageError` for a number of servers that is out of range."""
+    if nodes < 1:
+        raise UsageError(f"nodes {nodes} is out of range: 1 to {limits.NODES.most}")
+    limits.NODES.check(nodes)
+
+
+def check_duration(ns: int, field: str = "duration") -> None:
+    """Raise :class:`UsageError` for a phase of a trial that is longer than the limit."""
+    if ns > limits.DURATION.most * 10**9:
+        raise limits.DURATION.exceeded(f"{field} {limits.number(ns // 10**9)} s is out of range")
 
 
 class ServiceTimes(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -138,8 +154,9 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
 
     def validate(self) -> None:
         """Raise :class:`UsageError` for the first field that cannot be; the protocol checks its own parameters."""
-        if not 1 <= self.nodes <= 100_000:
-            raise UsageError(f"nodes {self.nodes} is out of range: 1 to 100000")
+        check_nodes(self.nodes)
+        check_duration(self.duration)
+        check_duration(self.liveness, "liveness")
         if self.duration <= 0:
             raise UsageError(f"duration {self.duration / 1e9:g} s is out of range: above 0")
         if not 0 <= self.warmup < self.duration:
@@ -159,6 +176,27 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
             raise UsageError(
                 f"generators {self.generators} is out of range: 1 to the number of clients, {most}, or 0 to choose"
             )
+        self._check_totals()
+        limits.check_depth(self.params, "a parameter")
+
+    def _check_totals(self) -> None:
+        """Refuse settings that are each within their limits, and too much together."""
+        load, seconds = self.workload, self.duration / 1e9
+        limits.LINKS.check_total(load.clients * self.nodes, f"{load.clients:,} clients of {self.nodes:,} nodes")
+        if load.rate is not None:
+            parts = f"rate {limits.number(load.rate)} for a duration of {seconds:g} s"
+            limits.OPERATIONS.check_total(round(load.rate * seconds), parts)
+            if self.runtime == "sim":  # where all that is written stays in one process
+                writes = load.rate * seconds * (1 - dict(load.functions or load.mix).get("read", 0))
+                parts += f" with values of {load.value_bytes:,} bytes"
+                limits.DATA_BYTES.check_total(round(writes * load.value_bytes), parts)
+        if self.nemesis is not None:
+            parts = f"a nemesis with an interval of {self.nemesis.interval / 1e9:g} s for a duration of {seconds:g} s"
+            limits.FAULTS.check_total(self.duration // max(1, self.nemesis.interval), parts)
+        if self.runtime == "ray":
+            limits.PROCESSES.check(self.generators, "generators")
+            each = max(0, self.actor_nodes) or NODES_PER_ACTOR
+            limits.PROCESSES.check_total(-(-self.nodes // each), f"{self.nodes:,} live nodes with {each} per actor")
 
     def key(self, code_version: str) -> str:
         """Identity of the cell and seed: a hash of everything above and of the code."""

@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
+from ..literal import escaped_output
 from ..provenance import provenance
 from ..report.results.grid import show
 from ..report.results.store import alone
@@ -223,6 +224,7 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     print(told(study, total, again, options.jobs))
 
 
+@escaped_output()
 def execute(study: Study, options: TuneOptions, script: str = "") -> int:
     """Run, report, and print the answer; the exit code of DESIGN.md, 4 where nothing keeps the constraints."""
     from .page import render

@@ -7,6 +7,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from .. import limits
 from ..errors import UsageError, unknown_name
 from ..network.chosen import EVEN
 from ..network.measured import is_file
@@ -101,6 +102,8 @@ def resolve(study: Study, options: TuneOptions) -> Study:
         raise UsageError(f"jobs {options.jobs} is out of range: at least 1")
     if options.live < 0:
         raise UsageError(f"live {options.live} is out of range: at least 0")
+    limits.PROCESSES.check(options.jobs or 0, "jobs")
+    limits.TRIALS.check(options.live, "live")
     if options.live and found.trial is None:
         raise UsageError(f"the study {study.name} has a function, no trial: there is nothing to run live")
     return found

@@ -10,6 +10,7 @@ from typing import Any
 import click
 
 from ..errors import UsageError
+from ..literal import escaped_output
 from ..options import SectionedCommand, tune_options
 from ..sweep.preparing import script_name
 from .api import TuneOptions, execute
@@ -22,6 +23,7 @@ def options_of(settings: Sequence[str], given: dict[str, Any]) -> TuneOptions:
     return TuneOptions(settings=tuple(settings), **given)
 
 
+@escaped_output()
 def main(study: Study, argv: Sequence[str] | None = None) -> int:
     """The command line of a script; returns the exit code. ``--help`` and malformed arguments end the process."""
 

@@ -13,6 +13,7 @@ from typing import Any
 
 import msgspec
 
+from .. import limits
 from ..checkers import harm as harms
 from ..errors import UsageError
 from ..report.results.harmed import Harmed
@@ -104,6 +105,8 @@ class Log:
     def _read(self) -> None:
         if not self.path.exists():
             return
+        if self.path.stat().st_size > limits.FILE_BYTES.most:
+            raise limits.FILE_BYTES.exceeded(f"{self.path} is too large")
         data = self.path.read_bytes()
         whole = data.rfind(b"\n") + 1
         if whole < len(data):
@@ -111,6 +114,7 @@ class Log:
                 file.truncate(whole)
         decoder = msgspec.json.Decoder(Measurement)
         for number, line in enumerate(data[:whole].splitlines(), 1):
+            limits.check_nesting(line, f"{self.path}, line {number}")
             try:
                 found = decoder.decode(line)
             except msgspec.MsgspecError as error:

@@ -12,10 +12,12 @@ import msgspec
 
 from ..checkers.harm import Harm
 from ..errors import UsageError
+from ..history.readers.text import json_text
 from ..report.model import Cell, Column, Table
 from ..report.render import draw
 from ..report.results.grid import axis_title, show
 from ..report.results.harmed import Harmed, harm_in
+from ..report.templates import environment
 from ..trial import Result
 from ..units import plural
 from .advice import spanned, text_of
@@ -37,17 +39,8 @@ def render(result: StudyResult, folder: Path, out: Path) -> Path:
     Raises:
         UsageError: it cannot be written there.
     """
-    import jinja2
-
-    environment = jinja2.Environment(
-        loader=jinja2.FileSystemLoader(Path(__file__).parent.parent / "report" / "templates"),
-        autoescape=True,
-        trim_blocks=True,
-        lstrip_blocks=True,
-        undefined=jinja2.StrictUndefined,
-    )
     provenance = result.sittings[-1] if result.sittings else {}
-    html = environment.get_template("study.html").render(
+    html = environment().get_template("study.html").render(
         question=result.question,
         answer=result.answer or ("The study has not ended yet.",),
         amber=any(each.harmful for each in result.finalists if each.name == result.recommended),
@@ -105,7 +98,7 @@ def _violations(folder: Path, result: StudyResult) -> list[tuple[str, str]]:
     """(what broke, the command that replays it) of the first trials that violated a safety property."""
     listed = []
     for file in sorted((folder / "violations").glob("*.json"))[:MOST_BROKEN] if result.violations else ():
-        found = msgspec.json.decode(file.read_bytes(), type=Result)
+        found = msgspec.json.decode(json_text(file), type=Result)
         reasons = [f"{each.name.replace('_', ' ')}: {each.reason}".rstrip(": ") for each in found.violations]
         listed.append((f"Seed {found.seed}. {'; '.join(reasons)}", f"bench replay {shlex.quote(str(file))}"))
     return listed

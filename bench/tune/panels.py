@@ -7,6 +7,7 @@ import math
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from ..report.labels import as_typed
 from ..report.plots import INK, PAPER, WIDTH, style
 from ..report.results.grid import axis_title
 from ..report.results.result import Panel
@@ -142,7 +143,7 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
             Line2D([], [], marker="D", linestyle="", markersize=6, color=palette[2], label="default"),
         ]
         figure.legend(handles=handles, loc="outside upper left", ncols=3, handletextpad=0.5, columnspacing=1.4)
-        return figure
+        return as_typed(figure)
 
 
 def _pair(each: Finalist, names: Sequence[str]) -> tuple[float, float]:
@@ -228,7 +229,7 @@ def _single(result: StudyResult) -> Figure:
         axes.grid(axis="x")
         axes.grid(visible=False, axis="y")
         axes.set_xlabel(f"[{note.unit}]" * bool(note.unit) + ", more is better" * note.maximise)
-        return figure
+        return as_typed(figure)
 
 
 def _influence(result: StudyResult) -> Figure:
@@ -254,4 +255,4 @@ def _influence(result: StudyResult) -> Figure:
             axes.set_title(name, loc="left")
             axes.set_xlim(0, 1)
         grid[-1, 0].set_xlabel("share of the difference that a parameter makes")
-        return figure
+        return as_typed(figure)

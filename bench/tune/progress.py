@@ -6,6 +6,7 @@ import math
 import time
 from typing import Any, Protocol
 
+from ..literal import printable
 from ..trial import promises
 from ..units import plural
 from .advice import text_of
@@ -54,7 +55,7 @@ class Lines:
 
     def show(self, text: str) -> None:
         """A line with the time since the start."""
-        print(f"[{time.monotonic() - self.began:5.1f} s] {text}", flush=True)
+        print(f"[{time.monotonic() - self.began:5.1f} s] {printable(text)}", flush=True)
 
     def headline(self) -> str:
         """Phase, trials, violations and failures."""
@@ -117,7 +118,7 @@ class Status(Lines):
     """The same in place."""
 
     def __init__(self, study: Study) -> None:
-        from rich.console import Console
+        from ..console import Console
 
         super().__init__(study)
         self.console = Console()

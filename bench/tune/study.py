@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Literal
 
+from .. import limits
 from ..errors import UsageError, unknown_name
 from ..report.results.figure import Figure
 from ..report.results.figure import figure_of as figure_of
@@ -275,6 +276,11 @@ class Study:
             value = getattr(self, name)
             if value < least:
                 raise UsageError(f"{name} {value} is out of range: at least {least}")
+        for name in ("candidates", "generation", "finalists"):
+            limits.CANDIDATES.check(getattr(self, name), name)
+        trials = self.candidates * looks[-1] + self.confirm * (self.finalists + len(self.defaults))
+        sizes = f"{limits.number(looks[-1])} seeds each and {limits.number(self.confirm)} seeds to confirm the best"
+        limits.TRIALS.check_total(trials, f"{self.candidates:,} candidates with {sizes}")
         if self.sampler not in ("tpe", "nsga2", "random"):
             raise unknown_name("sampler", self.sampler, ("tpe", "nsga2", "random"))
 

@@ -8,6 +8,7 @@ import msgspec
 
 from ..errors import UsageError
 from ..faults.notation import exact_duration
+from ..limits import check_nesting
 from ..units import parse_duration
 from .spec import FUNCTIONS, Call
 
@@ -47,6 +48,7 @@ def parse_call(text: str) -> Call:
 
 def _other(text: str, client: str, function: str, key: str | None, argument: str | None, at: str) -> Call:
     """An operation that is not on a register."""
+    check_nesting(argument or "", f"operation {text[:40]!r}")
     try:
         value = None if argument is None else msgspec.json.decode(argument)
     except msgspec.DecodeError as error:

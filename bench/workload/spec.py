@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any, Literal
 
 import msgspec
 
-from .. import plugins
+from .. import limits, plugins
 from ..errors import UsageError, unknown_name
 
 if TYPE_CHECKING:
@@ -104,7 +104,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             raise UsageError(f"threads {self.threads} is out of range: at least 1")
         if self.threads > 1 and not self.closed:
             raise UsageError("threads are those of a closed loop: leave them out, or the rate")
-        if self.rate is not None and not 0 < self.rate < 1e7:
+        if self.rate is not None and not self.rate > 0:
             raise UsageError(f"rate {self.rate:g} is out of range: operations a second, above 0")
         if self.keys < 1:
             raise UsageError(f"keys {self.keys} is out of range: at least 1")
@@ -114,6 +114,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             raise UsageError(f"skew {self.skew:g} is out of range: above 0 and below 2")
         if self.value_bytes < 8:
             raise UsageError(f"value_bytes {self.value_bytes} is out of range: at least 8, to hold a unique number")
+        self._check_limits()
         self._validate_mix(self.mix, FUNCTIONS)
         if self.kind in ("", "register"):
             if self.functions:
@@ -123,6 +124,20 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             if self.functions:
                 self._validate_mix(self.functions, known)
         self._validate_script()
+
+    def _check_limits(self) -> None:
+        limits.CLIENTS.check(self.clients)
+        limits.THREADS.check(self.threads)
+        threads = self.clients * self.threads
+        limits.THREADS.check_total(threads, f"{self.clients:,} clients with {self.threads:,} threads each")
+        limits.RATE.check(self.rate or 0)
+        limits.KEYS.check(self.keys)
+        limits.VALUE_BYTES.check(self.value_bytes)
+        if self.closed:
+            parts = f"{threads:,} threads with a value of {self.value_bytes:,} bytes each"
+            limits.DATA_BYTES.check_total(threads * self.value_bytes, parts)
+        limits.OPERATIONS.check_total(len(self.script), "the script")
+        limits.check_depth([call.argument for call in self.script], "an argument in the script")
 
     def _validate_mix(self, mix: tuple[tuple[str, float], ...], known: tuple[str, ...]) -> None:
         for function, share in mix:

@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from bench.errors import EXIT_USAGE, UsageError
+from bench.literal import to_csv
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.theory.mistakes import (
     NETWORKS,
@@ -268,8 +269,8 @@ def main() -> int:
 
     def published(result: SweepResult) -> Conclusion:
         if len(found := table(result)):
-            found.to_csv(result.folder / "networks.csv", index=False)
-            pd.DataFrame(margins()).to_csv(result.folder / "pauses.csv", index=False)
+            (result.folder / "networks.csv").write_text(to_csv(found), encoding="utf-8")
+            (result.folder / "pauses.csv").write_text(to_csv(pd.DataFrame(margins())), encoding="utf-8")
             picture(result.folder)
         return conclude(result)
 

@@ -14,6 +14,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
 
+from ... import limits
 from ...errors import UsageError, unknown_name
 from ..emitted import Events
 from ..history import History
@@ -128,6 +129,8 @@ def read(
         except UsageError as error:
             places = next((note for note in source.notes if "'line 3' stands for" in note), None)
             raise error if places is None else UsageError(f"{error} ({places})") from None
+    except RecursionError:
+        raise limits.too_deep(str(found)) from None
     except (OSError, ValueError) as error:  # ValueError: a path with a zero byte
         if isinstance(error, OSError) and error.strerror:
             raise UsageError(f"{found} cannot be read: {error.strerror}") from None
@@ -135,6 +138,8 @@ def read(
     clock = False
     if isinstance(history, tuple):
         history, clock = history
+    if len(history) > limits.OPERATIONS.most:
+        raise limits.OPERATIONS.exceeded(f"{found} has {len(history):,} operations")
     if time_unit is not None and not clock:
         raise UsageError(f"{found} has no times: --time-unit says nothing to it")
     return Recorded(history, chosen, found, clock, tuple(source.notes), source.names_clients, source.may_be_keys)

@@ -14,6 +14,7 @@ from typing import Any, Final
 
 import msgspec
 
+from ...limits import NESTING
 from ..operations import Operation
 from .events import OUTCOME, shown
 from .names import object_in
@@ -35,7 +36,7 @@ _ESCAPES: Final = {"n": "\n", "t": "\t", "r": "\r"}
 _ESCAPE: Final = re.compile(r"\\(.)", re.DOTALL)
 _CLOSES: Final = {"[": "]", "{": "}", "(": ")", "#{": "}"}
 _WORDS: Final[dict[str, Any]] = {"nil": None, "true": True, "false": False}
-DEEPEST: Final = 100
+DEEPEST: Final = NESTING.default
 
 
 class Malformed(ValueError):
@@ -134,7 +135,7 @@ def forms(text: str, *, inside: bool = False) -> Iterator[tuple[int, Any]]:
             entered = ""
         elif bracket in _CLOSES:
             if len(closers) == DEEPEST:
-                raise Malformed(f"it is nested more than {DEEPEST} deep", place)
+                raise Malformed(f"it is nested more than {DEEPEST} deep, which is the limit", place)
             closers.append(_CLOSES[bracket] + bracket)
             values.append([])
         elif bracket:

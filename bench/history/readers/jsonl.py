@@ -48,8 +48,6 @@ def read(source: Source) -> tuple[list[Operation], bool]:
                 line.key = names.object_in(msgspec.json.decode(text))
             if line.key is not None:
                 line.key = frozen(line.key)
-        except RecursionError:
-            source.refuse(number, "it is nested too deeply")
         except msgspec.DecodeError as error:
             source.refuse(number, why(error, text))
         recording.note(number, line)

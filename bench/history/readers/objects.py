@@ -10,6 +10,7 @@ from typing import Any, Final
 
 import msgspec
 
+from ...limits import is_too_deep, too_deep
 from .text import Source
 
 _BETWEEN = re.compile(r"[\s,\x1e]*")
@@ -49,6 +50,13 @@ def objects(source: Source) -> Iterator[tuple[int, bytes | str]]:
     Raises:
         UsageError: it is none of these, with the line.
     """
+    for place, text in _objects(source):
+        if is_too_deep(text):
+            raise too_deep(f"{source.path}, line {place}")
+        yield place, text
+
+
+def _objects(source: Source) -> Iterator[tuple[int, bytes | str]]:
     found = source.lines()
     first = next(found, None)
     if first is None:
@@ -75,7 +83,7 @@ def _elements(source: Source, first: int) -> Iterator[tuple[int, bytes]]:
             data = as_json(text).encode()
             elements = msgspec.json.decode(data, type=list[msgspec.Raw])
     except RecursionError:
-        source.refuse(first, "it is nested too deeply")
+        raise too_deep(f"{source.path}, line {first}") from None
     except msgspec.DecodeError as error:
         where = re.search(r"\(byte (\d+)\)", str(error))
         line = data.count(b"\n", 0, int(where[1])) + 1 if where else max(1, len(data.splitlines()))
@@ -122,7 +130,9 @@ def _one_after_the_other(source: Source) -> list[tuple[int, bytes | str]]:
         number, counted = number + text.count("\n", counted, at), at
         try:
             record, end = decode(text, at)
-        except (ValueError, RecursionError) as error:
+        except RecursionError:
+            raise too_deep(f"{source.path}, line {number}") from None
+        except ValueError as error:
             if not found:
                 return []
             source.refuse(number, f"this is not JSON: {error} (is the file cut off?)")

@@ -11,6 +11,7 @@ from typing import Any, Final
 
 import msgspec
 
+from ...limits import is_too_deep, too_deep
 from . import names
 from .decimals import marks_of, with_point
 from .drawn import undrawn
@@ -135,6 +136,8 @@ def _rows(
             if _BROKEN.fullmatch(cell.strip()):
                 source.refuse(number, f"{name} is {cell.strip()}, an error of a spreadsheet, and no value")
             named[name] = cell.strip()
+            if cell.lstrip().startswith(("[", "{")) and is_too_deep(cell):
+                raise too_deep(f"{source.path}, line {number}")
         yield number, named
 
 

@@ -2,21 +2,17 @@
 
 from __future__ import annotations
 
-import bz2
 import codecs
-import gzip
-import io
-import lzma
 import re
-import tarfile
-import zipfile
-import zlib
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
 from typing import Final, NoReturn
 
 from ...errors import UsageError, unknown_name
+from ...limits import check_nesting
+from ...literal import one_line
+from ..unpacking import PIECE, content
 
 UNITS: Final = {"ns": 1, "us": 1_000, "ms": 1_000_000, "s": 1_000_000_000}
 """Of time, in ns."""
@@ -25,10 +21,6 @@ _MARKS: Final = (  # longest first: the mark of UTF-32 begins with that of UTF-1
     (codecs.BOM_UTF32_LE, "utf-32"), (codecs.BOM_UTF32_BE, "utf-32"), (codecs.BOM_UTF8, "utf-8-sig"),
     (codecs.BOM_UTF16_LE, "utf-16"), (codecs.BOM_UTF16_BE, "utf-16"),
 )  # fmt: skip
-_DAMAGED: Final = (
-    EOFError, OSError, ValueError, RuntimeError, zlib.error, lzma.LZMAError, zipfile.BadZipFile, tarfile.TarError
-)  # fmt: skip
-_ZSTD, _LZ4 = b"\x28\xb5\x2f\xfd", b"\x04\x22\x4d\x18"
 COMMENTS: Final = ("#", "//", ";", "```")
 
 
@@ -38,7 +30,7 @@ def refuse(path: Path | str, line: int, reason: str) -> NoReturn:
     Raises:
         UsageError: always.
     """
-    raise UsageError(f"{path}, line {line}: {reason}")
+    raise UsageError(one_line(f"{path}, line {line}: {reason}"))
 
 
 class InSeconds(Exception):
@@ -87,13 +79,9 @@ class Source:
         """The bytes of the file, unpacked if it is compressed.
 
         Raises:
-            UsageError: the compressed file is damaged.
+            UsageError: it is beyond a limit, or compressed and damaged.
         """
-        data = self.path.read_bytes()
-        try:
-            return _unpacked(data)
-        except _DAMAGED as error:
-            raise UsageError(f"{self.path} is compressed, and damaged or cut off: {error}") from None
+        return content(self.path)
 
     @cached_property
     def text(self) -> str:
@@ -134,7 +122,7 @@ class Source:
             damaged: hand out lines that are not in the encoding too, with surrogates for the bytes that are not.
         """
         text = self._decoded("surrogateescape") if damaged else self.text
-        for number, line in enumerate(io.StringIO(text, newline="\n"), 1):
+        for number, line in enumerate(_split(text), 1):
             line = line.strip()
             if line and not line.startswith(comments):
                 yield number, line
@@ -148,6 +136,15 @@ class Source:
         refuse(self.path, line, reason)
 
 
+def _split(text: str) -> Iterator[str]:
+    """The lines, split off a piece at a time so that the text is not in memory twice."""
+    start = 0
+    while (end := text.find("\n", start + PIECE)) >= 0:
+        yield from text[start:end].split("\n")
+        start = end + 1
+    yield from text[start:].split("\n")
+
+
 def _lines_ended(text: str) -> str:
     text = text.removeprefix("\ufeff").replace("\n\ufeff", "\n")  # files joined, each with its mark
     return text.replace("\r\n", "\n").replace("\r", "\n") if "\r" in text else text
@@ -157,53 +154,12 @@ def json_text(path: Path) -> str:
     """A JSON file that is no history, in whichever encoding it was saved.
 
     Raises:
-        UsageError: in none that is known.
+        UsageError: in none that is known, or it is beyond a limit.
     """
     source = Source(path)
     source.advice = "save it as UTF-8"
+    check_nesting(source.text, path)
     return source.text
-
-
-def _unpacked(data: bytes) -> bytes:
-    """What a compressed file holds; other data as they are."""
-    for _ in range(3):  # a tar file in a packed one
-        if data.startswith(b"\x1f\x8b"):
-            data = gzip.decompress(data)
-        elif data.startswith(b"BZh") and data[4:10] == b"1AY&SY":
-            data = bz2.decompress(data)
-        elif data.startswith(b"\xfd7zXZ\0"):
-            data = lzma.decompress(data)
-        elif data.startswith(b"PK\x03\x04"):
-            data = _only_file(data)
-        elif data[257:262] == b"ustar":
-            data = _only_member(data)
-        elif data.startswith((_ZSTD, _LZ4)):
-            import pyarrow as pa
-
-            kind = "zstd" if data.startswith(_ZSTD) else "lz4"
-            data = pa.input_stream(pa.BufferReader(data), compression=kind).read()
-        else:
-            break
-    return data
-
-
-def _only_file(data: bytes) -> bytes:
-    with zipfile.ZipFile(io.BytesIO(data)) as archive:
-        names = [each.filename for each in archive.infolist() if not each.is_dir() and "__MACOSX" not in each.filename]
-        return archive.read(_one(names))
-
-
-def _only_member(data: bytes) -> bytes:
-    with tarfile.open(fileobj=io.BytesIO(data)) as archive:
-        file = archive.extractfile(_one([each.name for each in archive.getmembers() if each.isfile()]))
-        assert file is not None
-        return file.read()
-
-
-def _one(names: list[str]) -> str:
-    if len(names) != 1:
-        raise ValueError(f"it holds {len(names)} files ({', '.join(names[:5])}), not one: unpack it first")
-    return names[0]
 
 
 def _encoding(data: bytes) -> str:

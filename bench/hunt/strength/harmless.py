@@ -9,6 +9,8 @@ from pathlib import Path
 from protocols.registry import MODULES
 
 from ...errors import UsageError
+from ...history.readers.text import Source
+from ...limits import check_depth, too_deep
 
 LEAST_WORDS = 5
 """Fewer words are a label and no argument."""
@@ -29,9 +31,12 @@ def read_arguments(path: Path) -> dict[str, str]:
     if not path.exists():
         return {}
     try:
-        entries = tomllib.loads(path.read_text(encoding="utf-8"))
+        entries = tomllib.loads(Source(path).text)
+    except RecursionError:
+        raise too_deep(str(path)) from None
     except (OSError, ValueError) as error:
         raise UsageError(f"{path} cannot be read as TOML: {error}") from None
+    check_depth(entries, str(path))
     for name, argument in entries.items():
         if not isinstance(argument, str) or len(argument.split()) < LEAST_WORDS:
             raise UsageError(

@@ -5,19 +5,22 @@ from __future__ import annotations
 import functools
 import inspect
 import itertools
+import math
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any
 
 import msgspec
 
-from ...runtime.calibration import Calibration
+from ... import limits
 from ...errors import UsageError, unknown_name
-from ...trial.params import largest
+from ...runtime.calibration import Calibration
 from ...trial import Trial
-from ...units import NS_PER, check_seconds, format_duration, parse_duration, seconds
+from ...trial.params import largest
 from ...trial.presets import axis_preset
+from ...units import NS_PER, check_seconds, format_duration, parse_duration, seconds
 
 Point = dict[str, Any]
 Build = Callable[..., Trial]
@@ -84,6 +87,8 @@ def expand(
     """
     resolved = resolve(grid)
     check_build(resolved, build)
+    sizes = [len(values) for values in resolved.values()]
+    limits.CELLS.check_total(math.prod(sizes), f"a grid of {' x '.join(f'{size:,}' for size in sizes)} values")
     if parts:
         if PART not in resolved:
             raise UsageError(f"a sweep with parts needs the axis {PART}")
@@ -165,13 +170,21 @@ def resolve(grid: Mapping[str, Sequence[Any] | str]) -> dict[str, list[Any]]:
             values = axis_preset(values)
         if isinstance(values, Mapping) or not isinstance(values, Iterable):
             raise UsageError(f"the axis {name} of the grid is {values!r}: give a list of values, or '@' and a preset")
-        resolved[name] = list(values)
+        resolved[name] = limits.CELLS.listed(values, f"the axis {name} of the grid")
+        limits.check_depth(resolved[name], f"the axis {name} of the grid")
         if not resolved[name]:
             raise UsageError(f"the axis {name} of the grid has no values")
-        for place, value in enumerate(resolved[name]):
-            if value in resolved[name][:place]:
-                raise UsageError(f"the axis {name} of the grid has the value {show(name, value)} twice")
+        for value in _repeated(resolved[name]):
+            raise UsageError(f"the axis {name} of the grid has the value {show(name, value)} twice")
     return resolved
+
+
+def _repeated(values: Sequence[Any]) -> Iterator[Any]:
+    """The values that equal an earlier one."""
+    with suppress(TypeError):  # lists cannot be hashed, and are compared in pairs
+        if len(set(values)) == len(values):
+            return
+    yield from (value for place, value in enumerate(values) if value in values[:place])
 
 
 def check_build(grid: Mapping[str, Sequence[Any]], build: Build) -> None:
@@ -298,11 +311,12 @@ def override(grid: Mapping[str, Sequence[Any] | str], overrides: Iterable[str]) 
 def _listed(text: str, known: Sequence[Any]) -> list[str]:
     """The parts between commas; a known value that contains commas itself stays whole."""
     parts = [part.strip() for part in text.split(",")]
+    most = 1 + max((value.count(",") for value in known if isinstance(value, str)), default=0)
     found = []
     while parts:
-        whole = next((end for end in range(len(parts), 1, -1) if ", ".join(parts[:end]) in known), 1)
+        whole = next((end for end in range(min(most, len(parts)), 1, -1) if ", ".join(parts[:end]) in known), 1)
         found.append(", ".join(parts[:whole]))
-        parts = parts[whole:]
+        del parts[:whole]
     return found
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
+from ..labels import as_typed
 from ...errors import UsageError, unknown_name
 from ...stats.intervals import interval
 from ...stats.knee import CurvePoint, Knee, judge, knee
@@ -210,7 +211,7 @@ def _draw(
         if predict is not None:
             handles.append(Line2D([], [], color=INK, linestyle=":", label="model"))
         figure.legend(handles=handles, loc="outside upper left", ncols=3, handlelength=1.8, columnspacing=1.4)
-        return figure
+        return as_typed(figure)
 
 
 def _line(axes: Any, points: Sequence[CurvePoint], metric: str, line: str, colour: Any) -> None:

@@ -16,10 +16,12 @@ from typing import Any
 
 import msgspec
 
-from ...stats.assess import failed
-from ...runtime.calibration import Calibration
+from ... import limits
 from ...errors import UsageError
+from ...history.parquet import read_table
 from ...history.readers.text import json_text
+from ...runtime.calibration import Calibration
+from ...stats.assess import failed
 from ...stats.knee import Saturation
 from ...stats.looks import Precision
 from ...trial import Detection, Result, Trial
@@ -342,11 +344,10 @@ class RunFolder:
     def _tables(self, columns: list[str] | None = None) -> Iterator[tuple[Path, Any]]:
         """Every part that can be read, with what it holds."""
         import pyarrow as pa
-        import pyarrow.parquet as pq
 
         for file in self._files():
             try:
-                yield file, pq.read_table(file, columns=columns)
+                yield file, read_table(file, columns, rows=limits.TRIALS)
             except (pa.ArrowInvalid, OSError):
                 continue
 
@@ -360,6 +361,8 @@ class RunFolder:
         columns = ["key", "point", "code_version", "sitting", "finished", "result"]
         for file, table in self._tables(columns):
             for raw in table.to_pylist():
+                limits.check_nesting(raw["point"], file)
+                limits.check_nesting(raw["result"], file)
                 point = msgspec.json.decode(raw["point"])
                 try:
                     result = msgspec.json.decode(raw["result"], type=Result)

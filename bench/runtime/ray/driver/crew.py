@@ -14,7 +14,7 @@ import msgspec
 from protocols.family import Family
 
 from ....errors import HarnessError
-from ....trial import Trial
+from ....trial import NODES_PER_ACTOR, Trial
 from ....workload.generator import split
 from ..machine.hostclock import monotonic_ns
 from ..orders import Event, NodeStatus
@@ -26,7 +26,7 @@ LOOK_S = 0.25
 """Seconds to wait for nodes to show who leads."""
 ALONE_UP_TO = 10
 """Servers up to which each has a process of its own, if the trial does not say."""
-PER_HOST = 10
+PER_HOST = NODES_PER_ACTOR
 """Nodes a process above that."""
 
 

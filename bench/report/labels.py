@@ -1,0 +1,42 @@
+"""Labels of plots are text, never formulas: ``$5 to $10`` is a price."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
+
+from ..literal import printable
+
+if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
+
+def as_typed(figure: Figure) -> Figure:
+    """The figure, changed so that its labels are drawn as they were typed.
+
+    Matplotlib reads what stands between two dollar signs as a formula. Only the numbers that it writes along an axis
+    itself, such as powers of ten, rely on that.
+    """
+    from matplotlib import ticker
+    from matplotlib.axis import Axis
+    from matplotlib.text import Text
+
+    numeric = (ticker.LogFormatter, ticker.LogitFormatter, ticker.ScalarFormatter, ticker.EngFormatter)
+    formulas: set[Any] = set()
+    for axis in figure.findobj(Axis):  # which also creates the ticks that it will draw
+        major, minor = axis.get_major_formatter(), axis.get_minor_formatter()
+        for formatter, ticks in ((major, axis.majorTicks), (minor, axis.minorTicks)):
+            if isinstance(formatter, numeric):
+                formulas |= {axis.offsetText, *(tick.label1 for tick in ticks), *(tick.label2 for tick in ticks)}
+    for text in figure.findobj(Text):
+        text.set_parse_math(text in formulas)
+        text.set_text(printable(text.get_text()))
+    return figure
+
+
+def draw_as_typed(draw: Callable[[], Figure]) -> Figure:
+    """The figure that a function draws, with labels as typed even while it measures them, as seaborn does."""
+    import matplotlib as mpl
+
+    with mpl.rc_context({"text.parse_math": False}):
+        return as_typed(draw())
