@@ -125,7 +125,7 @@ def number(value: float) -> str:
 
 FILE_BYTES: Final = Limit("file_bytes", GIB, "bytes", "Size of an input file other than Parquet, after decompression.")
 LINE_BYTES: Final = Limit("line_bytes", 256 * MIB, "bytes", "Length of a line. A whole JSON history may be one line.")
-RECORDS: Final = Limit("records", 20_000_000, "records", "Lines of a file, and also its JSON objects or EDN maps.")
+LINES: Final = Limit("lines", 20_000_000, "lines or objects", "Lines of a file, and its JSON objects or EDN maps.")
 NESTING: Final = Limit(
     "nesting", 100, "levels", "Depth of JSON, EDN, TOML, parameter values and `mix(...)` latencies.",
     fixed="deeper values would overflow Python's stack",
@@ -156,7 +156,7 @@ TRIALS: Final = Limit("trials", 10_000_000, "trials", "Trials of a sweep or stud
 PROCESSES: Final = Limit("processes", 1_024, "processes", "`--jobs`, load generators, and node actors of a live trial.")
 
 GROUPS: Final = {
-    "Files": (FILE_BYTES, LINE_BYTES, RECORDS, NESTING, TABLE_BYTES, OPERATIONS),
+    "Files": (FILE_BYTES, LINE_BYTES, LINES, NESTING, TABLE_BYTES, OPERATIONS),
     "Trials": (NODES, CLIENTS, LINKS, THREADS, KEYS, VALUE_BYTES, DATA_BYTES, RATE, DURATION, FAULTS),
     "Sweeps and studies": (CELLS, CANDIDATES, TRIALS, PROCESSES),
 }

@@ -71,7 +71,7 @@ def _whole(path: Path, read: Callable[[], Pieces], *, how: str = "", twice: bool
 
 def _within_limits(path: Path, pieces: Pieces, how: str) -> Pieces:
     """The same pieces, up to the one that crosses a limit."""
-    most_bytes, longest, most_records = limits.FILE_BYTES.most, limits.LINE_BYTES.most, limits.RECORDS.most
+    most_bytes, longest, most_lines = limits.FILE_BYTES.most, limits.LINE_BYTES.most, limits.LINES.most
     size = feeds = returns = objects = length = 0  # length: of the line that the last piece ended in
     for piece in pieces:
         size += len(piece)
@@ -87,9 +87,9 @@ def _within_limits(path: Path, pieces: Pieces, how: str) -> Pieces:
             feeds += part.count(b"\n") if b"\n" in ends else 0
             returns += part.count(b"\r") if b"\r" in ends else 0
         objects += piece.count(b"{") if b"{" in piece else 0
-        if max(feeds, returns, objects) > most_records:
-            what = "objects" if objects > most_records else "lines"
-            raise limits.RECORDS.exceeded(f"{path} has too many {what}{how}")
+        if max(feeds, returns, objects) > most_lines:
+            what = "objects" if objects > most_lines else "lines"
+            raise limits.LINES.exceeded(f"{path} has too many {what}{how}")
         yield piece
 
 

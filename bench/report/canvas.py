@@ -93,7 +93,7 @@ class Canvas:
 
     def svg(self) -> str:
         """The document: self-contained, no script, no external resource."""
-        label = saxutils.quoteattr(self.title.translate(_UNPRINTABLE))
+        label = saxutils.quoteattr(printable(self.title))
         return (
             f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {self.width:.0f} {self.height:.0f}"'
             f' width="{self.width:.0f}" height="{self.height:.0f}" role="img" aria-label={label}'
