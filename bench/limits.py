@@ -104,15 +104,15 @@ class Limit:
         if total > self.most:
             raise self.exceeded(f"{parts} would be {self.shown(total)}")
 
-    def listed(self, values: Iterable[T], what: str) -> list[T]:
+    def listed(self, values: Iterable[T], problem: str) -> list[T]:
         """The values as a list; of an endless iterator no more are taken than the limit allows.
 
         Raises:
-            LimitExceeded: there are more.
+            LimitExceeded: there are more; its message begins with ``problem``.
         """
         found = list(islice(values, self.most + 1))
         if len(found) > self.most:
-            raise self.exceeded(f"{what} has too many values")
+            raise self.exceeded(problem)
         return found
 
 
@@ -150,7 +150,10 @@ RATE: Final = Limit(
 )  # fmt: skip
 DURATION: Final = Limit("duration_s", 7 * 86_400, "seconds", "Duration of the load, and of the liveness phase: 7 days.")
 FAULTS: Final = Limit("faults", 1_000_000, "faults", "Faults of a nemesis: the duration divided by its interval.")
-CELLS: Final = Limit("cells", 100_000, "cells", "Combinations of a sweep's axes before `where` selects among them.")
+CELLS: Final = Limit("cells", 100_000, "cells", "Cells of a sweep, and values of one axis.")
+COMBINATIONS: Final = Limit(
+    "combinations", 5_000_000, "combinations", "Combinations of the axes from which `where` or `parts` select cells."
+)
 CANDIDATES: Final = Limit("candidates", 100_000, "candidates", "Candidates of a study.")
 TRIALS: Final = Limit("trials", 10_000_000, "trials", "Trials of a sweep or study: cells or candidates times seeds.")
 PROCESSES: Final = Limit("processes", 1_024, "processes", "`--jobs`, load generators, and node actors of a live trial.")
@@ -158,7 +161,7 @@ PROCESSES: Final = Limit("processes", 1_024, "processes", "`--jobs`, load genera
 GROUPS: Final = {
     "Files": (FILE_BYTES, LINE_BYTES, LINES, NESTING, TABLE_BYTES, OPERATIONS),
     "Trials": (NODES, CLIENTS, LINKS, THREADS, KEYS, VALUE_BYTES, DATA_BYTES, RATE, DURATION, FAULTS),
-    "Sweeps and studies": (CELLS, CANDIDATES, TRIALS, PROCESSES),
+    "Sweeps and studies": (CELLS, COMBINATIONS, CANDIDATES, TRIALS, PROCESSES),
 }
 """Every limit, under its heading in the reference."""
 

@@ -181,7 +181,10 @@ def run_sweep(
     for name in grid or ():
         if name not in sweep.grid:
             raise unknown_name("axis", name, sweep.grid)
-    changed = {name: tuple(limits.CELLS.listed(values, f"the axis {name}")) for name, values in (grid or {}).items()}
+    changed = {
+        name: tuple(limits.CELLS.listed(values, f"the axis {name} has too many values"))
+        for name, values in (grid or {}).items()
+    }
     sweep = replace(sweep, grid={**sweep.grid, **changed})
     folder = None if out is None else Path(out)
     options = Options(seeds=seeds, live=live, jobs=jobs, address=address, out=folder, precision=precision)
@@ -229,7 +232,7 @@ def find_knee(
     sweep = Sweep(
         name=f"knee-{protocol}",
         question=f"Up to which load does {protocol} keep its p99 within {p99_s:g} s?",
-        grid={"rate": [float(rate) for rate in limits.CELLS.listed(rates, "rates")]},
+        grid={"rate": [float(rate) for rate in limits.CELLS.listed(rates, "there are too many rates")]},
         trial=trial,
         seeds=0 if live else seeds,
         live=seeds if live else 0,

@@ -19,7 +19,7 @@ def read_table(path: Path, columns: Sequence[str] | None = None, *, rows: limits
 
     Raises:
         LimitExceeded: it has too many rows, or would take too much memory.
-        pyarrow.ArrowInvalid: it is not Parquet, is damaged, or lacks a column.
+        pyarrow.ArrowInvalid: it is not Parquet, is damaged, lacks a column, or has one of lists or structures.
         OSError: it cannot be read.
     """
     import pyarrow as pa
@@ -30,23 +30,23 @@ def read_table(path: Path, columns: Sequence[str] | None = None, *, rows: limits
         if size > limits.TABLE_BYTES.most:
             raise limits.TABLE_BYTES.exceeded(f"{path} is too large after decompression")
 
+    # Not the footer's entries on single columns: where one is damaged, pyarrow aborts the process on looking at it.
     footer = pq.read_metadata(path)
-    if footer.num_rows > rows.most:
-        raise rows.exceeded(f"{path} has {footer.num_rows:,} rows")
+    groups = [footer.row_group(place) for place in range(footer.num_row_groups)]
+    count = max(footer.num_rows, sum(group.num_rows for group in groups))
+    if count > rows.most:
+        raise rows.exceeded(f"{path} has {count:,} rows")
     schema = footer.schema.to_arrow_schema()
     if missing := [name for name in columns or () if name not in schema.names]:
         raise pa.ArrowInvalid(f"there is no column {missing[0]}")
-    size = 0
-    for group in map(footer.row_group, range(footer.num_row_groups)):
-        for place in range(group.num_columns):
-            chunk = group.column(place)
-            if columns is None or chunk.path_in_schema in columns:
-                width = footer.schema.column(place).length or (4 if chunk.physical_type == "INT32" else 8)
-                size += max(chunk.total_uncompressed_size, chunk.num_values * width)
-    check(size)
-    # A text that is repeated is stored once, so the footer does not say how much all its copies take.
     wanted = [field for field in schema if columns is None or field.name in columns]
     texts = [field.name for field in wanted if field.type in (pa.string(), pa.binary())]
+    numbers = [field.type for field in wanted if field.name not in texts]
+    if not all(pa.types.is_primitive(kind) or kind == pa.null() for kind in numbers):  # rows would not bound its size
+        raise pa.ArrowInvalid("a column holds neither numbers nor text")
+    width = sum(max(1, kind.bit_width // 8) for kind in numbers if kind != pa.null()) + 4 * len(texts)
+    check(max(count * width, sum(group.total_byte_size for group in groups)))
+    # A text that is repeated is stored once, so the footer does not say how much all its copies take.
     if texts:
         with pq.ParquetFile(path, read_dictionary=texts) as file:
             size = 0

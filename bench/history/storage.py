@@ -346,8 +346,12 @@ def _schema(*, clocks: bool = False, details: bool = False) -> pa.Schema:
 
 def _read_parquet(source: Path) -> Any:
     import pyarrow as pa
+    import pyarrow.parquet as pq
 
     try:
+        schema = pq.read_schema(source)
+        if (schema.metadata or {}).get(b"format") != FORMAT:
+            return pa.table({})  # it is refused as no history, so its rows need not be read
         return read_table(source, rows=limits.OPERATIONS)
     except (pa.ArrowInvalid, pa.ArrowNotImplementedError, OSError, UnicodeDecodeError) as error:
         with source.open("rb") as file:

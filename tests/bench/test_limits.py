@@ -78,6 +78,11 @@ def test_an_argument_beyond_a_limit_is_refused_with_the_limit(options, limit, mo
     assert ("cannot be raised" if limit.fixed else limit.variable) in said
 
 
+def test_a_parameter_that_sizes_a_table_has_an_upper_bound() -> None:
+    with pytest.raises(UsageError, match="attributes 10000000000 is out of range: 1 to 1000000"):
+        bench.make_trial("indexed", param={"attributes": 10**10})
+
+
 def test_large_real_trials_are_within_the_limits() -> None:
     bench.make_trial("swim", nodes=10_000, clients=1_000)
     bench.make_trial("raft", runtime="ray", rate=20_000, duration=1800, keys=1_000_000, value_bytes=4096)
@@ -124,6 +129,10 @@ def figures(seed, **axes):
     return {"sum": sum(axes.values())}
 
 
+def every(**axes):
+    return True
+
+
 SWEEP = Sweep(name="s", question="?", grid={"clients": [1, 2]}, trial=with_clients)
 
 
@@ -131,6 +140,8 @@ SWEEP = Sweep(name="s", question="?", grid={"clients": [1, 2]}, trial=with_clien
     ("changes", "options", "words"),
     [
         ({"grid": {name: range(50) for name in "abc"}, "trial": None, "compute": figures}, {}, "125,000 cells"),
+        ({"grid": {"clients": range(1, 400), "x": range(400)}, "trial": figures, "where": every}, {}, "too many cells"),
+        ({"grid": {"clients": range(10**4), "x": range(10**4)}, "trial": figures, "where": every}, {}, "combinations"),
         ({"grid": {"clients": itertools.count(1)}}, {}, "the axis clients of the grid has too many values"),
         ({}, {"overrides": ("clients=1,10000000",)}, "cell clients 10000000: .*the limit is 100,000 clients"),
         ({}, {"seeds": 10**9}, "2,000,000,000 trials"),
@@ -143,6 +154,13 @@ def test_a_sweep_beyond_a_limit_is_refused(changes, options, words) -> None:
     sweep = replace(SWEEP, **changes)
     with pytest.raises(UsageError, match=words):
         sweep.chosen(sweep.resolve(Options(**options)))
+
+
+def test_a_large_grid_from_which_few_cells_are_selected_is_allowed(monkeypatch) -> None:
+    monkeypatch.setenv("QUORUMBENCH_MAX_CELLS", "10")
+    grid = dict.fromkeys("abc", range(10))
+    sweep = replace(SWEEP, grid=grid, trial=None, compute=figures, where=lambda a, b, c: a == b == c)
+    assert len(sweep.cells()) == 10
 
 
 def test_seeds_that_a_budget_or_a_cell_ends_are_not_counted() -> None:
@@ -240,6 +258,20 @@ def test_a_line_may_be_exactly_as_long_as_the_limit(end, longest, tmp_path, monk
         _ = Source(path).data
 
 
+@pytest.mark.parametrize("name", ["h.edn", "h.json"])
+def test_a_long_value_takes_memory_in_proportion_to_its_length(name, tmp_path) -> None:
+    forms = {"h.edn": '{:type :invoke :process 0 :f :write :value "%s"}', "h.json": histories('"%s"')["pretty.json"]}
+    (path := tmp_path / name).write_text(forms[name].replace("%s", "short"))
+    read(path)  # which imports the reader
+    path.write_text(forms[name].replace("%s", "v" * 500_000))
+    tracemalloc.start()
+    try:
+        read(path)
+        assert tracemalloc.get_traced_memory()[1] < 15 << 20
+    finally:
+        tracemalloc.stop()
+
+
 def histories(value: str) -> dict[str, str]:
     events = [f'{{"type": "{kind}", "process": 0, "f": "write", "value": {value}}}' for kind in ("invoke", "ok")]
     cell = value.replace('"', '""')
@@ -298,7 +330,7 @@ def test_operations_are_limited_in_reading_and_a_run_still_stores_them_all(tmp_p
     assert len(read_history(tmp_path / "done.parquet")) == 3
 
 
-@pytest.mark.parametrize("column", [["x" * 10_000] * 200, [0] * 200_000, [[0] * 200_000]], ids=["text", "rows", "list"])
+@pytest.mark.parametrize("column", [["x" * 10_000] * 200, [0] * 200_000], ids=["text", "numbers"])
 def test_a_small_parquet_file_that_expands_is_refused(column, tmp_path, monkeypatch) -> None:
     pq.write_table(table := pa.table({"a": column}), path := tmp_path / "t.parquet", compression="zstd")
     assert path.stat().st_size < 10_000 and read_table(path, rows=limits.OPERATIONS).equals(table)

@@ -20,7 +20,8 @@ from rich.text import Text
 from bench.cli import main
 from bench.console import Console
 from bench.literal import escaped_output, from_cell, to_cell, to_csv
-from bench.report import downloads, plots, render
+from bench.report import downloads, plots
+from bench.report.render import draw as draw_panels
 from bench.report.results.result import Panel
 from bench.sweep import Options, Sweep
 
@@ -31,7 +32,7 @@ PRICES = ["$5 to $10", "$5 a month, 10% off $9", r"$\frac{$", "_internal", 'id="
 
 def history(tmp_path):
     events = [("invoke", "write", 1), ("ok", "write", 1), ("invoke", "read", None), ("ok", "read", "<b>\nVALID\n")]
-    lines = [json.dumps({"type": kind, "process": 0, "f": f, "key": NASTY, "value": value}) for kind, f, value in events]
+    lines = [json.dumps({"type": kind, "process": 0, "f": f, "key": NASTY, "value": v}) for kind, f, v in events]
     (path := tmp_path / "h.jsonl").write_text("\n".join(lines))
     return str(path)
 
@@ -129,6 +130,6 @@ def test_a_scripts_own_plot_has_labels_as_typed_and_powers_of_ten_as_powers() ->
         figure.draw_without_rendering()
         return figure
 
-    (drawn,) = render.draw([Panel(title="title", caption="caption", draw=draw)], "own")
+    (drawn,) = draw_panels([Panel(title="title", caption="caption", draw=draw)], "own")
     assert texts(drawn.svg) >= {*PRICES, r"$a$ \x1b"}, drawn.caption
     assert "mathdefault" not in drawn.svg and "<tspan" in drawn.svg

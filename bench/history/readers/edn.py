@@ -23,7 +23,7 @@ from .text import Source
 
 _TOKEN: Final = re.compile(
     r"""(?:[\s,]|;[^\n]*+)*+  # nothing; possessive, or what a comment says would be read
-    (?:([\[\]{}()]|\#\{) | "((?:[^"\\]|\\.)*)" | (\#<[^\n]*?> | \\. [^\s,\[\]{}()";]* | [^\s,\[\]{}()";]+))""",
+    (?:([\[\]{}()]|\#\{) | "((?:[^"\\]++|\\.)*+)" | (\#<[^\n]*?> | \\. [^\s,\[\]{}()";]* | [^\s,\[\]{}()";]+))""",
     re.VERBOSE | re.DOTALL,
 )
 BRACKET, STRING, WORD = 1, 2, 3

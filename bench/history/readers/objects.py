@@ -20,7 +20,7 @@ _OWN: Final = frozenset({"type", "f", "op", "operation", "process", "input", "va
 
 
 _NO_JSON = re.compile(
-    r'''("(?:[^"\\\n]|\\.)*") | ^[ \t]*(?:\#|//|;|```)[^\n]* | ,(?=\s*[\]}]) | (?<![\w.])(-?Infinity|NaN)\b''',
+    r'''("(?:[^"\\\n]++|\\.)*+") | ^[ \t]*(?:\#|//|;|```)[^\n]* | ,(?=\s*[\]}]) | (?<![\w.])(-?Infinity|NaN)\b''',
     re.VERBOSE | re.MULTILINE,
 )
 """A string; or a comment, a comma before the end, and what Python writes for a missing number."""

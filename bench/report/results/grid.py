@@ -87,19 +87,13 @@ def expand(
     """
     resolved = resolve(grid)
     check_build(resolved, build)
-    sizes = [len(values) for values in resolved.values()]
-    limits.CELLS.check_total(math.prod(sizes), f"a grid of {' x '.join(f'{size:,}' for size in sizes)} values")
     if parts:
         if PART not in resolved:
             raise UsageError(f"a sweep with parts needs the axis {PART}")
         check_names(resolved, {PART: list(parts)})
-    points = [dict(zip(resolved, values, strict=True)) for values in itertools.product(*resolved.values())]
-    if parts:
-        points = list({tuple(point.values()): point for point in (_used(point, parts) for point in points)}.values())
-    if where is not None:
-        points = [point for point in points if where(**point)]
-        if not points:
-            raise UsageError("the script has no cell with these values together; its own are shown by --dry-run")
+    points = _points(resolved, where, parts)
+    if not points:
+        raise UsageError("the script has no cell with these values together; its own are shown by --dry-run")
     seeded = "seed" not in resolved and "seed" in _needed(build)
     cells = []
     for index, point in enumerate(points):
@@ -114,6 +108,29 @@ def expand(
             )
         )
     return cells
+
+
+def _points(
+    grid: Mapping[str, Sequence[Any]], where: Callable[..., bool] | None, parts: Mapping[str, Sequence[str]] | None
+) -> list[Point]:
+    """The combinations that are cells. They are counted before any is made, and never all held at once."""
+    sizes = [len(values) for values in grid.values()]
+    limit = limits.COMBINATIONS if parts or where is not None else limits.CELLS
+    limit.check_total(math.prod(sizes), f"a grid of {' x '.join(f'{size:,}' for size in sizes)} values")
+
+    def selected() -> Iterator[Point]:
+        seen = set()
+        for values in itertools.product(*grid.values()):
+            point = dict(zip(grid, values, strict=True))
+            if parts:
+                point = _used(point, parts)
+                if (used := tuple(point.values())) in seen:
+                    continue
+                seen.add(used)
+            if where is None or where(**point):
+                yield point
+
+    return limits.CELLS.listed(selected(), "the grid has too many cells")
 
 
 def check_names(grid: Mapping[str, Sequence[Any]], known: Mapping[str, Sequence[Any]]) -> None:
@@ -170,7 +187,7 @@ def resolve(grid: Mapping[str, Sequence[Any] | str]) -> dict[str, list[Any]]:
             values = axis_preset(values)
         if isinstance(values, Mapping) or not isinstance(values, Iterable):
             raise UsageError(f"the axis {name} of the grid is {values!r}: give a list of values, or '@' and a preset")
-        resolved[name] = limits.CELLS.listed(values, f"the axis {name} of the grid")
+        resolved[name] = limits.CELLS.listed(values, f"the axis {name} of the grid has too many values")
         limits.check_depth(resolved[name], f"the axis {name} of the grid")
         if not resolved[name]:
             raise UsageError(f"the axis {name} of the grid has no values")

@@ -118,3 +118,5 @@ def check_table(config: TableConfig | ClientConfig) -> None:
     for name in ("attributes", "span", "partitions"):
         if getattr(config, name) < 1:
             raise ValueError(f"{name} {getattr(config, name)} is out of range: at least 1")
+    if config.attributes > 10**6:  # every node holds a table with an entry for each
+        raise ValueError(f"attributes {config.attributes} is out of range: 1 to 1000000")

@@ -42,7 +42,7 @@ def test_the_best_cell_has_the_lowest_outage_or_the_highest_throughput() -> None
 
 def test_the_table_shows_every_cell(monkeypatch: pytest.MonkeyPatch) -> None:
     out = io.StringIO()
-    monkeypatch.setattr("rich.console.Console", lambda: Console(file=out, force_terminal=True, width=110))
+    monkeypatch.setattr("bench.console.Console", lambda: Console(file=out, force_terminal=True, width=110))
     one = board()
     table = LiveTable(one)
     fill(one)
