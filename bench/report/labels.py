@@ -24,6 +24,11 @@ def as_typed(figure: Figure) -> Figure:
     numeric = (ticker.LogFormatter, ticker.LogitFormatter, ticker.ScalarFormatter, ticker.EngFormatter)
     formulas: set[Any] = set()
     for axis in figure.findobj(Axis):  # which also creates the ticks that it will draw
+        places = list(axis.get_majorticklocs())
+        names = axis.get_major_formatter().format_ticks(places)
+        if any(name != printable(name) for name in map(str, names)):  # the axis writes them anew when it is drawn
+            axis.set_major_locator(ticker.FixedLocator(places))
+            axis.set_major_formatter(ticker.FixedFormatter([printable(str(name)) for name in names]))
         major, minor = axis.get_major_formatter(), axis.get_minor_formatter()
         for formatter, ticks in ((major, axis.majorTicks), (minor, axis.minorTicks)):
             if isinstance(formatter, numeric):

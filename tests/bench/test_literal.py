@@ -119,6 +119,12 @@ def test_legends_have_labels_as_typed_also_when_the_user_saves_the_figure() -> N
     assert texts(saved.getvalue()) >= {*PRICES, "$1 or $2"}
 
 
+@pytest.mark.filterwarnings("error:Glyph")
+def test_control_characters_along_an_axis_are_drawn_as_escapes() -> None:
+    figure = plots.stacked([("_part", [1.0])], ["a\x1b"], x_label="")
+    assert texts(plots.to_svg(figure, "title", "p")) >= {r"a\x1b", "_part"}
+
+
 def test_a_scripts_own_plot_has_labels_as_typed_and_powers_of_ten_as_powers() -> None:
     from matplotlib.figure import Figure
 

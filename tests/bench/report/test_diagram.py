@@ -95,7 +95,7 @@ def test_shows_what_happened() -> None:
     assert "not drawn" not in joined
     assert "RequestVote n1 → n2, sent 100.00 ms, handled 102.00 ms" in svg
     assert "RequestVote n1 → n3, sent 100.00 ms, lost" in svg
-    assert "term=4 &lt;&amp;&gt; �" in svg
+    assert r"term=4 &lt;&amp;&gt; \x00" in svg
 
 
 def test_operations_and_faults_are_drawn() -> None:

@@ -5,8 +5,8 @@ from __future__ import annotations
 import io
 
 import pytest
-from rich.console import Console
 
+from bench.console import Console
 from bench.report.results.grid import Cell
 from bench.stats.assess import failed
 from bench.sweep.progress import Board, Lines, LiveTable, make_progress
