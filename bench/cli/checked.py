@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-import sys
-
 import click
 import msgspec
 
+from .. import literal
 from ..checkers.harm import Harms, lines
 from ..checkers.verdict import Verdict
 from ..history.readers import Recorded
@@ -49,7 +48,7 @@ def print_json(recorded: Recorded, found: Rechecked, harm: Harms, reason: str) -
         "harm": harm,
         "harm_reason": reason,
     }
-    sys.stdout.buffer.write(msgspec.json.format(msgspec.json.encode(report), indent=2) + b"\n")
+    literal.print_json(msgspec.json.format(msgspec.json.encode(report), indent=2) + b"\n")
 
 
 def print_all(recorded: Recorded, found: Rechecked, harm: Harms, *, guessed: bool) -> None:

@@ -16,6 +16,7 @@ from ..errors import UsageError
 from ..history.readers import names
 from ..history.readers.drawn import undrawn
 from ..history.readers.text import Source
+from ..literal import from_cell
 from .quantities import LOST, UNITS, Numbers, unit_of, words
 
 LONGEST_S = 3600
@@ -83,7 +84,7 @@ class Table:
         self.header = rows[at] if rows else Row(1, [])
         while self.header.cells and not self.header.cells[-1] and len(self.header.cells) > 1:
             self.header.cells.pop()
-        self.rows = [self._fitted(row) for row in rows[at + 1 :]]
+        self.rows = [self._fitted(Row(line, [*map(from_cell, cells)])) for line, cells in rows[at + 1 :]]
         self._take_units()
 
     def refuse(self, line: int, reason: str) -> NoReturn:

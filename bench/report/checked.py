@@ -74,7 +74,7 @@ def page(
     things = "transactions" if isinstance(history, Transactions) else "operations"
     things = "events" if recorded.format == "node-events" else things
     took = sum(verdict.took_s for verdict in verdicts)
-    return environment().get_template("check.html").render(
+    page: str = environment().get_template("check.html").render(
         file=recorded.path.name,
         word=word,
         headline=Headline.of(word, harm or {}, harm_reason, [verdict.name for verdict in verdicts]),
@@ -89,6 +89,7 @@ def page(
         checks=[_check(recorded, model, verdict, options, budget_s) for verdict in verdicts],
         command=f"bench check {shlex.quote(str(recorded.path))} --model {model}",
     )
+    return page
 
 
 def _sentence(model: str, word: str) -> str:

@@ -19,10 +19,13 @@ from rich.text import Text
 
 from bench.cli import main
 from bench.console import Console
-from bench.literal import escaped_output, from_cell, to_cell, to_csv
+from bench.literal import escaped_output, from_cell, print_json, to_cell, to_csv
+from bench.network.measured import network_of
 from bench.report import downloads, plots
 from bench.report.render import draw as draw_panels
 from bench.report.results.result import Panel
+from bench.runtime.measure import files
+from bench.runtime.measure.station import Found
 from bench.sweep import Options, Sweep
 
 NASTY = "k\x1b[2J\x07\r\x9b\u202e"
@@ -43,6 +46,12 @@ def test_a_history_writes_neither_commands_nor_lines_to_the_terminal_or_a_page(t
     assert ran.exit_code == 1 and r"k\x1b[2J\x07\r\x9b\u202e" in printed
     assert not RAW.search(printed) and "VALID" not in printed.splitlines()
     assert not RAW.search(page.read_bytes().decode()) and "<b>\n" not in page.read_text()
+
+
+def test_json_has_escapes_and_the_same_meaning(capsysbinary) -> None:
+    print_json(json.dumps(NASTY + "é", ensure_ascii=False).encode())
+    printed = capsysbinary.readouterr().out.decode()
+    assert not RAW.search(printed) and json.loads(printed) == NASTY + "é"
 
 
 @pytest.mark.parametrize("arguments", [["check", NASTY + "\nVALID"], ["replay", NASTY], ["run", "raft", f"--{NASTY}"]])
@@ -106,6 +115,13 @@ def test_numbers_and_ordinary_text_stay(value) -> None:
     assert to_cell(value) == value and from_cell(str(value)) == str(value)
 
 
+def test_names_of_measured_machines_are_no_formulas_and_are_read_back(tmp_path) -> None:
+    found = {"@eu": Found(pings={"-us": [(0.0, 0.08)]}, stalls=[], syncs=[])}
+    files.write(found, tmp_path)
+    assert "'@eu,'-us,80" in (tmp_path / "network.csv").read_text()
+    assert set(network_of(str(tmp_path / "network.csv")).regions.names) == {"@eu", "-us"}
+
+
 def texts(svg: str) -> set[str]:
     return {html.unescape(each) for each in re.findall(r"<text[^>]*>([^<]*)</text>", svg)}
 
@@ -125,6 +141,7 @@ def test_control_characters_along_an_axis_are_drawn_as_escapes() -> None:
     assert texts(plots.to_svg(figure, "title", "p")) >= {r"a\x1b", "_part"}
 
 
+@pytest.mark.filterwarnings("ignore:Glyph")
 def test_a_scripts_own_plot_has_labels_as_typed_and_powers_of_ten_as_powers() -> None:
     from matplotlib.figure import Figure
 

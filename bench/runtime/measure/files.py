@@ -11,6 +11,7 @@ from statistics import median
 from typing import Any
 
 from ...errors import UsageError
+from ...literal import to_cell
 from ...units import format_duration
 from .echo import Ping
 from .station import Found
@@ -52,7 +53,7 @@ def write(
 
 def _write(path: Path, header: Sequence[str], rows: Iterable[Sequence[Any]]) -> None:
     with path.open("w", newline="", encoding="utf-8") as file:
-        csv.writer(file, lineterminator="\n").writerows([header, *rows])
+        csv.writer(file, lineterminator="\n").writerows(map(to_cell, row) for row in [header, *rows])
 
 
 def _ms(seconds: float | None) -> str:
