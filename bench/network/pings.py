@@ -15,9 +15,9 @@ from .quantities import Numbers, seconds_of
 
 _REPLY = re.compile(r"[=<]\s*(\d+(?:[.,]\d+)?)\s*(ms|мс|us|µs|s|sec)(?![^\W\d_])", re.IGNORECASE)
 _SEQUENCE = re.compile(r"\b(?:icmp_)?seq(?:uence)?\s*[= ]\s*(\d+)", re.IGNORECASE)
-_TOTALS = re.compile(r"^(\d+)[^\d%]+(\d+)\b.*%")
+_TOTALS = re.compile(r"^(\d++)[^\d%]+(\d+)\b.*%")
 """``5 packets transmitted, 4 received, 20% packet loss``."""
-_FPING = re.compile(r"(\S+)\s+: \[(\d+)\], (?:.*?\d+ bytes, ([\d.]+) ms|timed out)")
+_FPING = re.compile(r"(?<!\S)(\S++)\s+: \[(\d+)\], (?:.*?\d+ bytes, ([\d.]+) ms|timed out)")
 _FPING_ROW = re.compile(r"^(\S+)\s+:((?:\s+(?:\d+(?:\.\d+)?|-))+)$")
 _ALIVE = re.compile(r"^(\S+) is alive \(([\d.]+) ms")
 _EPOCH = re.compile(r"^\W*(\d{9,}(?:\.\d+)?)\b")

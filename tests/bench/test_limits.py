@@ -272,6 +272,14 @@ def test_a_long_value_takes_memory_in_proportion_to_its_length(name, tmp_path) -
         tracemalloc.stop()
 
 
+@pytest.mark.timeout(20)
+@pytest.mark.parametrize("line", ["a" * 300_000, "1" * 300_000, " " * 300_000 + "x"], ids=["word", "number", "blank"])
+def test_a_long_line_within_the_limit_does_not_take_quadratic_time(line, tmp_path) -> None:
+    (path := tmp_path / "file.txt").write_text(line)
+    refusal("check", path)
+    refusal("run", "raft", "--latency", path)
+
+
 def histories(value: str) -> dict[str, str]:
     events = [f'{{"type": "{kind}", "process": 0, "f": "write", "value": {value}}}' for kind in ("invoke", "ok")]
     cell = value.replace('"', '""')

@@ -39,7 +39,7 @@ FORMATS: Final[dict[str, str]] = {
 
 _SNIFFED = 1 << 16
 _SECONDS = "its times are taken as seconds since 1970 (--time-unit says otherwise)"
-_BLANK = r"(?:\s|;[^\n]*\n)*"
+_BLANK = r"(?:\s|;[^\n]*\n)*+"
 _EDN: Final = re.compile(_BLANK + r"[\[(]?" + _BLANK + r"(?:#[\w.]+\s*)?\{" + _BLANK + r":|\s*;|\s*\(\s*\)")
 _STORE: Final = re.compile(r':f\s+:(?:get|put|append)\b.*:key\s+"|:key\s+".*:f\s+:(?:get|put|append)\b')
 _BEYOND_STORE: Final = re.compile(
