@@ -124,7 +124,10 @@ def number(value: float) -> str:
 
 
 FILE_BYTES: Final = Limit("file_bytes", GIB, "bytes", "Size of an input file other than Parquet, after decompression.")
-LINE_BYTES: Final = Limit("line_bytes", 256 * MIB, "bytes", "Length of a line. A whole JSON history may be one line.")
+LINE_BYTES: Final = Limit(
+    "line_bytes", 256 * MIB, "bytes",
+    "Length of a line; a whole JSON history may be one. A cell of a CSV file never has more than 131,072 characters.",
+)  # fmt: skip
 LINES: Final = Limit("lines", 20_000_000, "lines or objects", "Lines of a file, and its JSON objects or EDN maps.")
 NESTING: Final = Limit(
     "nesting", 100, "levels", "Depth of JSON, EDN, TOML, parameter values and `mix(...)` latencies.",
