@@ -1,7 +1,7 @@
 """Faults: typed events, their notation, and the seeded nemesis that draws them.
 
-A new fault is a struct in :mod:`.spec`, a member of ``AnyFault`` there, and a phrase in :mod:`.notation`. Nothing is
-injected here. Each world of :mod:`bench.runtime` does that, starting from ``sim/faults.py``, ``ray/driver/faults.py``
+A new fault is a struct in :mod:`.spec`, a member of ``StoredFault`` there, and a phrase in :mod:`.notation`. Nothing
+is injected here. Each world of :mod:`bench.runtime` does that, starting from ``sim/faults.py``, ``ray/driver/faults.py``
 and ``systems/course/faults.py``.
 """
 

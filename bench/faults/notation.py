@@ -366,7 +366,7 @@ def validate_target(fault: AnyFault, servers: Sequence[str], clients: int, zones
             for node in dict.fromkeys(end for link in fault.links for end in link):
                 if node not in servers and node not in names:
                     raise unknown_name("node", node, (*servers, *names))
-        elif not isinstance(fault, CrashAtWrite | PowerLoss | RollingRestart | RetryStorm | Idle):
+        elif not isinstance(fault, CrashAtWrite | PowerLoss | RollingRestart | RetryStorm):
             check_target(fault.target, servers, names, zones)
         if isinstance(fault, Byzantine) and fault.target in ("clients", "client", *names):
             raise UsageError("only servers lie")

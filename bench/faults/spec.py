@@ -237,12 +237,6 @@ class Suspend(_Fault, frozen=True, tag="suspend"):
     resync: int | None = None
 
 
-class Idle(_Fault, frozen=True, tag="idle"):
-    """The workload starts no operation for ``length``, so that leases, sessions and keys can expire (sim)."""
-
-    length: int
-
-
 class ZoneLoss(_Fault, frozen=True, tag="zone-loss"):
     """Every server in the zone is killed; back after ``down``."""
 
@@ -254,6 +248,13 @@ class RetryStorm(_Fault, frozen=True, tag="retry-storm"):
     """Clients are cut off from the servers for ``length``; their retries then arrive together."""
 
     length: int
+
+
+class Idle(RetryStorm, frozen=True, tag="idle"):
+    """The workload starts no operation for ``length``, so that leases, sessions and keys can expire (sim).
+
+    It extends the other fault during which servers get no requests, so that it is an ``AnyFault``.
+    """
 
 
 class Membership(_Fault, frozen=True, tag="membership"):
@@ -290,8 +291,10 @@ Fault = (
     | Membership
 )
 """The faults of the first release. Programs match on its members, so it never grows."""
-AnyFault = Fault | ClockError | LeapSecond | Suspend | Idle
-"""All faults that a trial takes. A new one is added here."""
+AnyFault = Fault | ClockError | LeapSecond | Suspend
+"""All faults. Programs match on these members too, so a new fault is a subclass of one, and is added below."""
+StoredFault = AnyFault | Idle
+"""Every class of fault, as a decoder needs them."""
 
 SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend, Idle)
 MOST_LINKS = 1000

@@ -14,7 +14,7 @@ from .. import limits
 from ..checkers.harm import Harm
 from ..checkers.verdict import Verdict
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
-from ..faults.spec import AnyFault, Byzantine, FaultRecord, Nemesis
+from ..faults.spec import Byzantine, FaultRecord, Nemesis, StoredFault
 from ..network.spec import Network
 from ..workload.spec import Workload
 from .figures import Detection, FaultRecovery, Latency, Messages, Operations, Recovery
@@ -132,7 +132,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     early: bool = False
     network: Network = Network()
     workload: Workload = Workload()
-    faults: tuple[AnyFault, ...] = ()
+    faults: tuple[StoredFault, ...] = ()
     nemesis: Nemesis | None = None
     service: ServiceTimes = ServiceTimes()
     clock_offset: int = 0

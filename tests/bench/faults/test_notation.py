@@ -96,7 +96,7 @@ def test_examples_read_and_write(text):
 
 def test_every_kind_of_fault_has_a_form_and_an_example():
     made = {form.make for form in FORMS.values()}
-    assert made == set(spec.AnyFault.__args__)
+    assert made == set(spec.StoredFault.__args__)
     assert {type(fault) for fault in EXAMPLES.values()} == made
 
 
@@ -182,7 +182,7 @@ def faults_of(kind):
 
 
 @settings(max_examples=400, deadline=None)
-@given(st.one_of([faults_of(kind) for kind in spec.AnyFault.__args__]))
+@given(st.one_of([faults_of(kind) for kind in spec.StoredFault.__args__]))
 def test_every_fault_reads_back_exactly(fault):
     assert parse_fault(format_fault(fault)) == fault
 
