@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from ....errors import UsageError
 from ....faults.notation import format_fault
-from ....faults.spec import AnyFault, ClockJump, Crash, Pause
+from ....faults.spec import SIM_ONLY, AnyFault, ClockJump, Crash, Pause
 from ....faults.targets import check_target
 from ....network.latency import Constant, Latency, sampler
 from ....network.spec import latency_between
@@ -60,7 +60,7 @@ def check_fault(
         UsageError: it cannot.
     """
     told = format_fault(fault)
-    if isinstance(fault, LinkFault):
+    if isinstance(fault, LinkFault) and not isinstance(fault, SIM_ONLY):
         members = hits_members(fault, len(servers))
         if members and not hasattr(system, "links"):
             raise UsageError(f"members of {_with_reason(system, ',')} cannot be parted: give it crashes and pauses")
