@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-import csv
 import difflib
 import os
 import re
-from collections import Counter
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import NamedTuple, NoReturn
+from typing import NoReturn
 
 from ..errors import UsageError
 from ..history.readers import names
-from ..history.readers.drawn import undrawn
+from ..history.readers.cells import MOST_TITLES, Row, Sheet
 from ..history.readers.text import Source
 from .quantities import LOST, UNITS, Numbers, unit_of, words
 
@@ -30,7 +28,6 @@ TOTALS = frozenset(
 """What spreadsheets call the rows and columns that they add."""
 ONE_WAY, ROUND_TRIP = 1, 2
 _DELAYS = frozenset(("latency", "latencies", "latenz", "latence", "latencia", "latenza", "delay", "delays"))
-MOST_TITLES = 10
 
 
 def opened(path: Path) -> Source:
@@ -54,13 +51,6 @@ def opened(path: Path) -> Source:
     return source
 
 
-class Row(NamedTuple):
-    """A line of a table: its number in the file, and its cells without white space around them."""
-
-    line: int
-    cells: list[str]
-
-
 class Table:
     """A file of measurements with what is the same for all of it.
 
@@ -74,8 +64,11 @@ class Table:
     def __init__(self, path: Path, text: str, is_header: Callable[[Sequence[str]], bool]) -> None:
         """``is_header``: of a row's cells; where no row of the first is one, the first is taken for it."""
         self.path = path
-        rows, self._separator = _rows(path, text)
-        self.commas = self._separator == ","
+        sheet = Sheet(text)
+        separator = sheet.separator()
+        self.commas = separator == ","
+        rows = [row for row in sheet.rows(path, separator) if any(row.cells) or len(row.cells) == 1]
+        rows = [row for row in rows if any(row.cells) or len(rows[0].cells) == 1]  # "" in a single column: a loss
         at = next((place for place, row in enumerate(rows[:MOST_TITLES]) if is_header(row.cells)), 0)
         while at + 1 < len(rows) and _is_title(rows[at], rows[at + 1]) and is_header(rows[at + 1].cells):
             at += 1
@@ -185,31 +178,3 @@ def ways(name: str) -> int:
 def has_unit(name: str, cells: Sequence[str]) -> bool:
     """Whether a column's unit is known, by its name or by its cells."""
     return bool(unit_of(name)) or any(re.search(r"\d\s*[^\W\d_]+$", cell) for cell in cells)
-
-
-def _rows(path: Path, text: str) -> tuple[list[Row], str]:
-    """The lines that are not empty, and what separates their cells."""
-    lines = undrawn(text).split("\n")
-    skipped = 0
-    if first := re.fullmatch(r"\"?sep=(.)\"?;*,*", lines[0].strip(), re.IGNORECASE):  # as Excel has it
-        lines, skipped = lines[1:], 1
-    separator = first[1] if first else _separator(lines)
-    rows = []
-    try:
-        told = (f"{line}\n" if line.strip() and not line.startswith("```") else "\n" for line in lines)
-        reader = csv.reader(told, delimiter=separator, skipinitialspace=separator != "\t")
-        for cells in reader:
-            stripped = [cell.strip() for cell in cells]
-            if any(stripped) or len(stripped) == 1:  # a line with "" in it: of a single column, the value is missing
-                rows.append(Row(reader.line_num + skipped, stripped))
-    except csv.Error as error:
-        raise UsageError(f"{path} is no CSV: {error}") from None
-    return [row for row in rows if any(row.cells) or len(rows[0].cells) == 1], separator
-
-
-def _separator(lines: Sequence[str]) -> str:
-    """Tabs, semicolons or bars if most lines have them, else commas."""
-    seen = [re.sub(r'"[^"]*"', "", line) for line in lines[:100] if line.strip()]
-    counts = Counter({mark: sum(mark in line for line in seen) for mark in "\t;|"})
-    mark, count = counts.most_common(1)[0]
-    return mark if count * 2 > len(seen) else ","

@@ -12,10 +12,11 @@ from itertools import groupby
 from pathlib import Path
 
 from ..errors import UsageError, unknown_name
+from ..history.readers.cells import Row
 from .latency import Empirical, Trace
 from .pings import Ping, read_pings, what_is_missing
 from .quantities import UNITS, seconds_of, spread, step_of, unit_of, words
-from .tables import ONE_WAY, ROUND_TRIP, Row, Table, is_lost, is_total, opened, says_lost, ways
+from .tables import ONE_WAY, ROUND_TRIP, Table, is_lost, is_total, opened, says_lost, ways
 
 ORDERS: dict[str, str] = {
     "time": "as it was measured, from the beginning of the load",

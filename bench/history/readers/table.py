@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import csv
-import io
 import re
 from collections.abc import Callable, Iterator
 from functools import cache
@@ -12,14 +10,13 @@ from typing import Any, Final
 import msgspec
 
 from . import names
+from .cells import Sheet
 from .decimals import marks_of, with_point
-from .drawn import undrawn
 from .jsonl import frozen
 from .recording import numeric
 from .text import Source
 from .types import NOTHING
 
-_SEPARATORS: Final = ("\t", ";", ",", "|")
 _NUMBER: Final = re.compile(r"-?(?:0|[1-9]\d{0,17})")
 _BROKEN: Final = re.compile(r"#(?:DIV/0!|NAME\?|NULL!|NUM!|REF!|VALUE!|N/A)")
 _NOTHING: Final = NOTHING | {"", "n/a", "N/A", "NA", "none", "NIL", "NaN", "nan"}
@@ -27,25 +24,21 @@ _COMMAS: Final = "commas in its times are taken as decimal commas; if they separ
 _UNCUT: Final = "write decimals with a point, or ';' between the cells"
 _WHOLE: Final = re.compile(r"\d+|.*\d:\d\d:\d\d")
 _FRACTION: Final = re.compile(r"\d+(?:Z|[+-]\d\d:?\d\d)?")
-_SOUGHT = 20
-"""Lines among which the header is."""
 
 
 def is_table(head: str) -> bool:
     """Whether text that begins so is a table of operations or events."""
-    return _header(undrawn(head)) is not None
+    return _header(Sheet(head)) is not None
 
 
 def lacking(head: str) -> tuple[int, str] | None:
     """What a table of operations would need beside the columns that it has, and their line; None if it is no table."""
-    for number, line in enumerate(io.StringIO(undrawn(head)), 1):
-        for separator in _SEPARATORS if number <= _SOUGHT else ():
-            cells = [each.strip() for each in line.split(separator)]
-            roles = {names.role(each)[0] for each in cells} - {None}
-            if len(cells) < 3 or len(roles) < 3 or len(roles) * 2 < len(cells):
-                continue
-            what = "what was done (op)" if "function" not in roles else "when it began and ended (start_ms, end_ms)"
-            return number, f"this is a table, and no column says {what}: {', '.join(map(repr, cells))}"
+    for number, cells, _ in Sheet(head).headers():
+        roles = {names.role(each)[0] for each in cells} - {None}
+        if len(cells) < 3 or len(roles) < 3 or len(roles) * 2 < len(cells):
+            continue
+        what = "what was done (op)" if "function" not in roles else "when it began and ended (start_ms, end_ms)"
+        return number, f"this is a table, and no column says {what}: {', '.join(map(repr, cells))}"
     return None
 
 
@@ -55,7 +48,7 @@ def rows(source: Source) -> tuple[list[str], Iterator[tuple[int, dict[str, Any]]
     Raises:
         UsageError: there is no header that names what was done and when.
     """
-    text = undrawn(source.text)
+    text = Sheet(source.text)
     found = _header(text)
     if found is None:
         source.refuse(1, "no header names the columns: client,op,key,value,start_ms,end_ms,status for example")
@@ -97,19 +90,11 @@ def _joined(cells: list[str], header: list[str], timed: set[str]) -> list[str] |
 
 
 def _rows(
-    source: Source, text: str, above: int, header: list[str], separator: str
+    source: Source, text: Sheet, above: int, header: list[str], separator: str
 ) -> Iterator[tuple[int, dict[str, str]]]:
-    reader = csv.reader(io.StringIO(text), delimiter=separator, skipinitialspace=True)
-    line, timed = 1, _timed(header)
+    timed = _timed(header)
     cut: bool | None = None  # by decimal commas; in all rows or none, else a comma in a value might pass for one
-    while True:
-        try:
-            cells = next(reader, None)
-        except csv.Error as error:
-            source.refuse(line, f"this is no row of a table: {error}")
-        if cells is None:
-            return
-        number, line = line, reader.line_num + 1
+    for number, cells in text.rows(source.path, separator):
         if number <= above or not any(each.strip() for each in cells):
             continue
         if cells[0].startswith(("#", "```")) and not _BROKEN.fullmatch(cells[0].strip()):
@@ -138,24 +123,14 @@ def _rows(
         yield number, named
 
 
-def _header(text: str) -> tuple[int, list[str], str] | None:
+def _header(text: Sheet) -> tuple[int, list[str], str] | None:
     """(line, names, separator) of the first line that names a function and a time, or the type of events."""
-    for number, line in enumerate(io.StringIO(text), 1):
-        if number > _SOUGHT:
-            break
-        for separator in _SEPARATORS:
-            try:
-                cells = next(csv.reader([line], delimiter=separator, skipinitialspace=True), [])
-            except csv.Error:
-                continue
-            cells = [each.strip().lstrip("#").strip() for each in cells]
-            while cells and not cells[-1]:
-                cells.pop()
-            roles = {names.role(each)[0] for each in cells}
-            if {"function", "type"} & roles and (
-                {"start"} <= roles or {"type", "process"} <= roles or {"time", "duration"} <= roles
-            ):
-                return number, cells, separator
+    for number, cells, separator in text.headers():
+        roles = {names.role(each)[0] for each in cells}
+        if {"function", "type"} & roles and (
+            {"start"} <= roles or {"type", "process"} <= roles or {"time", "duration"} <= roles
+        ):
+            return number, cells, separator
     return None
 
 
