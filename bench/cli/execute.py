@@ -12,7 +12,9 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ..errors import EXIT_USAGE, HarnessError, worst_exit
+from ..network import mtr
 from ..network.measured import is_file, places_in
+from ..network.tables import opened
 from ..network.telling import told
 from ..run import real_system, run_trial
 from ..runtime.calibration import keep as keep_floor
@@ -70,7 +72,11 @@ def doubts(trial: Trial) -> Iterator[str]:
 def _places(options: RunOptions) -> Iterator[str]:
     """Files of latencies that know more than one latency can say."""
     for name, text in (("--latency", options.latency), ("--client-latency", options.client_latency)):
-        if text is not None and is_file(text) and (mixed := places_in(Path(text))):
+        if text is None or not is_file(text):
+            continue
+        if hops := mtr.last_hops(opened(Path(text))):
+            yield f"{name}: {mtr.told(hops)}"
+        elif mixed := places_in(Path(text)):
             yield f"{name}: {mixed}; --network takes a table from,to,rtt_ms and gives each pair its own"
 
 

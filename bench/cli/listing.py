@@ -36,6 +36,7 @@ LATENCIES: tuple[Row, ...] = (
 
 MEASURED: tuple[Row, ...] = (
     ("ping.txt", "What ping or fping printed; with the times of ping -D, it is replayed in order."),
+    ("mtr.txt", "A report of mtr, as text, CSV or JSON: the round trips and the loss of its last hop."),
     ("trace.csv", "A table with a column rtt_ms (halved) or latency_ms (one way), and time to replay it in order."),
 )
 REGIONS: tuple[Row, ...] = (

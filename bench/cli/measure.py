@@ -204,4 +204,6 @@ def _write(found: Mapping[str, Found], told: Mapping[tuple[str, str], float], fo
         click.echo(f"  bench tune tune_election --for etcd{where} stall_s={stalls}")
     slowest = max((length for each in found.values() for _, length in each.syncs), default=0.0)
     if slowest > files.longest_stall(found):
-        click.echo(f"a sync outlasted every stall: for a leader that waits for its disk, stall={slowest * 1e3:.1f}ms")
+        worst = next(name for name, each in found.items() if any(length == slowest for _, length in each.syncs))
+        syncs = folder / f"syncs-{files.file_name(worst)}.csv"
+        click.echo(f"a sync outlasted every stall: for a leader that waits for its disk, stall={syncs}")

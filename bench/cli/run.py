@@ -84,7 +84,7 @@ DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [defa
     NETWORK,
     "--latency",
     metavar="LATENCY",
-    help='One way: 2ms, "lognormal(2ms, 0.5)", or a file: what ping printed, a table ...  [default: 0]',
+    help='One way: 2ms, "lognormal(2ms, 0.5)", or a file: what ping or mtr printed, a table ...  [default: 0]',
 )
 @option(
     NETWORK, "--client-latency", metavar="LATENCY", help="Between clients and servers.  [default: as between servers]"

@@ -19,6 +19,8 @@ come with quorumbench, one-way delays are lognormal around half the round trip, 
 Latencies (``--latency FILE``, ``--client-latency FILE``) are the output of ``ping`` (Linux, macOS, Windows) or
 ``fping``, or a table with a column of round trips, which are halved (``rtt_ms``, ``ping (ms)``), or of one-way delays
 (``latency_ms``, ``delay_ms``). Pings without an answer, and empty cells, -1 or ``timeout`` in a table, are a loss.
+Of a report of ``mtr`` (text, ``--csv`` or ``--json``) the last hop counts: its loss, and delays that are fitted to its
+best, average and worst round trip and their deviation.
 
 Where each ping of one host has its time (``ping -D``, ``fping -D``, a column ``time``), the trace is replayed in its
 order: a message takes what was measured when it is sent, counted from the beginning of the load, on every link alike.
@@ -37,12 +39,13 @@ from pathlib import Path
 
 from ..errors import UsageError
 from .latency import Empirical
+from .mtr import last_hops
 from .pings import read_pings
 from .presets import NETWORKS, SIGMA, network
 from .quantities import unit_of, words
 from .spec import Network, Regions
-from .tables import ONE_WAY, Table, has_unit, is_lost, is_total, opened, ways
-from .traces import TIMES, quantiles, read_trace
+from .tables import ONE_WAY, TIMES, Table, has_unit, is_lost, is_total, opened, ways
+from .traces import quantiles, read_trace
 
 __all__ = ["is_csv", "is_file", "network_of", "places_in", "quantiles", "read_latency", "read_network"]
 
@@ -80,7 +83,7 @@ def read_latency(path: Path, order: str = "time") -> Empirical:
     """The latency of a file of measurements, with its loss and, if it has times, its trace; see the module.
 
     Args:
-        path: what ``ping`` or ``fping`` printed, or a table.
+        path: what ``ping``, ``fping`` or ``mtr`` printed, or a table.
         order: how a trace is used: ``time``, ``shifted`` or ``random``.
 
     Raises:
@@ -95,7 +98,10 @@ def read_network(path: Path) -> Network:
     Raises:
         UsageError: with the line that is wrong, or the pair that is missing.
     """
-    text = opened(path).text
+    source = opened(path)
+    if last_hops(source):
+        raise UsageError(f"{path} is a report of mtr: --latency takes it; --network takes {_FORM}")
+    text = source.text
     if text.lstrip().startswith(("{", "[{")):
         raise UsageError(f"{path} is JSON: --network takes {_FORM}")
     table = Table(path, text, _is_header)
@@ -135,7 +141,7 @@ def places_in(path: Path) -> str:
 def times_one_link(path: Path) -> bool:
     """Whether a file has round trips one after the other, of pings or with their times, and none between regions."""
     source = opened(path)
-    if read_pings(line for _, line in source.lines((), damaged=True)) is not None:
+    if last_hops(source) or read_pings(line for _, line in source.lines((), damaged=True)) is not None:
         return True
     table = Table(path, source.text, _is_header)
     names = table.header.cells

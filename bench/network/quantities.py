@@ -96,13 +96,16 @@ def seconds_of(cells: Sequence[str], name: str = "") -> list[float] | None:
     Raises:
         UsageError: the order of day and month matters and is not clear.
     """
-    numbers = _numbers_of(cells, name)
-    if numbers is None:
-        numbers = _dates_of(cells)
+    numbers = clock_of(cells, name)
     if numbers is None or min(numbers) == max(numbers):
         return None
     first = min(numbers)
     return [number - first for number in numbers]
+
+
+def clock_of(cells: Sequence[str], name: str = "") -> list[float] | None:
+    """As :func:`seconds_of`, but numbers keep their origin, and times that are all equal are returned too."""
+    return _numbers_of(cells, name) or _dates_of(cells)
 
 
 def _numbers_of(cells: Sequence[str], name: str) -> list[float] | None:

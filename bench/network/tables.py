@@ -14,7 +14,7 @@ from ..errors import UsageError
 from ..history.readers import names
 from ..history.readers.cells import MOST_TITLES, Row, Sheet
 from ..history.readers.text import Source
-from .quantities import LOST, UNITS, Numbers, unit_of, words
+from .quantities import LOST, UNITS, Numbers, clock_of, seconds_of, unit_of, words
 
 LONGEST_S = 3600
 TOTALS = frozenset(
@@ -26,6 +26,14 @@ TOTALS = frozenset(
     )
 )  # fmt: skip
 """What spreadsheets call the rows and columns that they add."""
+TIMES = frozenset(
+    (
+        "time", "timestamp", "when", "date", "datetime", "ts", "t", "epoch", "second", "seconds", "sec", "s", "minute",
+        "elapsed", "clock", "at", "zeit", "datum", "uhrzeit", "zeitstempel", "heure", "fecha", "hora", "data", "ora",
+    )
+)  # fmt: skip
+"""What people call a column of times."""
+HOSTS = frozenset(("host", "hostname", "target", "ip", "address", "addr", "server", "destination", "dest", "dst"))
 ONE_WAY, ROUND_TRIP = 1, 2
 _DELAYS = frozenset(("latency", "latencies", "latenz", "latence", "latencia", "latenza", "delay", "delays"))
 
@@ -104,15 +112,64 @@ class Table:
         """
         width = len(self.header.cells)
         cells = row.cells[:width] + [cell for cell in row.cells[width:] if cell]
-        if self.commas and len(cells) > width and all(re.fullmatch(r"\d+\D*", cell) for cell in cells[width:]):
+        if self.commas and len(cells) > width and all(re.fullmatch(r"\d[\d.]*\D*", cell) for cell in cells[width:]):
             if width == 1 and len(cells) == 2:
-                return Row(row.line, [".".join(cells)])
+                return Row(row.line, [",".join(cells)])
             self.refuse(
                 row.line,
                 f"there are {len(cells)} cells under a header of {width}: are decimals written with commas? "
-                f"Write 80.5, or ';' between the cells",
+                f"Write 80.5 and 1250, or ';' between the cells",
             )
         return Row(row.line, cells)
+
+    def column(self, place: int) -> list[str]:
+        """The cells of a column; an empty one where a row is too short."""
+        return [cells[place] if place < len(cells) else "" for _, cells in self.rows]
+
+    def ascending(self, place: int) -> bool:
+        """Whether a column goes up all the way, as times do."""
+        times = seconds_of([cells[place] for _, cells in self.rows if len(cells) > place] or [""])
+        return times is not None and len(times) > 2 and times == sorted(set(times))
+
+    def times(self, place: int | None, named: Sequence[int], advice: str) -> list[float] | None:
+        """When each row was measured, in seconds on the table's own clock; None if no column says it.
+
+        Args:
+            place: the column of the measurements.
+            named: the columns whose names say that they hold times. Without any, one that looks like it is taken.
+            advice: what to do about a cell that is no time.
+
+        Raises:
+            UsageError: one of many times is none, as in a total.
+        """
+        names = self.header.cells
+        others = [other for other in range(len(names)) if other != place]
+        at = named or [other for other in others if all(re.search(r"\d:\d\d", cell) for cell in self.column(other))]
+        if not at or not self.rows:
+            return None
+        for columns in ([at[:2]] if len(at) > 1 else []) + [[each] for each in at]:  # a date and a time, or one of them
+            cells = [" ".join(row) for row in zip(*map(self.column, columns), strict=True)]
+            if len(columns) > 1 and not any(":" in cell for cell in cells):
+                continue  # two numbers, such as 1 and 250, are not one time
+            found = clock_of(cells, names[columns[0]] if len(columns) == 1 else "")
+            if found is not None and (len(found) == 1 or min(found) < max(found)):
+                return found
+            times = [bool(re.match(r"\d", cell)) for cell in cells]
+            if sum(times) > max(1, len(times) // 2) and not all(times):
+                odd = times.index(False)
+                self.refuse(self.rows[odd].line, f"{cells[odd]!r} is no time, as the others are: {advice}")
+        return None
+
+    def refuse_sum(self, values: Sequence[int | None]) -> None:
+        """Refuse a last line that is the sum of the others, though nothing says so; ``values`` are in ns."""
+        above = [value for value in values[:-1] if value]
+        telling = len(above) > 7 or any(value % UNITS["ms"] for value in above)  # 1, 2, 3 and 6 ms may be four pings
+        if len(above) > 2 and telling and values[-1] and abs(sum(above) - values[-1]) <= 1:
+            self.refuse_total(self.rows[-1], "the sum of the lines above")
+
+    def refuse_total(self, row: Row, what: str) -> NoReturn:
+        """Refuse the file for a row that a spreadsheet added."""
+        self.refuse(row.line, f"{what} is no measurement, but a total as spreadsheets add it: leave the line out")
 
     def numbers(self, cells: Sequence[str]) -> Numbers:
         """A reader for these cells."""

@@ -67,7 +67,8 @@ def _measured(name: str, latency: Latency | None) -> Iterator[str]:
             down = sum(until - begin for begin, until in trace.outages)
             how += f" with {_short(down)} of outages"
     lost = f"; {_share(1 - (1 - loss) ** 2)} of round trips are lost, {_share(loss)} of messages" if loss else ""
-    yield f"{name}: {len(latency.samples)} delays, one way {_range(latency.samples)}, {how}{lost}"
+    middle = _short(round(statistics.median(latency.samples)))
+    yield f"{name}: {len(latency.samples)} delays, one way {_range(latency.samples)} (median {middle}), {how}{lost}"
 
 
 def _unlikely(between: Sequence[int]) -> str:

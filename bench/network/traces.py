@@ -12,11 +12,11 @@ from itertools import groupby
 from pathlib import Path
 
 from ..errors import UsageError, unknown_name
-from ..history.readers.cells import Row
 from .latency import Empirical, Trace
+from .mtr import last_hops, pings_of
 from .pings import Ping, read_pings, what_is_missing
-from .quantities import UNITS, seconds_of, spread, step_of, unit_of, words
-from .tables import ONE_WAY, ROUND_TRIP, Table, is_lost, is_total, opened, says_lost, ways
+from .quantities import UNITS, spread, step_of, unit_of, words
+from .tables import HOSTS, ONE_WAY, ROUND_TRIP, TIMES, Table, is_lost, is_total, opened, says_lost, ways
 
 ORDERS: dict[str, str] = {
     "time": "as it was measured, from the beginning of the load",
@@ -29,16 +29,8 @@ LONGEST_TRACE = 100_000
 """Samples that are replayed, at most: more than a day of one a second."""
 BY_CHANCE = 0.05
 """Expected number of runs of lost pings from which they are put down to chance."""
-TIMES = frozenset(
-    (
-        "time", "timestamp", "when", "date", "datetime", "ts", "t", "epoch", "second", "seconds", "sec", "s", "minute",
-        "elapsed", "clock", "at", "zeit", "datum", "uhrzeit", "zeitstempel", "heure", "fecha", "hora", "data", "ora",
-    )
-)  # fmt: skip
-"""What people call a column of times."""
 _MINUS_ONE = re.compile(r"-1(?:[.,]0+)?")
 """What scripts write where no answer came."""
-_HOSTS = frozenset(("host", "hostname", "target", "ip", "address", "addr", "server", "destination", "dest", "dst"))
 
 
 def read_trace(path: Path, order: str = "time") -> Empirical:
@@ -46,6 +38,9 @@ def read_trace(path: Path, order: str = "time") -> Empirical:
     if order not in ORDERS:
         raise unknown_name("order of a trace", order, ORDERS)
     source = opened(path)
+    if hops := last_hops(source):
+        probes, lost = pings_of(hops)
+        return Empirical(quantiles([_one_way(each.rtt or 0.0) for each in probes], MOST_SAMPLES), _each_way(lost))
     pings = read_pings(line for _, line in source.lines((), damaged=True))
     if missing := what_is_missing(source.lines((), damaged=True), pings is not None):
         raise UsageError("{}, line {}: {}".format(path, *missing))
@@ -150,9 +145,9 @@ def _column(path: Path, text: str, order: str) -> list[Ping]:
         for line, cells in table.rows
     ]
     times: Sequence[float | None] = (order != "random" and _times(table, place)) or [None] * len(delays)
-    host = next((at for at, name in enumerate(names) if at != place and set(words(name)) & _HOSTS), None)
+    host = next((at for at, name in enumerate(names) if at != place and set(words(name)) & HOSTS), None)
     hosts = [cells[host] if host is not None and host < len(cells) else "" for _, cells in table.rows]
-    _refuse_sum(table, delays)
+    table.refuse_sum(delays)
     return [
         Ping(time, None if delay is None else delay * (2 if way == ONE_WAY else 1) / 1e9, name)
         for time, delay, name in zip(times, delays, hosts, strict=True)
@@ -169,7 +164,7 @@ def _latencies(table: Table) -> int:
         if local := next((name for name in names if {"stall", "sync"} & set(words(name))), None):
             table.refuse(table.header.line, f"{local} is measured within one machine, and is no delay of a network")
         short = [place for place, name in enumerate(names) if 0 < unit_of(name) < UNITS["s"]]
-        if len(short) == 1 and not _ascending(table, short[0]):
+        if len(short) == 1 and not table.ascending(short[0]):
             return short[0]
     if not found and re.match(r"[\d.,]+\s*\w*$", names[0]):
         table.refuse(table.header.line, "there is no header: write above the numbers rtt_ms, or latency_ms for one way")
@@ -182,60 +177,16 @@ def _latencies(table: Table) -> int:
     return found[0]
 
 
-def _ascending(table: Table, place: int) -> bool:
-    """Whether a column goes up all the way, as times do."""
-    times = seconds_of([cells[place] for _, cells in table.rows if len(cells) > place] or [""])
-    return times is not None and len(times) > 2 and times == sorted(set(times))
-
-
 def _times(table: Table, place: int) -> list[float] | None:
-    """When each row was measured, in seconds from the first; None if no column says it.
-
-    Raises:
-        UsageError: one of many times is none, as in a total.
-    """
-    names = table.header.cells
-    at = [other for other, name in enumerate(names) if other != place and set(words(name)) & TIMES]
-    if not at:
-        others = [other for other in range(len(names)) if other != place]
-        at = [other for other in others if all(re.search(r"\d:\d\d", cell) for cell in _cells(table, other))]
-    if not at or not table.rows:
-        return None
-    for columns in ([at[:2]] if len(at) > 1 else []) + [[each] for each in at]:  # a date and a time, or one of them
-        cells = [" ".join(row) for row in zip(*(_cells(table, each) for each in columns), strict=True)]
-        name = names[columns[0]] if len(columns) == 1 else ""
-        found = seconds_of(cells, name)
-        if found is not None:
-            return found
-        times = [bool(re.match(r"\d", cell)) for cell in cells]
-        if sum(times) > max(1, len(times) // 2) and not all(times):
-            odd = times.index(False)
-            table.refuse(
-                table.rows[odd].line,
-                f"{cells[odd]!r} is no time, as the others are: leave the line out if it is a total, or mend it; "
-                f"--trace-order random does without times",
-            )
-    return None
-
-
-def _cells(table: Table, place: int) -> list[str]:
-    return [cells[place] if place < len(cells) else "" for _, cells in table.rows]
+    """When each row was measured, in seconds from the first; None if no column says it."""
+    at = [other for other, name in enumerate(table.header.cells) if other != place and set(words(name)) & TIMES]
+    advice = "leave the line out if it is a total, or mend it; --trace-order random does without times"
+    times = table.times(place, at, advice)
+    first = min(times or [0.0])
+    return None if times is None or first == max(times) else [time - first for time in times]
 
 
 def _refuse_totals(table: Table, place: int) -> None:
     for row in table.rows:
         if label := is_total(row.cells[:place] + row.cells[place + 1 :]):
-            _refuse_total(table, row, label)
-
-
-def _refuse_sum(table: Table, delays: Sequence[int | None]) -> None:
-    """A last line that is the sum of the others, though nothing says so."""
-    above = [delay for delay in delays[:-1] if delay]
-    telling = len(above) > 7 or any(delay % UNITS["ms"] for delay in above)  # 1, 2, 3 and 6 ms may be four pings
-    if len(above) > 2 and telling and delays[-1] and abs(sum(above) - delays[-1]) <= 1:
-        _refuse_total(table, table.rows[-1], "")
-
-
-def _refuse_total(table: Table, row: Row, label: str) -> None:
-    what = f"{label!r} is" if label else "the sum of the lines above is"
-    table.refuse(row.line, f"{what} no measurement, but a total as spreadsheets add it: leave the line out")
+            table.refuse_total(row, repr(label))

@@ -13,6 +13,8 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from ..durations import FromFile
+from ..durations.settings import echo, given
 from ..errors import (
     EXIT_HARNESS,
     EXIT_THRESHOLD,
@@ -91,6 +93,7 @@ class Sweep:
         enough: the most simulated trials that a cell has a use for, called like ``where``; None: as many as asked for.
         renamed: former options of the script's command line -> the axis or option that does the same.
         named: axes whose values are names, of which the grid has all there are: another is refused before any work.
+        files: axes that take a file of measured pauses, stalls, syncs or job lengths, and how.
     """
 
     name: str
@@ -116,6 +119,7 @@ class Sweep:
     enough: Callable[..., int | None] | None = None
     renamed: Mapping[str, str] = field(default_factory=dict)
     named: Sequence[str] = ()
+    files: Mapping[str, FromFile] = field(default_factory=dict)
 
     @property
     def runs(self) -> str:
@@ -135,7 +139,7 @@ class Sweep:
         for function in (self.measure, self.compute):
             if function is not None and function.__qualname__ != function.__name__:
                 raise UsageError(f"{function.__qualname__} must be at the top of its script, for workers to find it")
-        for name in self.named:
+        for name in (*self.named, *self.files):
             if name not in self.grid:
                 raise unknown_name("axis", name, self.grid)
         self._check_metrics()
@@ -162,7 +166,8 @@ class Sweep:
             UsageError: an override or a cell cannot be.
         """
         self.check()
-        own, grid = resolve(self.grid), override(self.grid, overrides)
+        measured = given(overrides, self.files, self.grid)
+        own, grid = resolve(self.grid), override(self.grid, measured.overrides) | measured.files
         check_names(grid, {name: own[name] for name in self.named})
         cells = expand(grid, self._build, self.where, self.enough, self.parts, own)
         if self.saturation is not None:
@@ -344,6 +349,7 @@ def dry_run(sweep: Sweep, options: Options) -> None:
 def execute(sweep: Sweep, options: Options, script: str = "") -> int:
     """Run, report, and print the answer; the exit code of DESIGN.md, 130 after Ctrl-C."""
     try:
+        echo(options.overrides, sweep.files, sweep.grid)
         if options.dry_run:
             dry_run(sweep, options)
             return EXIT_VALID

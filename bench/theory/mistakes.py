@@ -70,14 +70,20 @@ class Link:
 
 @dataclass(frozen=True)
 class Pauses:
-    """How a node stands still: ``a_day`` times, for a lognormal time of that median and sigma (of its logarithm)."""
+    """How a node stands still: ``a_day`` times, for a lognormal time of that median and sigma (of its logarithm).
+
+    If there are ``measured`` lengths, in seconds, each pause is one of them instead.
+    """
 
     a_day: float = 4.0
     median_s: float = 0.2
     sigma: float = 1.0
+    measured: tuple[float, ...] = ()
 
     def tail(self, x: float) -> float:
         """Probability that a pause lasts longer than ``x`` seconds."""
+        if self.measured:
+            return sum(length > x for length in self.measured) / len(self.measured)
         return _tail(x, self.median_s, self.sigma)
 
 
@@ -151,7 +157,11 @@ def _stops(pauses: Pauses, length: int, rng: np.random.Generator) -> list[tuple[
     """(begin, end) of each stop, in order; those that overlap are one."""
     count = rng.poisson(pauses.a_day * length / SECOND / DAY_S)
     begins = np.sort(rng.integers(0, length, count))
-    lasts = (rng.lognormal(log(pauses.median_s), pauses.sigma, count) * SECOND).astype(np.int64)
+    if pauses.measured:
+        lasts_s = rng.choice(pauses.measured, count)
+    else:
+        lasts_s = rng.lognormal(log(pauses.median_s), pauses.sigma, count)
+    lasts = (lasts_s * SECOND).astype(np.int64)
     found: list[tuple[int, int]] = []
     for begin, last in zip(begins.tolist(), lasts.tolist(), strict=True):
         if found and begin <= found[-1][1]:

@@ -19,7 +19,7 @@ from ..units import plural
 from . import advice, granted, search, stability, steps
 from .accepts import to_paste
 from .asking import TuneOptions as TuneOptions
-from .asking import begun, unused
+from .asking import begun, echo_files, unused
 from .asking import check as check
 from .asking import resolve as resolve
 from .estimate import told, warned
@@ -228,6 +228,7 @@ def execute(study: Study, options: TuneOptions, script: str = "") -> int:
     from .page import render
 
     stop_on_sigterm()
+    echo_files(study, options)
     if options.dry_run:
         dry_run(study, options)
         return EXIT_VALID

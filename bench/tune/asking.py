@@ -7,20 +7,21 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
+from ..durations import Durations, FromFile
+from ..durations.settings import echo, given
 from ..errors import UsageError, unknown_name
 from ..network.chosen import EVEN
-from ..network.measured import is_file
 from ..report.results.grid import override
-from ..runtime.measure.files import longest_of, of_one_machine, stalls_of
-from ..stats.rare import Lengths
+from ..runtime.measure.files import of_one_machine
+from ..stats.rare import KEPT, Lengths
 from .accepts import study_for
 from .outcome import FILE, StudyResult
 from .starts import starts
 from .study import Sampler, Study
 from .wish import wished
 
-STALLS = ("stall_s", "stall")
-"""Settings that take a table of stalls."""
+STALL = "stall_s"
+"""The setting that takes a file of stalls in every study that has it."""
 CURRENT = "current="
 """Begins what a system is set to now, among the settings of a study."""
 
@@ -67,10 +68,12 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     Raises:
         UsageError: a value cannot be, or differs from that with which the folder began.
     """
-    options = replace(options, settings=[_whole(text, study) for text in options.settings])
+    measured = given(options.settings, _files(study), study.settings)
+    options = replace(options, settings=[_whole(text, study) for text in measured.overrides])
     before = begun(study, options)
     current = next((text.partition("=")[2] for text in options.settings if text.startswith(CURRENT)), "")
     settings = _settings(study, [text for text in options.settings if not text.startswith(CURRENT)])
+    settings |= {name: names[-1] for name, names in measured.files.items()}
     if before is not None:
         if (options.system or before.system, current or before.current) != (before.system, before.current):
             raise UsageError(f"{options.out} began for another system or setting: give another folder with --out")
@@ -79,10 +82,10 @@ def resolve(study: Study, options: TuneOptions) -> Study:
         study = study_for(study, options.system, current)
     changed: dict[str, Any] = {"settings": settings}
     for name in ("candidates", "confirm", "sampler", "seed"):
-        given = getattr(options, name)
-        if given is None:
-            given = getattr(before, name) if before is not None else getattr(study, name)
-        changed[name] = given
+        value = getattr(options, name)
+        if value is None:
+            value = getattr(before, name) if before is not None else getattr(study, name)
+        changed[name] = value
     changed["looks"] = _looks(study, options, before)
     if before is not None:
         told = {name: _as(value, study.settings.get(name)) for name, value in before.settings.items()}
@@ -95,7 +98,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
                 raise UsageError(
                     f"{options.out} began with {name} {getattr(before, name)}: give another folder with --out"
                 )
-    found = _wished(replace(study, **changed), options, before)
+    found = _wished(replace(study, **changed), options, before, measured.read.get(STALL))
     found.validate()
     if options.jobs is not None and options.jobs < 1:
         raise UsageError(f"jobs {options.jobs} is out of range: at least 1")
@@ -106,15 +109,33 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     return found
 
 
-def _wished(study: Study, options: TuneOptions, before: StudyResult | None) -> Study:
+def _files(study: Study) -> dict[str, FromFile]:
+    return ({STALL: FromFile("stall", "longest")} if STALL in study.settings else {}) | dict(study.files)
+
+
+def echo_files(study: Study, options: TuneOptions) -> None:
+    """Print what was read from the files among the settings."""
+    for text in options.settings:
+        if text.startswith("network="):
+            _check_setting(study, text)
+    echo(options.settings, _files(study), study.settings)
+
+
+def _lengths(stalls: Durations | None) -> Lengths | None:
+    """What rates are estimated from. Without the time of observation there is no rate, and only the longest counts."""
+    if stalls is None or stalls.observed_s is None:
+        return None
+    longest = tuple(filter(None, stalls.top(KEPT)))  # a tail cannot begin at zero
+    return Lengths(longest=longest, count=stalls.count, observed_s=stalls.observed_s)
+
+
+def _wished(study: Study, options: TuneOptions, before: StudyResult | None, stalls: Durations | None) -> Study:
     """With what counts for the user, and the stalls that were measured."""
     if before is not None:
         if options.want is not None and options.want != before.want:
             raise UsageError(f"{options.out} began with --want {before.want!r}: give another folder with --out")
         return wished(study, before.want, before.stalls)
-    files = [value for name, _, value in (text.partition("=") for text in options.settings) if name in STALLS]
-    stalls = Lengths.of(*stalls_of(Path(files[-1]))) if files and is_file(files[-1]) else None
-    return wished(study, options.want or "", stalls)
+    return wished(study, options.want or "", _lengths(stalls))
 
 
 def _looks(study: Study, options: TuneOptions, before: StudyResult | None) -> Sequence[int]:
@@ -143,7 +164,6 @@ def begun(study: Study, options: TuneOptions) -> StudyResult | None:
 def _settings(study: Study, overrides: Sequence[str]) -> dict[str, Any]:
     for text in overrides:
         _check_setting(study, text)
-    overrides = [_measured(text) for text in overrides]
     changed = override({name: [value] for name, value in study.settings.items()}, overrides)
     for name, values in changed.items():
         if len(values) != 1:
@@ -178,12 +198,6 @@ def _whole(text: str, study: Study) -> str:
     name, equals, value = text.partition("=")
     unnamed = name not in study.settings and f"{name}_s" in study.settings and any(map(str.isalpha, value))
     return f"{name}_s={value}" if equals and unnamed else text
-
-
-def _measured(text: str) -> str:
-    """``stall_s=FILE`` with the longest stall of a file that ``bench measure`` wrote in its place."""
-    name, _, value = text.partition("=")
-    return f"{name}={longest_of(Path(value)):.4g}s" if name in STALLS and is_file(value) else text
 
 
 def _as(value: Any, like: Any) -> Any:

@@ -163,7 +163,7 @@ def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Fi
     """What the next weaker bound would save."""
     rate = study.rates.get(bound.key)
     if rate is not None and rate.rides_out is not None and study.stalls is not None and study.stalls.assumed:
-        return "What a weaker wish would save hangs on shorter stalls: give their table (stall=FILE, of bench measure)."
+        return "What a weaker wish would save hangs on shorter stalls: give stall=FILE with times, or FILE@24h."
     looser, objective = loosened(study, bound), study.objectives[0]
     next_one = weaker(bound).text
     sign = -1 if objective.maximise else 1

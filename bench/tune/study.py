@@ -17,6 +17,7 @@ from ..sweep.worker import ENTRY, THEN
 from ..trial import Result, Trial
 
 if TYPE_CHECKING:
+    from ..durations import FromFile
     from ..stats.rare import Lengths
     from ..trial.record import RunRecord
     from .accepts import Accepts
@@ -200,6 +201,7 @@ class Study:
         stalls: that were measured.
         cannot: a setting that users look for, such as ``network`` -> why the study has none, as a sentence.
         of_even_network: settings that count only while the setting ``network`` is ``even``.
+        files: settings that take a file of measured durations, and how. ``stall_s`` always takes the longest of one.
     """
 
     name: str
@@ -232,6 +234,7 @@ class Study:
     bounds: Sequence[Bound] = ()
     cannot: Mapping[str, str] = field(default_factory=dict)
     of_even_network: Sequence[str] = ()
+    files: Mapping[str, FromFile] = field(default_factory=dict)
 
     @property
     def runs(self) -> str:

@@ -9,6 +9,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from bench.durations import FromFile
 from bench.errors import UsageError
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.scripts import module_of
@@ -98,6 +99,7 @@ sweep = Sweep(
     name="etcd-stalls",
     question="Does the advised setting spare real etcd needless elections, and what does it cost after a crash?",
     grid={"setting": ["1000ms/100ms", "1020ms/20ms"], "network": ["ec2-2013:VA+OR+CA"], "stall_s": [0.9]},
+    files={"stall_s": FromFile("stall", "longest")},
     trial=trial,
     measure=measure,
     seeds=0,

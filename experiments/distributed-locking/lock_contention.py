@@ -10,6 +10,7 @@ from typing import Any
 
 import numpy as np
 
+from bench.durations import FromFile
 from bench.history import OK
 from bench.network import Lognormal, Network
 from bench.sweep import Conclusion, Sweep, SweepResult
@@ -80,6 +81,7 @@ sweep = Sweep(
     question="Do I need a lock, or does compare-and-set or a single writer do better?",
     grid={"way": list(WAYS), "clients": [1, 2, 4, 16], "work_s": [0.005]},
     named=("way",),
+    files={"work_s": FromFile("job", "mean")},
     trial=trial,
     measure=measure,
     seeds=3,

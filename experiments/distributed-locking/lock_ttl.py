@@ -4,17 +4,18 @@ A holder renews its lock and stands still now and then, as processes do: garbage
 full disk. If it stands still for longer than its lock lasts, another one gets the lock, and when the first goes on both
 believe that they have it. A longer time to live prevents that, and keeps the lock of a dead holder for longer.
 
-``pauses`` are your own: a distribution, or a file with the seconds of one pause a line.
+``pauses`` are your own: a distribution, or a file such as a GC log (``docs/measurements.md``). A file that says how
+long it covers also sets ``pauses_a_day``.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from pathlib import Path
 from random import Random
 
 import pandas as pd
 
+from bench.durations import FromFile, names_file, read_durations
 from bench.errors import UsageError
 from bench.faults.spec import AnyFault, Crash, Pause
 from bench.network import Constant, Network
@@ -43,16 +44,9 @@ RANGES = {
 
 def lengths(pauses: str, rng: Random) -> Callable[[], float]:
     """A function that draws the length of a pause in seconds."""
-    if Path(pauses).is_file():
-        try:
-            told = [float(line) for line in Path(pauses).read_text().split()]
-        except ValueError as error:
-            raise UsageError(f"{pauses}: one number of seconds a line, please ({error})") from None
-        if not told:
-            raise UsageError(f"{pauses} names no pause")
-        if wrong := [each for each in told if not 0 <= each <= 86400]:
-            raise UsageError(f"{pauses}: a pause of {wrong[0]:g} is out of range: 0 to 86400 seconds")
-        return lambda: rng.choice(told)
+    if names_file(pauses):
+        told = read_durations(pauses, "pause")
+        return lambda: told.quantile(rng.random())
     try:
         draw = sampler(parse_latency(pauses), rng)
     except UsageError as error:
@@ -119,7 +113,11 @@ def measured(
     draw = lengths(pauses, Random(f"{seed}/{pauses}"))
     stopped = held_up(ttl_s, renewal_s, holders, seed, draw).figures
     dead = held_up(ttl_s, renewal_s, holders, seed, None).figures
-    model = lost_in_a_pause([draw() for _ in range(DRAWN)], ttl_s, renewal_s)
+    if names_file(pauses):  # all of them: draws would miss the one long pause among a million
+        counts = read_durations(pauses, "pause").counts
+        model = lost_in_a_pause(list(counts), ttl_s, renewal_s, list(counts.values()))
+    else:
+        model = lost_in_a_pause([draw() for _ in range(DRAWN)], ttl_s, renewal_s)
     return {
         "lost": stopped["mutual-exclusion.together"] / holders,
         "model": model,
@@ -197,6 +195,7 @@ sweep = Sweep(
         "allowed_a_day": [0.1],
         "holders": [HOLDERS],
     },
+    files={"pauses": FromFile("pause", per_day="pauses_a_day")},
     where=possible,
     compute=measured,
     seeds=2,

@@ -1,14 +1,15 @@
 """Which session timeout survives my pauses and a failover of the service, and what does it cost when a holder dies?
 
 Each holder has a lock of its own. In one trial each pauses once, for an exponential time of mean ``pause_s``; in
-another each dies; in a third the service's leader dies, and its election timeout is 1 to 2 s.
+another each dies; in a third the service's leader dies, and its election timeout is 1 to 2 s. ``pause_s`` may also
+be a file of your own pauses, such as a GC log (``docs/measurements.md``).
 """
 
 from __future__ import annotations
 
-from math import log
 from random import Random
 
+from bench.durations import Drawn, FromFile
 from bench.errors import UsageError
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
@@ -24,10 +25,10 @@ START_S = 3.0
 """By then every holder has its lock."""
 
 
-def possible(session_s: float, pause_s: float, **_: object) -> bool:
+def possible(session_s: float, pause_s: float | str, **_: object) -> bool:
     """Whether a trial can have these times; asked before any work."""
     for name, value, least in (("session_s", session_s, 1.0), ("pause_s", pause_s, 0.01)):
-        if not least <= value <= 600:
+        if not isinstance(value, str) and not least <= value <= 600:
             raise UsageError(f"{name} {value:g} is out of range: {least:g} to 600 seconds")
     return True
 
@@ -42,12 +43,12 @@ def holding(service: str, session_s: float, faults: list[str], nodes: int, seed:
     return run_trial(scripted(service, calls, faults, START_S + 4 + 1.5 * session_s, params, nodes=nodes, seed=seed))
 
 
-def measured(service: str, session_s: float, pause_s: float, seed: int) -> dict[str, float | None]:
+def measured(service: str, session_s: float, pause_s: float | str, seed: int) -> dict[str, float | None]:
     """The shares of holders that a pause and a failover cost the lock, and how long a dead one keeps it."""
-    rng = Random(seed)
+    rng, drawn = Random(seed), Drawn(pause_s, "pause")
     begins = {f"c{number + 1}": START_S + rng.random() * session_s / 3 for number in range(HOLDERS)}
     # One pause from each quantile: few holders then stand for the whole distribution.
-    lengths = [0.001 - pause_s * log(1 - (number + rng.random()) / HOLDERS) for number in range(HOLDERS)]
+    lengths = [0.001 + drawn.quantile((number + rng.random()) / HOLDERS) for number in range(HOLDERS)]
     pauses = [
         f"pause {name} at {at:.3f}s for {min(length, 1.1 * session_s):.3f}s"
         for (name, at), length in zip(begins.items(), lengths, strict=True)
@@ -56,9 +57,10 @@ def measured(service: str, session_s: float, pause_s: float, seed: int) -> dict[
     dead, _ = holding(service, session_s, [f"crash {name} at {at:.3f}s" for name, at in begins.items()], 1, seed)
     _, failover = holding(service, session_s, [f"crash leader at {begins['c1']:.3f}s"], 3, seed)
     gave_up = [name for name in begins if any(at > START_S for at in times(failover, "session_lost", name))]
+    every, weights = drawn.weighted(rng, 20_000)
     return {
         "lost": paused.figures["mutual-exclusion.together"] / HOLDERS,
-        "model": lost_in_a_pause([rng.expovariate(1 / pause_s) for _ in range(20_000)], session_s, session_s / 3),
+        "model": lost_in_a_pause(every, session_s, session_s / 3, weights),
         "lost_in_failover": len(gave_up) / HOLDERS,
         "free_s": dead.figures.get("mutual-exclusion.orphaned_s"),
     }
@@ -74,7 +76,7 @@ def conclude(result: SweepResult) -> Conclusion:
         found = "none of these"
         if not good.empty:
             found = f"{good.index[0]:g} s (a dead holder's lock is free after {good['free_s'].iloc[0]:.1f} s)"
-        told.append(f"{service}, pauses of {pause_s:g} s: {found}")
+        told.append(f"{service}, pauses of {Drawn(pause_s, 'pause').label}: {found}")
     panels = [
         lines(df, "session_s", column, by="service", model=model, scale=scale, log_x=True, mean=True, title=title,
               x_label="session timeout [s]", y_label=label)
@@ -93,6 +95,7 @@ sweep = Sweep(
     question="Which session timeout survives my pauses and a failover of the service?",
     grid={"service": ["zkrecipes", "etcdlock", "chubby"], "session_s": [1.0, 2.0, 4.0, 10.0], "pause_s": [1.0]},
     named=("service",),
+    files={"pause_s": FromFile("pause")},
     where=possible,
     compute=measured,
     seeds=3,

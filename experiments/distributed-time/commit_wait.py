@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
+from bench.durations import FromFile
 from bench.history import OK
 from bench.history.history import WRITE
 from bench.sweep import Conclusion, Sweep, SweepResult
@@ -76,6 +77,7 @@ sweep = Sweep(
     name="commit-wait",
     question="What does commit wait cost, by the uncertainty of clocks?",
     grid={"epsilon_s": [0.0005, 0.001, 0.004, 0.007, 0.025, 0.1], "sync_s": [0.00025, 0.01], "clients": [1, 8]},
+    files={"sync_s": FromFile("sync", "median")},
     trial=trial,
     measure=measure,
     seeds=3,

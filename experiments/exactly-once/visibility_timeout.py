@@ -1,13 +1,15 @@
 """How long should a queue hide a job that a worker has received?
 
 Simulated. Lengths of jobs are exponential, and one of two workers crashes halfway. A short timeout runs long jobs
-twice; a long one leaves the jobs of the crashed worker waiting.
+twice; a long one leaves the jobs of the crashed worker waiting. ``job_s`` is the mean length, or a file with the lengths
+of your own jobs (``docs/measurements.md``).
 """
 
 from __future__ import annotations
 
-import numpy as np
+import pandas as pd
 
+from bench.durations import Drawn, FromFile
 from bench.faults.spec import Crash
 from bench.network import Constant, Network
 from bench.sweep import Conclusion, Sweep, SweepResult
@@ -21,17 +23,21 @@ JOBS, RUNNING = 1000, 30
 """Jobs in a trial, and at a time."""
 
 
-def trial(visibility_s: float, worker: str, job_s: float) -> Trial:
+def trial(visibility_s: float, worker: str, job_s: float | str) -> Trial:
     """Workers that are silent while they work, or send a heartbeat three times a timeout."""
+    drawn = Drawn(job_s, "job")
+    lengths = () if drawn.measured is None else tuple(drawn.quantile((rank + 0.5) / JOBS) for rank in range(JOBS))
+    job_s = drawn.mean
     load_s = job_s * JOBS / RUNNING
     extend_s = visibility_s / 3 if worker == "heartbeats" else 0.0
     return Trial(
         protocol="jobs",
         nodes=3,
         duration=nanoseconds(load_s),
-        liveness=nanoseconds(visibility_s + 30 * job_s + 5),
+        liveness=nanoseconds(visibility_s + max(30 * job_s, 2 * max(lengths, default=0)) + 5),
         network=Network(latency=Constant(nanoseconds(0.001))),
-        params={"visibility_s": visibility_s, "extend_s": extend_s, "job_s": job_s, "poll_s": job_s / 50},
+        params={"visibility_s": visibility_s, "extend_s": extend_s, "job_s": job_s, "poll_s": job_s / 50}
+        | ({"job_lengths_s": lengths} if lengths else {}),
         workload=Workload(clients=2, rate=JOBS / load_s if job_s > 0 else None),
         faults=(Crash(at=nanoseconds(load_s / 2), target="n2", down=nanoseconds(job_s)),),
     )
@@ -62,16 +68,19 @@ def conclude(result: SweepResult) -> Conclusion:
     df = result.complete("duplicated", "redelivered_s")
     if not len(df):
         return Conclusion(answer="No trial was complete.")
-    df = df.assign(model=np.exp(-df["visibility_s"] / df["job_s"]) * (df["worker"] == "silent"))
+    longer = [Drawn(job, "job").beyond(timeout) for job, timeout in zip(df["job_s"], df["visibility_s"], strict=True)]
+    df = df.assign(model=(df["worker"] == "silent") * pd.Series(longer, df.index))
     answers, panels = [], []
     for job_s, jobs in df.groupby("job_s"):
+        drawn = Drawn(job_s, "job")
+        mean = " on average" * (drawn.measured is None)
         for worker, rows in jobs.groupby("worker", sort=False):
             shares = rows.groupby("visibility_s")["duplicated"].mean()
             told = ", ".join(f"{share:.1%} at {timeout:g} s" for timeout, share in shares.items())
-            answers.append(f"Jobs of {job_s:g} s on average that ran more than once ({worker}): {told}.")
+            answers.append(f"Jobs of {drawn.label}{mean} that ran more than once ({worker}): {told}.")
         panels += [
             lines(jobs, "visibility_s", "duplicated", by="worker", model="model", scale=100.0, mean=True,
-                  title=f"Jobs of {job_s:g} s that ran more than once", x_label="visibility timeout [s]",
+                  title=f"Jobs of {drawn.label} that ran more than once", x_label="visibility timeout [s]",
                   y_label="jobs [%]"),
             lines(jobs, "visibility_s", "redelivered_s", by="worker", x_label="visibility timeout [s]",
                   title="From a worker's crash until all its jobs run again", y_label="wait [s]"),
@@ -84,6 +93,7 @@ sweep = Sweep(
     question="How long should a queue hide a job that a worker has received?",
     grid={"visibility_s": [10.0, 30.0, 60.0, 120.0], "worker": ["silent", "heartbeats"], "job_s": [10.0]},
     named=("worker",),
+    files={"job_s": FromFile("job")},
     trial=trial,
     measure=measure,
     seeds=6,

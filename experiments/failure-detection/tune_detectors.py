@@ -9,11 +9,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import lru_cache
+from math import ceil
 from typing import Any
 
 import numpy as np
 
-from bench.errors import unknown_name
+from bench.durations import FromFile, names_file, read_durations
+from bench.errors import UsageError, unknown_name
 from bench.network.chosen import chosen
 from bench.network.measured import is_file
 from bench.network.presets import NETWORKS as NAMED
@@ -22,6 +24,10 @@ from bench.tune import Accepts, Choice, Constraint, Default, Objective, Rate, Re
 from bench.units import parse_duration, seconds
 from protocols.membership.heartbeat.config import DetectorConfig
 from protocols.membership.heartbeat.phi import timeout_exponential
+
+LOGNORMAL = "lognormal"
+MOST_A_DAY, MOST_KEPT = 1000, 100_000
+"""Measured pauses that are simulated per day, and that are drawn from. Shorter ones do not decide a timeout."""
 
 
 def exponential(margin_s: float, period_s: float) -> float:
@@ -74,6 +80,17 @@ def heard(network: str, pauses: Pauses, period_s: float, days: float, seed: int)
     return stream(link(network), pauses, period_s, days, seed)
 
 
+def pauses_of(pauses: str, a_day: float, median_s: float, sigma: float) -> Pauses:
+    """Lognormal pauses, or those of a file. Of very frequent ones only the longest are drawn, at their own rate."""
+    if pauses == LOGNORMAL:
+        return Pauses(a_day, median_s, sigma)
+    if not names_file(pauses):
+        raise UsageError(f"pauses {pauses!r} is neither {LOGNORMAL} nor a file of pauses, such as a GC log")
+    found = read_durations(pauses, "pause")
+    kept = found.top(min(MOST_KEPT, ceil(found.count * min(1.0, MOST_A_DAY / max(a_day, 1.0)))))
+    return Pauses(a_day * len(kept) / found.count, measured=kept)
+
+
 def figures(
     network: str,
     pauses_a_day: float,
@@ -87,11 +104,12 @@ def figures(
     window: int,
     period_s: float,
     seed: int,
+    pauses: str = LOGNORMAL,
 ) -> Mapping[str, float | None]:
     """Of one observer of one node, over so many days."""
-    pauses = Pauses(pauses_a_day, pause_median_s, pause_sigma)
+    drawn = pauses_of(pauses, pauses_a_day, pause_median_s, pause_sigma)
     config = config_of(detector, margin_s, threshold, window, period_s, floor_s)
-    found = replay(config, heard(network, pauses, period_s, days, seed), seed=seed)
+    found = replay(config, heard(network, drawn, period_s, days, seed), seed=seed)
     return {
         "median_s": float(np.median(found.detection_s)),
         "p99_s": float(np.quantile(found.detection_s, 0.99)),
@@ -153,12 +171,14 @@ study = Study(
     },
     settings={
         "network": "cloud region",
+        "pauses": LOGNORMAL,
         "pauses_a_day": 4.0,
         "pause_median_s": 0.2,
         "pause_sigma": 1.0,
         "floor_s": 0.1,
         "days": 30.0,
     },
+    files={"pauses": FromFile("pause", per_day="pauses_a_day")},
     function=figures,
     shown=shown,
     objectives=[
@@ -203,7 +223,7 @@ study = Study(
     cannot={
         "nodes": "one node watches one other, and in a cluster the mistakes of all pairs add up",
         "stall": "it draws the stalls of months, so describe yours, as in pauses_a_day=4 pause_median_s=200ms "
-        "pause_sigma=1 (lognormal)",
+        "pause_sigma=1 (lognormal), or give a file of them: pauses=gc.log",
     },
     candidates=72,
     looks=(4, 24),
@@ -211,7 +231,7 @@ study = Study(
     biases=(
         "Delays and losses are independent of each other; what comes in bursts is in the pauses alone.",
         "How long and how often nodes stand still is assumed (pauses_a_day, pause_median_s, pause_sigma) and decides: "
-        "measure your own.",
+        "measure your own, and give them as pauses=FILE. No simulated pause is then longer than the longest in it.",
         "The observer never stands still: its own pauses are another source of mistakes, unless it notices them.",
         "Cassandra's heartbeats come by gossip, over several hops; here they come directly, once a period.",
     ),

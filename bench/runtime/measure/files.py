@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import csv
-import math
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
@@ -11,6 +10,7 @@ from statistics import median
 from typing import Any
 
 from ...errors import UsageError
+from ...network.tables import opened
 from ...units import format_duration
 from .echo import Ping
 from .station import Found
@@ -104,45 +104,9 @@ def longest_stall(found: Mapping[str, Found]) -> float:
     return max((length for each in found.values() for _, length in each.stalls), default=0.0)
 
 
-def stalls_of(path: Path) -> tuple[list[float], float]:
-    """(the stalls in a table that :func:`write` wrote, for how long they were looked for), in seconds.
-
-    A table without its length is taken to end with its last stall.
-
-    Raises:
-        UsageError: it is none, or none was long enough to be noted.
-    """
-    try:
-        with path.open(newline="", encoding="utf-8") as file:
-            rows = list(csv.DictReader(file))
-        lengths = [float(row["stall_ms"]) / 1e3 for row in rows]
-        looked = max((float(row.get("measured_s") or row.get("time") or 0) for row in rows), default=0.0)
-    except OSError as error:
-        raise UsageError(f"{path} cannot be read: {error.strerror}") from None
-    except (KeyError, TypeError, ValueError):
-        raise UsageError(f"{path} has no column stall_ms with numbers: it is not what bench measure writes") from None
-    if not lengths:
-        raise UsageError(f"{path} has no stall in it: measure for longer, on machines at work")
-    if wrong := [length for length in lengths if not 0 <= length < math.inf]:
-        raise UsageError(f"{path} has a stall of {wrong[0] * 1e3:g} ms: that is no length")
-    return lengths, max(looked, *lengths)
-
-
 def of_one_machine(path: Path) -> bool:
     """Whether a file is a table of stalls or syncs that :func:`write` wrote: its times would pass for delays."""
     try:
-        if not path.is_file():
-            return False
-        with path.open(encoding="utf-8") as file:
-            return bool({"stall_ms", "sync_ms"} & set(file.readline().strip().split(",")))
-    except (OSError, ValueError):
+        return bool(re.search(r"\b(?:stall|sync)_ms\b", opened(path).head(200)))
+    except (OSError, ValueError, UsageError):
         return False
-
-
-def longest_of(path: Path) -> float:
-    """The longest stall in a table that :func:`write` wrote, in seconds.
-
-    Raises:
-        UsageError: it is none, or none was long enough to be noted.
-    """
-    return max(stalls_of(path)[0])

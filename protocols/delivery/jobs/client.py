@@ -23,7 +23,9 @@ class Client(Retrying):
 
     def begin(self, ctx: Context, call: Call) -> None:
         """Draw the length of the job."""
-        call.message = Enqueue(call.id, round(ctx.rng.expovariate(1) * self.config.job_s * SECOND))
+        measured = self.config.job_lengths_s
+        length_s = ctx.rng.choice(measured) if measured else ctx.rng.expovariate(1) * self.config.job_s
+        call.message = Enqueue(call.id, round(length_s * SECOND))
         self.attempt(ctx, call)
 
     @on(Enqueued)

@@ -39,6 +39,7 @@ class ClientConfig(RetryConfig, frozen=True, kw_only=True):
 
     Attributes:
         job_s: mean seconds that a job takes; lengths are exponential, and the same in each run of one job.
+        job_lengths_s: measured lengths of jobs, in seconds. If there are any, each job draws one, whatever ``job_s``.
         tries: the most tries of a request, the first included.
         backoff_s: seconds from the first try to the second; each further wait is twice as long.
         backoff_max_s: the longest wait, in seconds.
@@ -47,11 +48,14 @@ class ClientConfig(RetryConfig, frozen=True, kw_only=True):
     """
 
     job_s: float = 0.02
+    job_lengths_s: tuple[float, ...] = ()
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value is out of range."""
         super().validate(nodes)
         within(self, 0, YEAR_S, "job_s")
+        if wrong := [length for length in self.job_lengths_s if not 0 <= length <= YEAR_S]:
+            raise ValueError(f"job_lengths_s {wrong[0]:g} is out of range: 0 to {YEAR_S:,} seconds")
 
 
 def promises(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:

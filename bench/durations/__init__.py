@@ -1,0 +1,12 @@
+"""Measured pauses, stalls, syncs and job lengths: one reader behind every setting that takes a file of them.
+
+:func:`read_durations` reads tables, plain lists, what ``bench measure`` writes, JVM GC logs, Go's ``gctrace`` and
+Prometheus histograms. A sweep or a study names the settings that take such a file with :class:`FromFile`.
+"""
+
+from .drawing import Drawn
+from .measured import Durations, Kind
+from .reading import names_file, read_durations
+from .settings import FromFile
+
+__all__ = ["Drawn", "Durations", "FromFile", "Kind", "names_file", "read_durations"]

@@ -1,0 +1,216 @@
+"""Durations in a table: which column holds them, and how long the measurement ran."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Sequence
+from itertools import islice
+from pathlib import Path
+
+from ..errors import UsageError, unknown_name
+from ..history.readers.cells import MOST_TITLES, Row, Sheet
+from ..network.quantities import UNITS, clock_of, words
+from ..network.tables import HOSTS, ROUND_TRIP, TIMES, Table, is_total, ways
+from ..units import plural
+from .measured import Durations, Kind, covered
+from .written import error_text, is_duration, parse, unit_in
+
+_NOUNS = {
+    "stall": "stall", "stalls": "stall", "pause": "pause", "pauses": "pause", "stw": "pause", "sync": "sync",
+    "syncs": "sync", "fsync": "sync", "fdatasync": "sync", "job": "job", "jobs": "job", "task": "job",
+}  # fmt: skip
+_LENGTHS = frozenset(
+    ("duration", "durations", "dur", "length", "took", "latency", "runtime", "dauer", "durée", "duración", "durata")
+)
+_STARTS = frozenset(("start", "started", "begin", "began", "beginn"))
+_ENDS = frozenset(("end", "ended", "finish", "finished", "completed", "stop", "stopped", "ende"))
+_MEASURED = frozenset(("measured", "observed"))
+_COUNTS = frozenset(("count", "frequency", "occurrences", "anzahl"))
+_OTHER = frozenset(("id", "no", "nr", "number", "at", "timestamp", "ts", "epoch", "uptime")) | _STARTS | _ENDS
+_MISSING = frozenset(("", "-", "--", "na", "n/a", "#n/a", "nan", "null", "none", "nil", "\\n"))
+
+
+def read_table(path: Path, text: str, kind: Kind, part: str) -> Durations:
+    """The durations in a table; ``part`` names their column, if the header leaves a doubt.
+
+    Raises:
+        UsageError: with the line that is wrong.
+    """
+    header = _header(path, text)
+    table = Table(path, text, lambda cells: list(cells) == header)
+    notes = _leave_out_totals(table)
+    again = [row.line for row in table.rows if row.cells == table.header.cells]  # files joined, each with its header
+    table.rows = [row for row in table.rows if row.line not in again and not row.cells[0].startswith("# ")]
+    if not table.rows:
+        raise UsageError(f"{path} has no {kind} in it: measure for longer, on machines at work")
+    names = table.header.cells
+    place = _place(table, kind, part)
+    lengths = _between(table) if place is None else _lengths(table, place, unit_in(names[place]) or _unit_above(table))
+    if place is not None:
+        table.refuse_sum([None if each is None else round(each * 1e9) for each in lengths])
+    counts: Counter[float] = Counter()
+    for length, weight in zip(lengths, _weights(table), strict=True):
+        if length is not None and weight:
+            counts[length] += weight
+    if not counts:
+        raise UsageError(f"{path} has no {kind} in it: all its durations are missing")
+    if missing := lengths.count(None):
+        notes.append(f"left out: {plural(missing, 'row')} without a duration")
+    hosts = {cell for at in _named(table, HOSTS | {"node", "instance", "pod"}) for cell in table.column(at)}
+    if len(hosts) > 1:
+        notes.append("several hosts are counted as one")
+    noun = kind if place is None else next((_NOUNS[word] for word in words(names[place]) if word in _NOUNS), kind)
+    return Durations(
+        counts=counts,
+        noun=noun,
+        source="end minus start" if place is None else f"column {names[place]}",
+        observed_s=_observed(table, place, again),
+        serial=noun in ("pause", "stall") and len(hosts) < 2,
+        notes=tuple(notes),
+    )
+
+
+def _header(path: Path, text: str) -> list[str]:
+    """The cells of the header: the first row of names that has durations, times or units right below it."""
+    sheet = Sheet(text)
+    rows = [row.cells for row in islice(sheet.rows(path, sheet.separator()), 2 * MOST_TITLES) if any(row.cells)]
+    known = {*_NOUNS, *_LENGTHS, *_STARTS, *TIMES}
+    named = [
+        (cells, below)
+        for cells, below in zip(rows[:MOST_TITLES], [*rows[1:], []], strict=False)
+        if not any(map(is_duration, cells)) and any(unit_in(cell) or known & set(words(cell)) for cell in cells)
+    ]
+    widest = max((sum(map(bool, cells)) for cells, _ in named), default=0)
+    for cells, below in named:
+        data = any(is_duration(cell) or re.search(r"\d:\d\d", cell) or cell.strip("()[]") in UNITS for cell in below)
+        if data and (sum(map(bool, cells)) > 1 or widest == 1 or all(map(is_duration, filter(None, below)))):
+            return cells
+    return named[-1][0] if named else []
+
+
+def _leave_out_totals(table: Table) -> list[str]:
+    """Remove the rows that a spreadsheet added at the end, and return a note that names them."""
+    labels: list[str] = []
+    while table.rows and (label := is_total(table.rows[-1].cells)):
+        labels.insert(0, label)
+        table.rows.pop()
+    return [f"left out as no measurement: {', '.join(labels)}"] if labels else []
+
+
+def _named(table: Table, known: frozenset[str]) -> list[int]:
+    return [place for place, name in enumerate(table.header.cells) if known & set(words(name))]
+
+
+def _place(table: Table, kind: Kind, part: str) -> int | None:
+    """The column of the durations; None if they are the difference of two columns."""
+    names = table.header.cells
+    if part:
+        if part not in names:
+            raise unknown_name(f"column of {table.path}", part, names)
+        return names.index(part)
+    if trips := [name for name in names if ways(name) == ROUND_TRIP]:
+        table.refuse(table.header.line, f"{trips[0]} holds round trips, not {kind}s: network= or --latency takes it")
+    filled = [[cell for cell in table.column(at)[:200] if cell.lower() not in _MISSING] for at in range(len(names))]
+    other = _named(table, _OTHER | _MEASURED | _COUNTS) if len(names) > 1 else []
+    pool = [at for at, cells in enumerate(filled) if at not in other and 2 * sum(map(is_duration, cells)) >= len(cells)]
+    timed = [at for at in pool if unit_in(names[at]) or any(re.search(r"\d ?[a-zµ]|:", cell) for cell in filled[at])]
+    nouns = _named(table, frozenset(_NOUNS))
+    named = [at for at in pool if at in _named(table, _LENGTHS) or (at in nouns and at in timed)]
+    if not named and _named(table, _STARTS) and _named(table, _ENDS):
+        return None
+    clocks = _named(table, TIMES - set(UNITS))
+    found = named or [at for at in timed if at not in clocks] or [at for at in pool if at in nouns]
+    found = found or [at for at in timed if not table.ascending(at)] or (pool if len(names) == 1 else [])
+    asked = _named(table, frozenset(word for word, noun in _NOUNS.items() if noun == kind))
+    for better in (timed, asked):
+        found = [at for at in found if at in better] or found
+    if len(found) > 1:
+        listed = ", ".join(names[at] for at in found)
+        reason = f"several columns may hold the {kind}s ({listed}): name one, as in {table.path}#{names[found[0]]}"
+        table.refuse(table.header.line, reason)
+    if not found:
+        table.refuse(
+            table.header.line,
+            f"no column of durations in {', '.join(names)[:60]!r}. Expected a table with a header such as "
+            f"time,{kind}_ms, a list of durations, a JVM GC log, Go's gctrace or a Prometheus histogram",
+        )
+    return found[0]
+
+
+def _unit_above(table: Table) -> float:
+    """The unit that a title gives for the whole table, as in ``Pauses (ms)``; ``for 2 hours`` gives none."""
+    said = re.search(r"(?:\bin |[(\[])([^\W\d]+)\b", table.title)
+    return unit_in(said[1]) if said else 0.0
+
+
+def _lengths(table: Table, place: int, unit: float) -> list[float | None]:
+    """The seconds in each row of a column; None where the cell is empty."""
+    name, numbers = table.header.cells[place], table.numbers(table.column(place))
+    found: list[float | None] = []
+    for (line, cells), cell in zip(table.rows, table.column(place), strict=True):
+        if len(cells) <= place:
+            table.refuse(line, f"there is no {name} in it")
+        if cell.lower() in _MISSING:
+            found.append(None)
+            continue
+        try:
+            value, own = parse(numbers, cell)
+        except ValueError as error:
+            table.refuse(line, f"{name} {cell[:40]!r} {error_text(error)}")
+        if not (own or unit) and value:
+            table.refuse(line, f"{name} {cell} has no unit: call the column {name}_ms, {name}_s or {name}_us")
+        if value < 0:
+            table.refuse(line, f"{name} {cell} is negative, and no duration")
+        found.append(round(value * (own or unit), 9))
+    return found
+
+
+def _between(table: Table) -> list[float | None]:
+    """The seconds from start to end in each row; None where either is missing."""
+    start, end = _named(table, _STARTS)[0], _named(table, _ENDS)[0]
+    pairs = list(zip(table.rows, table.column(start), table.column(end), strict=True))
+    whole = [(row, cells) for row, *cells in pairs if not any(cell.lower() in _MISSING for cell in cells)]
+    names = table.header.cells
+    times = clock_of([cell for _, cells in whole for cell in cells] or [""], names[start])
+    if times is None or unit_in(names[start]) != unit_in(names[end]):
+        table.refuse(table.header.line, f"{names[start]} and {names[end]} must hold times of the same kind and unit")
+    spans = zip(whole, times[::2], times[1::2], strict=True)
+    lengths = {row.line: round(until - since, 6) for (row, _), since, until in spans}
+    for line, length in lengths.items():
+        if length < 0:
+            table.refuse(line, f"{names[end]} is before {names[start]}")
+    return [lengths.get(row.line) for row in table.rows]
+
+
+def _weights(table: Table) -> list[int]:
+    """How often each row occurred: once, unless a column says it."""
+    for place, name in enumerate(table.header.cells):
+        cells = table.column(place)
+        if name.lower() in _COUNTS and cells != [str(number + 1) for number in range(len(cells))]:
+            for row, cell in zip(table.rows, cells, strict=True):
+                if not re.fullmatch(r"\d{1,15}", cell):
+                    table.refuse(row.line, f"{name} {cell!r} is no whole number")
+            return list(map(int, cells))
+    return [1] * len(table.rows)
+
+
+def _observed(table: Table, place: int | None, again: Sequence[int]) -> float | None:
+    """For how long was measured: as a column says, or as long as the times cover; added up over joined files."""
+    names = table.header.cells
+    said = next((at for at in _named(table, _MEASURED) if at != place and unit_in(names[at])), None)
+    if said is not None:
+        return sum(max(part) for part in _parts(table.rows, _lengths(table, said, unit_in(names[said])), again)) or None
+    others = [at for at in _named(table, TIMES | _STARTS | {"uptime"}) if at != place]
+    clocks = [at for at in others if not {*_NOUNS, *_LENGTHS} & set(words(names[at])) or at in _named(table, _STARTS)]
+    times = table.times(place, clocks, "leave the line out, or correct it")
+    return None if times is None else sum(map(covered, _parts(table.rows, times, again))) or None
+
+
+def _parts(rows: Sequence[Row], values: Sequence[float | None], again: Sequence[int]) -> list[list[float]]:
+    """The values of the rows, by the file that they were joined from."""
+    parts: dict[int, list[float]] = {}
+    for row, value in zip(rows, values, strict=True):
+        if value is not None:
+            parts.setdefault(sum(line < row.line for line in again), []).append(value)
+    return list(parts.values())

@@ -1,0 +1,121 @@
+"""Durations as they were measured, whatever the format of their file."""
+
+from __future__ import annotations
+
+import math
+from bisect import bisect_right
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from itertools import accumulate, chain, islice, repeat
+from typing import Literal
+
+from ..network.quantities import DAY
+from ..units import plural
+
+Kind = Literal["pause", "stall", "sync", "job"]
+"""What a setting asks for. It decides between the columns or metrics of a file, and what is too long to be true."""
+GAPS = 10
+"""A clock whose first reading is within this many average gaps of zero was started with the measurement."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Durations:
+    """The durations in one file.
+
+    Attributes:
+        counts: length in seconds -> how often it occurred. A histogram may hold billions, so they are not listed.
+        noun: what one of them is called, such as ``pause``.
+        source: the format or the part of the file that they were read from.
+        observed_s: how long the measurement ran; None if the file does not say.
+        bounded: the lengths are upper bounds of a histogram's buckets.
+        overflow_s: the last finite bound of a histogram, if some durations exceed it.
+        serial: no two of them can overlap, so their total cannot exceed ``observed_s``.
+        notes: what was assumed or left out, a clause each.
+    """
+
+    counts: Mapping[float, int]
+    noun: str
+    source: str
+    observed_s: float | None = None
+    bounded: bool = False
+    overflow_s: float | None = None
+    serial: bool = False
+    notes: tuple[str, ...] = ()
+
+    @cached_property
+    def _ranked(self) -> tuple[list[float], list[int]]:
+        lengths = sorted(self.counts)
+        return lengths, list(accumulate(self.counts[each] for each in lengths))
+
+    @property
+    def count(self) -> int:
+        """How many there are."""
+        return self._ranked[1][-1]
+
+    @property
+    def longest(self) -> float:
+        """The longest, in seconds."""
+        return self._ranked[0][-1]
+
+    @property
+    def median(self) -> float:
+        """The median, in seconds."""
+        return (self._at((self.count - 1) // 2) + self._at(self.count // 2)) / 2
+
+    @cached_property
+    def mean(self) -> float:
+        """The mean, in seconds."""
+        return math.fsum(length * count for length, count in self.counts.items()) / self.count
+
+    @property
+    def per_day(self) -> float | None:
+        """How many occur per day; None if the file does not say how long it covers."""
+        return None if self.observed_s is None else self.count * DAY / self.observed_s
+
+    def _at(self, rank: int) -> float:
+        lengths, ranks = self._ranked
+        return lengths[bisect_right(ranks, rank)]
+
+    def quantile(self, share: float) -> float:
+        """The length that this share of them does not exceed. With a uniform random share, it draws one of them."""
+        return self._at(min(self.count - 1, int(share * self.count)))
+
+    def top(self, most: int) -> tuple[float, ...]:
+        """The longest ones, in descending order."""
+        descending = (repeat(length, self.counts[length]) for length in reversed(self._ranked[0]))
+        return tuple(islice(chain.from_iterable(descending), most))
+
+    def summary(self) -> str:
+        """How many, over how long, the median and the longest, in one line, so that a misreading is visible."""
+        over = "over an unknown time" if self.observed_s is None else f"in {length_text(self.observed_s)}"
+        bound = "at most " * self.bounded
+        longest = f"over {length_text(self.overflow_s)}" if self.overflow_s else bound + length_text(self.longest)
+        facts = f"{plural(self.count, self.noun)} {over}, median {bound}{length_text(self.median)}, longest {longest}"
+        return f"{facts} ({'; '.join((self.source, *self.notes))})"
+
+
+def length_text(seconds: float) -> str:
+    """``18.4 ms``, ``6.2 s``, ``59.7 min``, ``20,151 days``."""
+    units = (("days", DAY, 2 * DAY), ("h", 3600, 3600), ("min", 60, 120), ("s", 1, 1), ("ms", 1e-3, 1e-3))
+    unit, size = next(((unit, size) for unit, size, least in units if seconds >= least), ("us", 1e-6))
+    number = seconds / size
+    return f"{number:,.0f} {unit}" if 999 < number < 1e9 else f"{number:.3g} {unit}"
+
+
+def covered(times: Sequence[float]) -> float:
+    """The seconds that these readings of a clock cover: from zero if it began there, else from the first reading."""
+    first, last = min(times), max(times)
+    if len(times) == 1:
+        return last if last < 30 * DAY else 0.0  # a Unix time is no length
+    return last if first <= GAPS * (last - first) / (len(times) - 1) else last - first
+
+
+def covered_by_log(times: Iterable[float]) -> float | None:
+    """The seconds that a log covers; None without times. Where its clock goes back, the process was restarted."""
+    runs: list[list[float]] = []
+    for time in times:
+        if not runs or time < runs[-1][-1] - 1:  # threads write their lines slightly out of order
+            runs.append([])
+        runs[-1].append(time)
+    return sum(map(covered, runs)) or None

@@ -1,0 +1,191 @@
+"""Histograms in Prometheus' text format, such as a whole scrape of etcd's ``/metrics``.
+
+A histogram says only between which bounds a duration lay. Each is taken as the upper bound of its bucket, which errs
+on the safe side for a timeout.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+from ..errors import UsageError, unknown_name
+from ..history.readers.text import refuse
+from ..network.quantities import unit_of
+from .measured import Durations, Kind, length_text
+
+_SAMPLE = re.compile(r'([a-zA-Z_:][\w:.]*)\s*(?:\{((?:[^"}]|"(?:[^"\\]|\\.)*")*)\}\s*|\s)(\S+)(?:\s+(\d[\d.e+]*))?')
+_LABEL = re.compile(r'([\w.]+)\s*=\s*"((?:[^"\\]|\\.)*)"')
+_IS_SCRAPE = re.compile(r'_bucket\s*\{.*\ble\s*=|^# TYPE \S+ \w+$|\w\{.*\bquantile="')
+_SYNCS, _PAUSES = ("wal_fsync", "f(data)?sync", "_sync"), ("gc_(duration|pause)|pauses_total_gc", "pause|stall")
+_PREFERRED = {
+    "stall": _SYNCS + _PAUSES,
+    "sync": _SYNCS,
+    "pause": (_PAUSES[0], _SYNCS[0], _PAUSES[1]),
+    "job": ("job|task",),
+}
+"""Patterns of the names of the metric that is meant, the likeliest first."""
+
+
+class _Sample(NamedTuple):
+    line: int
+    name: str
+    labels: dict[str, str]
+    value: float
+    stamp: float | None
+
+
+@dataclass
+class _Series:
+    """One label set of a histogram in one scrape; ``buckets`` maps an upper bound to its cumulative count."""
+
+    name: str
+    labels: str
+    line: int
+    buckets: dict[float, float] = field(default_factory=dict)
+    totals: dict[str, float] = field(default_factory=dict)
+
+
+def is_scrape(lines: Iterable[str]) -> bool:
+    """Whether these lines are metrics in Prometheus' text format."""
+    return any(map(_IS_SCRAPE.search, lines))
+
+
+def read_scrape(path: Path, lines: Sequence[tuple[int, str]], kind: Kind, part: str) -> Durations:
+    """The durations of one histogram, with its label sets added up; ``part`` is a piece of its name or of a label.
+
+    Raises:
+        UsageError: there is no histogram of durations, it is not clear which is meant, or it is damaged or empty.
+    """
+    samples = list(_samples(path, lines))
+    every = _series(path, samples)
+    chosen = _chosen(path, every, kind, part)
+    name, unit = chosen[0].name, unit_of(chosen[0].name) / 1e9
+    if not unit:
+        raise UsageError(f"{path}: the name {name} does not say its unit: let it end in _seconds or _milliseconds")
+    counts: Counter[float] = Counter()
+    overflow_s, notes = None, []
+    for series in chosen:
+        found = _counts(path, series)
+        if beyond := found.pop(math.inf, 0):
+            last = max(found)
+            unexplained = series.totals.get("sum", 0.0) - sum(bound * count for bound, count in found.items())
+            taken = max(2 * last, unexplained / beyond)
+            found[taken], overflow_s = beyond, last * unit
+            notes.append(f"{beyond:,} beyond the last bucket, of unknown length, taken as {length_text(taken * unit)}")
+        counts.update({bound * unit: count for bound, count in found.items() if count})
+    if not counts:
+        raise UsageError(f"{path}: the histogram {name} is empty: scrape it after the server has done some work")
+    if len(chosen) > 1:
+        notes.insert(0, f"{len(chosen)} series added up")
+    return Durations(
+        counts=counts,
+        noun=next((noun for noun in ("sync", "pause", "stall", "job") if noun in name), "duration"),
+        source=f"histogram {name}",
+        observed_s=_uptime(samples),
+        bounded=True,
+        overflow_s=overflow_s,
+        notes=tuple(notes),
+    )
+
+
+def _samples(path: Path, lines: Sequence[tuple[int, str]]) -> Iterator[_Sample]:
+    for number, line in lines:
+        match = _SAMPLE.match(line)
+        try:
+            if match is None:
+                raise ValueError
+            stamp = float(match[4]) if match[4] else None
+            yield _Sample(number, match[1], dict(_LABEL.findall(match[2] or "")), float(match[3]), stamp)
+        except ValueError:
+            if re.match(r"\W*[\w:.]+_bucket\s*\{", line) and not line.startswith("#"):
+                refuse(path, number, 'this bucket is damaged or cut off: it should read NAME_bucket{le="0.5"} COUNT')
+
+
+def _series(path: Path, samples: Iterable[_Sample]) -> list[_Series]:
+    """All histograms. Counts are cumulative, so a later scrape replaces an earlier one unless they went down."""
+    scrapes: defaultdict[tuple[str, str], list[_Series]] = defaultdict(list)
+    for line, full, labels, value, _ in samples:
+        name, _, suffix = full.rpartition("_")
+        others = ",".join(f"{key}={text}" for key, text in sorted(labels.items()) if key != "le")
+        if suffix == "bucket" and "le" in labels:
+            try:
+                bound = float(labels["le"])
+            except ValueError:
+                bound = math.nan
+            if math.isnan(bound) or not 0 <= value < 1e18:
+                refuse(path, line, f"a bucket with le={labels['le']!r} and the count {value:g} is invalid")
+            known = scrapes[name, others]
+            if not known or bound in known[-1].buckets:
+                known.append(_Series(name, others, line))
+            known[-1].buckets[bound] = value
+        elif suffix in ("sum", "count") and (name, others) in scrapes and math.isfinite(value):
+            scrapes[name, others][-1].totals[suffix] = value
+    return [
+        series
+        for known in scrapes.values()
+        for series, later in zip(known, [*known[1:], None], strict=True)
+        if later is None or any(later.buckets.get(bound, 0) < count for bound, count in series.buckets.items())
+    ]
+
+
+def _chosen(path: Path, every: Sequence[_Series], kind: Kind, part: str) -> list[_Series]:
+    if not every:
+        raise UsageError(
+            f'{path} has Prometheus metrics but no histogram (NAME_bucket{{le="..."}}): the quantiles of a summary '
+            "such as go_gc_duration_seconds do not say how often long ones occur. Give the GC log instead"
+        )
+    pool = list(every)
+    for piece in filter(None, part.replace('"', "").split("#")):
+        exact = [each for each in pool if piece in (each.name, *each.labels.split(","))]
+        found = exact or [each for each in pool if piece in f"{each.name}_bucket{{{each.labels}}}"]
+        if not found:
+            raise unknown_name(f"histogram or label in {path}", piece, {each.name for each in pool})
+        pool = found
+    pool = [each for each in pool if unit_of(each.name)] or pool
+    for pattern in (*_PREFERRED[kind], ""):
+        found = [each for each in pool if re.search(pattern, each.name)]
+        found = [each for each in found if any(each.buckets.values())] or found
+        if len(names := sorted({each.name for each in found})) == 1:
+            return found
+        if names:
+            break
+    listed = ", ".join(names[:8]) + f" and {len(names) - 8} more" * (len(names) > 8)
+    raise UsageError(f"{path} has {len(names)} histograms ({listed}): name one, as in {path}#{names[0]}")
+
+
+def _counts(path: Path, series: _Series) -> dict[float, int]:
+    """Upper bound -> the durations in that bucket alone."""
+    buckets = dict(series.buckets)
+    if "count" in series.totals:
+        buckets.setdefault(math.inf, series.totals["count"])
+    if math.inf not in buckets:
+        refuse(path, series.line, f'{series.name} has no bucket le="+Inf", so its longest are missing: is it cut off?')
+    if len(buckets) == 1:
+        refuse(path, series.line, f'{series.name} has no bucket but le="+Inf", which says nothing about lengths')
+    counts, below = {}, 0
+    for bound, count in sorted(buckets.items()):
+        if round(count) < below:
+            reason = f"{series.name} counts fewer up to {bound:g} than up to a lower bound, but buckets are cumulative"
+            refuse(path, series.line, reason)
+        counts[bound], below = round(count) - below, round(count)
+    return counts
+
+
+def _uptime(samples: Sequence[_Sample]) -> float | None:
+    """For how long the process has been counting. A scrape does not say when it was taken, but may hint at it."""
+
+    def values(name: str) -> list[float]:
+        return [each.value for each in samples if each.name == name and 0 < each.value < math.inf]
+
+    if uptimes := values("process_uptime_seconds"):
+        return max(uptimes)
+    stamps = [each.stamp / 1e3 if each.stamp > 1e11 else each.stamp for each in samples if each.stamp]
+    now = stamps + values("go_memstats_last_gc_time_seconds")  # Go collects at least every two minutes
+    starts = values("process_start_time_seconds")
+    return max(now) - max(starts) if now and starts and max(now) > max(starts) else None

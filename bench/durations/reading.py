@@ -1,0 +1,126 @@
+"""From the name of a file to its durations: which format it has, and whether the result can be true."""
+
+from __future__ import annotations
+
+import os
+import re
+from dataclasses import replace
+from functools import lru_cache
+from pathlib import Path
+
+from ..errors import UsageError
+from ..network.measured import is_file
+from ..network.quantities import DAY
+from ..network.tables import opened
+from ..units import parse_duration, seconds
+from .columns import read_table
+from .gctrace import read_gctrace
+from .jvm import read_jvm
+from .measured import Durations, Kind, length_text
+from .prometheus import is_scrape, read_scrape
+from .written import read_list
+
+LONGEST_S = {"pause": DAY, "stall": DAY, "sync": DAY, "job": 30 * DAY}
+LONGEST_OBSERVATION_S = 3650 * DAY
+_NAME = re.compile(r"(.+?)(?:#(.+?))?(?:@(\d[^@#/]*))?", re.DOTALL)
+_UNIT = re.compile(r"^#(?: *|.*?(?:_|\bin |[(\[]))([^\W\d_]+)[)\]]?$", re.MULTILINE)
+"""The last word of a comment that may name a unit: ``# pause_ms``, ``# pauses in ms``, but not ``# over 2 hours``."""
+
+
+def _split(name: str) -> tuple[str, str, str]:
+    """The file, the part and the time in ``FILE#PART@TIME``."""
+    match = None if os.path.exists(name) else _NAME.fullmatch(name)
+    return (match[1], match[2] or "", match[3] or "") if match else (name, "", "")
+
+
+def names_file(text: str) -> bool:
+    """Whether the value of a setting names a file of durations, rather than a duration or a distribution."""
+    file = _split(text.strip())[0]
+    return bool(file) and (is_file(file) or os.path.exists(file) or bool(re.search(r"/|\.[a-df-z]\w*$", file)))
+
+
+def read_durations(name: str | Path, kind: Kind = "pause") -> Durations:
+    """The pauses, stalls, syncs or job lengths in a file, whose format is detected from its content.
+
+    Args:
+        name: of a file, or of a folder that ``bench measure`` wrote. ``FILE#NAME`` selects a column, a metric or a
+            label. ``FILE@24h`` says how long the measurement ran.
+        kind: what is asked for.
+
+    Raises:
+        UsageError: the file holds no durations, is ambiguous, or holds some that cannot be true.
+    """
+    file, part, over = _split(str(name).strip())
+    path = Path(file)
+    if os.path.isdir(path):
+        found = _worst_machine(path, kind)
+    else:
+        found = _read(path, kind, part, _version(path))
+    if over:
+        found = replace(found, observed_s=seconds(parse_duration(over, f"the time after @ in {name}")))
+    _refuse_impossible(path, found, kind)
+    return found if found.observed_s is None else replace(found, observed_s=max(found.observed_s, found.longest))
+
+
+def _version(path: Path) -> tuple[int, ...]:
+    try:
+        stat = path.stat()
+    except OSError:
+        return ()
+    return stat.st_dev, stat.st_ino, stat.st_size, stat.st_mtime_ns
+
+
+@lru_cache(maxsize=8)
+def _read(path: Path, kind: Kind, part: str, version: tuple[int, ...]) -> Durations:
+    """Every cell of a sweep asks for the same file; ``version`` tells the cache when it has changed."""
+    source = opened(path)
+    numbered = list(source.lines((), damaged=True))
+    lines = [line for _, line in numbered]
+    if is_scrape(lines):
+        return read_scrape(path, numbered, kind, part)
+    found = read_gctrace(lines) or read_jvm(path, lines)
+    if found is None:
+        if not lines:
+            raise UsageError(f"{path} is empty")
+        if re.match(r"\[?\s*\{", "".join(lines[:2])):
+            raise UsageError(f"{path} is JSON: make a table of it, with the columns time and {kind}_ms")
+        found = read_list(path, list(source.lines(("#", "//", "```"))), kind, " ".join(_UNIT.findall(source.text)))
+    if found is not None and part:
+        raise UsageError(f"{path} has no columns or metrics to select from: leave out #{part}")
+    return found or read_table(path, source.text, kind, part)
+
+
+def _worst_machine(folder: Path, kind: Kind) -> Durations:
+    """Of the tables that ``bench measure`` wrote into a folder, the one with the longest duration."""
+    pattern = "syncs-*.csv" if kind == "sync" else "stalls-*.csv"
+    paths = [path for path in sorted(folder.glob(pattern)) if len(opened(path).text.split()) > 1]
+    if not paths or kind == "job":
+        raise UsageError(f"{folder} is a folder without {kind}s that bench measure wrote: name a file")
+    tables = {path.name: _read(path, kind, "", _version(path)) for path in paths}
+    name = max(tables, key=lambda each: tables[each].longest)
+    return replace(tables[name], source=f"{name}, which has the longest")
+
+
+def _refuse_impossible(path: Path, found: Durations, kind: Kind) -> None:
+    if (shortest := min(found.counts)) < 0:
+        raise UsageError(f"{path} has a {found.noun} of {shortest:g} s, and a duration cannot be negative")
+    if found.longest > LONGEST_S[kind]:
+        raise UsageError(
+            f"{path} has a {found.noun} of {length_text(found.longest)} ({found.source}), and more than "
+            f"{length_text(LONGEST_S[kind])} cannot be true: is the unit wrong, or are these timestamps?"
+        )
+    if found.longest == 0:
+        raise UsageError(f"{path} has no {found.noun} longer than 0 ({found.source}): measure with a finer clock")
+    if found.observed_s is None:
+        return
+    if not 0 < found.observed_s <= LONGEST_OBSERVATION_S:
+        raise UsageError(
+            f"{path} would cover {length_text(found.observed_s)}, which cannot be true: does it mix Unix times with "
+            f"others? Correct its times, or say how long it covers, as in {path}@1h"
+        )
+    total = found.mean * found.count
+    if found.serial and total - found.longest > 1.1 * found.observed_s + 1:
+        raise UsageError(
+            f"{path} has {length_text(total)} of {found.noun}s within {length_text(found.observed_s)}, which cannot "
+            f"be true: check the units of its times and of its {found.source}"
+        )

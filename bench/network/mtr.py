@@ -1,0 +1,149 @@
+"""The reports of ``mtr`` (``--report``, ``--csv``, ``--json``): round trips and loss to the last hop.
+
+Earlier hops are ignored: routers answer probes slowly or not at all, and still forward everything.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from statistics import NormalDist, fmean
+from typing import Any, NamedTuple
+
+import msgspec
+
+from ..errors import UsageError
+from ..history.readers.cells import Sheet
+from ..history.readers.text import Source
+from .pings import Ping
+
+_TITLES = re.compile(r"(?:\s+(?:Loss%|Drop|Rcv|Snt|Last|Best|Avg|Wrst|StDev|Gmean|Jttr|Javg|Jmax|Jint)){3,}$")
+_HOP = re.compile(r"\d+\.(?:\|--|`\|--|\s)\s*(?:AS\S+\s+)?(\S+)(.*)")
+MOST_PROBES = 1000
+"""Round trips that stand for one report, at most."""
+
+Fields = Mapping[str, Any]
+
+
+class Hop(NamedTuple):
+    """The last hop of one report. Times are round trips in ms, and ``loss`` is a share."""
+
+    host: str
+    sent: int
+    loss: float
+    best: float
+    mean: float
+    worst: float
+    deviation: float
+
+
+def last_hops(source: Source) -> list[Hop]:
+    """The last hop of each report in a file; empty if it holds none.
+
+    Raises:
+        UsageError: the destination never answered, or its line is damaged.
+    """
+    head = source.head(20_000)
+    if '"hubs"' in head:
+        reports = _json(source)
+    elif "Mtr_Version" in head:
+        reports = list(_csv(source))
+    else:
+        reports = list(_text(source)) if "Avg" in head else []
+    return [_hop(source.path, hops[-1]) for hops in reports if hops]
+
+
+def _json(source: Source) -> list[list[Fields]]:
+    try:
+        return [[dict(hop) for hop in msgspec.json.decode(source.text)["report"]["hubs"]]]
+    except (ValueError, LookupError, TypeError, RecursionError, msgspec.DecodeError):
+        raise UsageError(f"{source.path} looks like the output of mtr --json, but is not one whole report") from None
+
+
+def _csv(source: Source) -> Iterator[list[Fields]]:
+    sheet = Sheet(source.text)
+    titles: list[str] = []
+    hops: list[Fields] = []
+    for _, cells in sheet.rows(source.path, sheet.separator()):
+        if "Mtr_Version" in cells:
+            titles = cells
+        elif any(cell.startswith("MTR.") for cell in cells):
+            hop = dict(zip(titles, cells, strict=False))
+            if hops and (len(hop.get("Hop", "")), hop.get("Hop", "")) <= (len(hops[-1]["Hop"]), hops[-1]["Hop"]):
+                yield hops
+                hops = []
+            hops.append({"Hop": "", **hop, "host": hop.get("Ip", "")})
+    yield hops
+
+
+def _text(source: Source) -> Iterator[list[Fields]]:
+    titles: list[str] = []
+    hops: list[Fields] = []
+    for _, line in source.lines((), damaged=True):
+        if match := _TITLES.search(line):
+            yield hops
+            titles, hops = match[0].split(), []
+        elif titles and (match := _HOP.match(line)):
+            values = match[2].split()[-len(titles) :]
+            whole = len(values) == len(titles)
+            hops.append({**(dict(zip(titles, values, strict=True)) if whole else {}), "host": match[1]})
+    yield hops
+
+
+def _hop(path: Path, fields: Fields) -> Hop:
+    def number(title: str, default: Any = None) -> float:
+        return float(str(fields.get(title, default)).rstrip("%").replace(",", "."))
+
+    host = str(fields.get("host", ""))
+    try:
+        if host in ("???", "(waiting") or number("Loss%", 0) >= 100:
+            raise UsageError(
+                f"{path}: the last hop of mtr's report never answered, so the round trip to the destination is "
+                "unknown. Probe a port that is open, as in mtr --tcp --port 2380"
+            )
+        mean = number("Avg")
+        hop = Hop(
+            host, int(number("Snt", 100)), number("Loss%", 0) / 100, number("Best", mean), mean, number("Wrst", mean),
+            number("StDev", 0),
+        )  # fmt: skip
+        if not (0 <= hop.best <= mean <= hop.worst <= 3.6e6 and hop.sent > 0 and hop.loss >= 0 <= hop.deviation < 1e7):
+            raise ValueError
+    except (ValueError, OverflowError):
+        raise UsageError(
+            f"{path}: the last hop of mtr's report, {host}, is cut off or damaged: it needs Best <= Avg <= Wrst in ms"
+        ) from None
+    return hop
+
+
+def pings_of(hops: Sequence[Hop]) -> tuple[list[Ping], float]:
+    """Round trips that agree with the statistics of the reports, and the share of probes that was lost."""
+    pings = [Ping(None, ms / 1e3, hop.host) for hop in hops for ms in _round_trips(hop)]
+    return pings, sum(hop.loss * hop.sent for hop in hops) / sum(hop.sent for hop in hops)
+
+
+def _round_trips(hop: Hop) -> list[float]:
+    """The best, the worst, and between them a lognormal delay above the best that keeps the mean and the deviation."""
+    answered = round(hop.sent * (1 - hop.loss))
+    if answered < 3:
+        return [hop.best, hop.worst]
+    rest = min(answered, MOST_PROBES) - 2
+    above = max(0.0, ((rest + 2) * hop.mean - hop.best - hop.worst) / rest - hop.best)
+    squares = (rest + 1) * hop.deviation**2 - (hop.worst - hop.mean) ** 2 - (hop.best - hop.mean) ** 2
+    variance = max(0.0, squares / rest - (hop.best + above - hop.mean) ** 2)
+    sigma = math.sqrt(math.log1p(variance / above**2)) if above > 1e-6 else 0.0
+    shape = [math.exp(sigma * NormalDist().inv_cdf((rank + 0.5) / rest)) for rank in range(rest)]
+    scale = above / fmean(shape)
+    return [hop.best, *(min(hop.worst, hop.best + scale * each) for each in shape), hop.worst]
+
+
+def told(hops: Sequence[Hop]) -> str:
+    """What the reports say, and what is made of it."""
+    sent = sum(hop.sent for hop in hops)
+    mean = sum(hop.mean * hop.sent for hop in hops) / sent
+    return (
+        f"mtr's last hop, {', '.join(dict.fromkeys(hop.host for hop in hops))}: {sent:,} probes, round trip "
+        f"{mean:.3g} ms on average, longest {max(hop.worst for hop in hops):g} ms; mtr keeps no single round trips, "
+        "so delays are fitted to its statistics"
+    )
