@@ -39,6 +39,9 @@ def read_table(path: Path, text: str, kind: Kind, part: str) -> Durations:
     """
     header = _header(path, text)
     table = Table(path, text, lambda cells: list(cells) == header)
+    if any(map(is_duration, table.header.cells)):  # there is no header, and that row is a measurement
+        table.rows.insert(0, table.header)
+        table.header = Row(table.header.line, [f"#{place + 1}" for place in range(len(table.header.cells))])
     notes = _leave_out_totals(table)
     again = [row.line for row in table.rows if row.cells == table.header.cells]  # files joined, each with its header
     table.rows = [row for row in table.rows if row.line not in again and not row.cells[0].startswith("# ")]
@@ -86,7 +89,11 @@ def _header(path: Path, text: str) -> list[str]:
         data = any(is_duration(cell) or re.search(r"\d:\d\d", cell) or cell.strip("()[]") in UNITS for cell in below)
         if data and (sum(map(bool, cells)) > 1 or widest == 1 or all(map(is_duration, filter(None, below)))):
             return cells
-    return named[-1][0] if named else []
+    first = next((at for at, cells in enumerate(rows) if any(map(is_duration, cells))), None)
+    if first is None:
+        return named[-1][0] if named else []
+    above = [cells for cells in rows[:first] if len(cells) == len(rows[first])]
+    return ([cells for cells in above if any(map(unit_in, cells))] or above or [rows[first]])[-1]
 
 
 def _leave_out_totals(table: Table) -> list[str]:
@@ -129,6 +136,8 @@ def _place(table: Table, kind: Kind, part: str) -> int | None:
         listed = ", ".join(names[at] for at in found)
         reason = f"several columns may hold the {kind}s ({listed}): name one, as in {table.path}#{names[found[0]]}"
         table.refuse(table.header.line, reason)
+    if not found and names[0] == "#1":
+        table.refuse(table.header.line, f"there is no header: write one that names the unit, such as time,{kind}_ms")
     if not found:
         table.refuse(
             table.header.line,
@@ -199,10 +208,11 @@ def _observed(table: Table, place: int | None, again: Sequence[int]) -> float | 
     """For how long was measured: as a column says, or as long as the times cover; added up over joined files."""
     names = table.header.cells
     said = next((at for at in _named(table, _MEASURED) if at != place and unit_in(names[at])), None)
-    if said is not None:
+    if said is not None and any(table.column(said)):
         return sum(max(part) for part in _parts(table.rows, _lengths(table, said, unit_in(names[said])), again)) or None
     others = [at for at in _named(table, TIMES | _STARTS | {"uptime"}) if at != place]
     clocks = [at for at in others if not {*_NOUNS, *_LENGTHS} & set(words(names[at])) or at in _named(table, _STARTS)]
+    clocks = [at for at in clocks if at not in _named(table, _ENDS)] or clocks
     times = table.times(place, clocks, "leave the line out, or correct it")
     return None if times is None else sum(map(covered, _parts(table.rows, times, again))) or None
 

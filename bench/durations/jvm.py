@@ -78,6 +78,8 @@ def read_jvm(path: Path, lines: Sequence[str]) -> Durations | None:
         notes.append("safepoints included, each stop counted once")
     if log.stalls:
         notes.append(f"including {plural(len(log.stalls), 'allocation stall')}")
+        if len(log.stalls) == len(lengths):
+            notes.append("ZGC logs its other pauses only with -Xlog:gc*")
     if cut := sum(each is not None for each in log.open):
         notes.append(f"left out: {plural(cut, 'collection')} without an end")
     observed = covered_by_log(times)

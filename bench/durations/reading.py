@@ -10,8 +10,9 @@ from pathlib import Path
 
 from ..errors import UsageError
 from ..network.measured import is_file
+from ..network.mtr import last_hops
 from ..network.quantities import DAY
-from ..network.tables import opened
+from ..network.tables import opened, printed
 from ..units import parse_duration, seconds
 from .columns import read_table
 from .gctrace import read_gctrace
@@ -74,7 +75,7 @@ def _version(path: Path) -> tuple[int, ...]:
 def _read(path: Path, kind: Kind, part: str, version: tuple[int, ...]) -> Durations:
     """Every cell of a sweep asks for the same file; ``version`` tells the cache when it has changed."""
     source = opened(path)
-    numbered = list(source.lines((), damaged=True))
+    numbered = printed(source)
     lines = [line for _, line in numbered]
     if is_scrape(lines):
         return read_scrape(path, numbered, kind, part)
@@ -82,6 +83,8 @@ def _read(path: Path, kind: Kind, part: str, version: tuple[int, ...]) -> Durati
     if found is None:
         if not lines:
             raise UsageError(f"{path} is empty")
+        if any("icmp_seq" in line for line in lines[:20]) or last_hops(source):
+            raise UsageError(f"{path} holds round trips, not {kind}s: network= or --latency takes it")
         if re.match(r"\[?\s*\{", "".join(lines[:2])):
             raise UsageError(f"{path} is JSON: make a table of it, with the columns time and {kind}_ms")
         found = read_list(path, list(source.lines(("#", "//", "```"))), kind, " ".join(_UNIT.findall(source.text)))

@@ -18,6 +18,7 @@ from ..errors import UsageError
 from ..history.readers.cells import Sheet
 from ..history.readers.text import Source
 from .pings import Ping
+from .tables import printed
 
 _TITLES = re.compile(r"(?:\s+(?:Loss%|Drop|Rcv|Snt|Last|Best|Avg|Wrst|StDev|Gmean|Jttr|Javg|Jmax|Jint)){3,}$")
 _HOP = re.compile(r"\d+\.(?:\|--|`\|--|\s)\s*(?:AS\S+\s+)?(\S+)(.*)")
@@ -48,10 +49,10 @@ def last_hops(source: Source) -> list[Hop]:
     head = source.head(20_000)
     if '"hubs"' in head:
         reports = _json(source)
-    elif "Mtr_Version" in head:
+    elif re.search(r"MTR\.\d", head):
         reports = list(_csv(source))
     else:
-        reports = list(_text(source)) if "Avg" in head else []
+        reports = list(_text(source)) if "Avg" in head or ".|--" in head else []
     return [_hop(source.path, hops[-1]) for hops in reports if hops]
 
 
@@ -67,25 +68,26 @@ def _csv(source: Source) -> Iterator[list[Fields]]:
     titles: list[str] = []
     hops: list[Fields] = []
     for _, cells in sheet.rows(source.path, sheet.separator()):
-        if "Mtr_Version" in cells:
-            titles = cells
+        if "avg" in (lowered := [cell.lower() for cell in cells]):
+            titles = lowered
         elif any(cell.startswith("MTR.") for cell in cells):
             hop = dict(zip(titles, cells, strict=False))
-            if hops and (len(hop.get("Hop", "")), hop.get("Hop", "")) <= (len(hops[-1]["Hop"]), hops[-1]["Hop"]):
+            if hops and (len(hop.get("hop", "")), hop.get("hop", "")) <= (len(hops[-1]["hop"]), hops[-1]["hop"]):
                 yield hops
                 hops = []
-            hops.append({"Hop": "", **hop, "host": hop.get("Ip", "")})
+            hops.append({"hop": "", **hop, "host": hop.get("ip", "")})
     yield hops
 
 
 def _text(source: Source) -> Iterator[list[Fields]]:
     titles: list[str] = []
     hops: list[Fields] = []
-    for _, line in source.lines((), damaged=True):
+    for _, line in printed(source):
         if match := _TITLES.search(line):
             yield hops
             titles, hops = match[0].split(), []
-        elif titles and (match := _HOP.match(line)):
+        elif (titles or ".|--" in line) and (match := _HOP.match(line)):
+            titles = titles or ["Loss%", "Snt", "Last", "Avg", "Best", "Wrst", "StDev"]  # pasted without its header
             values = match[2].split()[-len(titles) :]
             whole = len(values) == len(titles)
             hops.append({**(dict(zip(titles, values, strict=True)) if whole else {}), "host": match[1]})
@@ -93,8 +95,10 @@ def _text(source: Source) -> Iterator[list[Fields]]:
 
 
 def _hop(path: Path, fields: Fields) -> Hop:
+    lowered = {str(title).lower(): value for title, value in fields.items()}
+
     def number(title: str, default: Any = None) -> float:
-        return float(str(fields.get(title, default)).rstrip("%").replace(",", "."))
+        return float(str(lowered.get(title.lower(), default)).rstrip("%").replace(",", "."))
 
     host = str(fields.get("host", ""))
     try:

@@ -56,6 +56,7 @@ class Numbers:
         self._point = "." in marks and "," not in marks
         self._comma = "," in marks and "." not in marks
         self._usually_comma = usually_comma
+        self.decided = self._point or self._comma
 
     def read(self, text: str) -> tuple[float, int]:
         """The number, and the ns of the unit behind it (0: none); ``<1`` is half of it.
@@ -119,12 +120,18 @@ def _numbers_of(cells: Sequence[str], name: str) -> list[float] | None:
         return None
     values = sorted({value for value, _ in found})
     days = _SERIAL[0] <= values[0] and values[-1] < _SERIAL[1] and not unit_of(name) and len(values) > 1
-    if days and step_of(values) < 0.001:  # as seconds, more than a thousand of them in one
+    if days and (step_of(values) < 0.001 or _whole_seconds(values)):  # as seconds, over a thousand of them in one
         return [round(value * DAY, 3) for value, _ in found]
     long = next((LONG_UNITS[word] for word in reversed(words(name)) if word in LONG_UNITS), 0)
     by_size = 1 if largest > 1e17 else 1_000 if largest > 1e14 else 1_000_000 if largest > 1e11 else UNITS["s"]
     factor = by_size if largest > 1e11 else long or unit_of(name) or UNITS["s"]
     return [value * (unit or factor) / 1e9 for value, unit in found]
+
+
+def _whole_seconds(days: Sequence[float]) -> bool:
+    """Whether fractions with many digits are all whole seconds of a day, which chance would hardly do."""
+    long = [each for each in days if round(each, 4) != each]
+    return len(long) > 1 and all(abs(each * DAY - round(each * DAY)) < 0.05 for each in long)
 
 
 def _dates_of(cells: Sequence[str]) -> list[float] | None:

@@ -35,6 +35,7 @@ TIMES = frozenset(
 """What people call a column of times."""
 HOSTS = frozenset(("host", "hostname", "target", "ip", "address", "addr", "server", "destination", "dest", "dst"))
 ONE_WAY, ROUND_TRIP = 1, 2
+_COLOUR = re.compile(r"\x1b\[[\d;]*[A-Za-z]")
 _DELAYS = frozenset(("latency", "latencies", "latenz", "latence", "latencia", "latenza", "delay", "delays"))
 
 
@@ -57,6 +58,12 @@ def opened(path: Path) -> Source:
     except OSError as error:
         raise UsageError(f"{path} cannot be read: {error.strerror}") from None
     return source
+
+
+def printed(source: Source) -> list[tuple[int, str]]:
+    """The numbered lines of a program's output, without the colours and odd spaces of a copy from a terminal."""
+    lines = source.lines((), damaged=True)
+    return [(number, _COLOUR.sub("", line).replace("\N{NO-BREAK SPACE}", " ").strip()) for number, line in lines]
 
 
 class Table:
@@ -172,8 +179,11 @@ class Table:
         self.refuse(row.line, f"{what} is no measurement, but a total as spreadsheets add it: leave the line out")
 
     def numbers(self, cells: Sequence[str]) -> Numbers:
-        """A reader for these cells."""
-        return Numbers(cells, usually_comma=not self.commas)
+        """A reader for these cells. If they do not show their decimal mark, the rest of the table decides."""
+        found = Numbers(cells, usually_comma=not self.commas)
+        if found.decided:
+            return found
+        return Numbers((cell for row in self.rows for cell in row.cells), usually_comma=not self.commas)
 
     def ns(self, numbers: Numbers, line: int, text: str, unit: int, what: str) -> int:
         """A latency in ns, of a cell that has its own unit or is in ``unit`` (0: unknown).

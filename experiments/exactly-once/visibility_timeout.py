@@ -1,8 +1,8 @@
 """How long should a queue hide a job that a worker has received?
 
 Simulated. Lengths of jobs are exponential, and one of two workers crashes halfway. A short timeout runs long jobs
-twice; a long one leaves the jobs of the crashed worker waiting. ``job_s`` is the mean length, or a file with the lengths
-of your own jobs (``docs/measurements.md``).
+twice; a long one leaves the jobs of the crashed worker waiting. ``job_s`` is the mean length, or a file with the
+lengths of your own jobs (``docs/measurements.md``).
 """
 
 from __future__ import annotations
