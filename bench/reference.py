@@ -52,7 +52,14 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
     "python": ("From Python", ("bench.python", "bench.sweep.api", "bench.hunt.scenario")),
     "extending": (
         "Extending",
-        ("bench.plugins", "bench.runtime.systems.interface", "bench.network.measured", "bench.history.history"),
+        (
+            "bench.plugins",
+            "bench.runtime.systems.interface",
+            "bench.network.measured",
+            "bench.durations.reading",
+            "bench.durations.measured",
+            "bench.history.history",
+        ),
     ),
 }
 """Page -> (title, modules)."""

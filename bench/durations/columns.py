@@ -120,7 +120,9 @@ def _place(table: Table, kind: Kind, part: str) -> int | None:
         table.refuse(table.header.line, f"{trips[0]} holds round trips, not {kind}s: network= or --latency takes it")
     filled = [[cell for cell in table.column(at)[:200] if cell.lower() not in _MISSING] for at in range(len(names))]
     other = _named(table, _OTHER | _MEASURED | _COUNTS) if len(names) > 1 else []
-    pool = [at for at, cells in enumerate(filled) if at not in other and 2 * sum(map(is_duration, cells)) >= len(cells)]
+    declared = [at for at in _named(table, _LENGTHS | set(_NOUNS)) if unit_in(names[at])]
+    numeric = [at for at, cells in enumerate(filled) if 2 * sum(map(is_duration, cells)) >= len(cells)]
+    pool = sorted({*declared, *numeric} - {*other})
     timed = [at for at in pool if unit_in(names[at]) or any(re.search(r"\d ?[a-zµ]|:", cell) for cell in filled[at])]
     nouns = _named(table, frozenset(_NOUNS))
     named = [at for at in pool if at in _named(table, _LENGTHS) or (at in nouns and at in timed)]

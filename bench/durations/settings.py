@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Literal
@@ -61,7 +62,7 @@ def given(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collec
     found = Given()
     for text, name, *rest in words:
         value = rest[0] if rest else ""
-        values = [value] if is_file(value) and "," not in value else [each.strip() for each in value.split(",")]
+        values = _listed(value)
         name = name if name in known else _meant(name, takes)
         if name not in takes or not any(map(names_file, values)):
             found.overrides.append(text)
@@ -86,6 +87,10 @@ def given(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collec
             used += _per_day(found, how.per_day, read, len(values))
         found.lines += [f"{each}: {durations.summary()}{used}" for each, durations in read.items()]
     return found
+
+
+def _listed(value: str) -> list[str]:
+    return [value] if os.path.exists(value) else [each.strip() for each in value.split(",")]
 
 
 def _meant(name: str, takes: Mapping[str, FromFile]) -> str:
@@ -117,7 +122,7 @@ def echo(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collect
     found = given(overrides, takes, known)
     for name, _, value in (text.partition("=") for text in found.overrides):
         if name == "network" and name in known:
-            for file in filter(is_file, value.split(",")):
+            for file in filter(is_file, _listed(value)):
                 found.lines += [f"{file}: {line.removeprefix('--latency: ')}" for line in told(chosen(file))]
     for line in found.lines:
         print(f"read {line}", flush=True)

@@ -18,7 +18,7 @@ _LONG = {
     **dict.fromkeys(("h", "hr", "hrs", "hour", "hours"), 3600.0),
 }
 _PART = r"(\d+(?:[.,]\d+)?)\s*([^\W\d_]+)\s*"
-_CLOCK = re.compile(r"(\d+):([0-5]\d):([0-5]\d(?:[.,]\d+)?)")
+_CLOCK = re.compile(r"(\d{1,6}):([0-5]\d):([0-5]\d(?:[.,]\d+)?)")
 _BETWEEN = re.compile(r"[;\t]\s*|,\s+|(?<=[^\W\d]),|(?<![hm<~]) +(?=[-+.\d])")
 """What separates the durations on one line. ``1h 30m`` is one duration, and ``1,5`` is one number."""
 DOUBTFUL_S = 10.0
@@ -47,6 +47,8 @@ def parse(numbers: Numbers, text: str) -> tuple[float, float]:
     if digits and len(re.findall("[.,]", digits[0])) > 1 and not marks_of(digits[0]):
         raise ValueError  # several numbers, not one with separators of thousands
     value, unit = numbers.read(plain)
+    if abs(value) > 1e30:
+        raise ValueError
     return value, unit / 1e9
 
 
@@ -113,6 +115,7 @@ def _refuse_table(path: Path, rows: Sequence[tuple[int, list[str]]]) -> None:
         first = [parse(numbers, cells[0])[0] for cells in pairs]
     except ValueError:
         return
-    if first == sorted(set(first)):
+    rising = sorted(set(first)) if len(rows[0][1]) == 1 else sorted(first)  # 0,5 and 0,7 are two numbers
+    if first == rising and first[0] < first[-1]:
         reason = "the first number rises from line to line, like a time: write a header such as time,pause_ms above"
         refuse(path, rows[0][0], f"{reason} a table, or pause_ms above a list")

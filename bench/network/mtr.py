@@ -95,10 +95,10 @@ def _text(source: Source) -> Iterator[list[Fields]]:
 
 
 def _hop(path: Path, fields: Fields) -> Hop:
-    lowered = {str(title).lower(): value for title, value in fields.items()}
+    lowered = {re.sub(r"[\W_]", "", str(title)).lower(): value for title, value in fields.items()}
 
     def number(title: str, default: Any = None) -> float:
-        return float(str(lowered.get(title.lower(), default)).rstrip("%").replace(",", "."))
+        return float(str(lowered.get(title.lower().rstrip("%"), default)).rstrip("%").replace(",", "."))
 
     host = str(fields.get("host", ""))
     try:

@@ -158,7 +158,10 @@ class Table:
             cells = [" ".join(row) for row in zip(*map(self.column, columns), strict=True)]
             if len(columns) > 1 and not any(":" in cell for cell in cells):
                 continue  # two numbers, such as 1 and 250, are not one time
-            found = clock_of(cells, names[columns[0]] if len(columns) == 1 else "")
+            try:
+                found = clock_of(cells, names[columns[0]] if len(columns) == 1 else "")
+            except UsageError as error:
+                self.refuse(self.rows[0].line, str(error))
             if found is not None and (len(found) == 1 or min(found) < max(found)):
                 return found
             times = [bool(re.match(r"\d", cell)) for cell in cells]
