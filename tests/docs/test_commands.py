@@ -30,7 +30,7 @@ ELSEWHERE = re.compile(
     r"--address|\b10\.0\.0\.|\$\(|runs/|\bpytest\b|out\.json|1a2b3c4d|election_timeout-2026|live_bars|serve|--index|calibrated"
 )
 """What needs a cluster, a kept floor, or runs that a reader has made; tests of the tests."""
-FILES = {"pauses.txt": "0.05\n0.4\n2.1\n"}
+FILES = {"gc.log": "[900.000s][info][gc] GC(0) Pause Full (System.gc()) 40M->29M(64M) 2100.000ms\n"}
 """What readers bring."""
 PAGES = ["README.md", *(str(page.relative_to(ROOT)) for folder in ("docs", "experiments", "protocols")
                         for page in sorted((ROOT / folder).rglob("*.md")) if page.name not in RUN_WHOLE)]  # fmt: skip

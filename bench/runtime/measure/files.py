@@ -9,6 +9,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any
 
+from ...durations import read_durations
 from ...errors import UsageError
 from ...network.tables import opened
 from ...units import format_duration
@@ -102,6 +103,17 @@ def lines(found: Mapping[str, Found]) -> Iterator[tuple[str, str]]:
 def longest_stall(found: Mapping[str, Found]) -> float:
     """In seconds, of all machines; 0 without any."""
     return max((length for each in found.values() for _, length in each.stalls), default=0.0)
+
+
+def stalls_of(path: Path) -> tuple[list[float], float]:
+    """(the stalls in a file, for how long they were looked for) in seconds; see :func:`read_durations`."""
+    found = read_durations(path, "stall")
+    return [each for each, count in found.counts.items() for _ in range(count)], found.observed_s or found.longest
+
+
+def longest_of(path: Path) -> float:
+    """The longest stall in a file, in seconds; see :func:`read_durations`."""
+    return read_durations(path, "stall").longest
 
 
 def of_one_machine(path: Path) -> bool:
