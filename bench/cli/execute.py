@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import re
-import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -12,7 +11,10 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ..errors import EXIT_USAGE, HarnessError, worst_exit
+from ..literal import print_json
+from ..network import mtr
 from ..network.measured import is_file, places_in
+from ..network.tables import opened
 from ..network.telling import told
 from ..run import real_system, run_trial
 from ..runtime.calibration import keep as keep_floor
@@ -70,7 +72,11 @@ def doubts(trial: Trial) -> Iterator[str]:
 def _places(options: RunOptions) -> Iterator[str]:
     """Files of latencies that know more than one latency can say."""
     for name, text in (("--latency", options.latency), ("--client-latency", options.client_latency)):
-        if text is not None and is_file(text) and (mixed := places_in(Path(text))):
+        if text is None or not is_file(text):
+            continue
+        if hops := mtr.last_hops(opened(Path(text))):
+            yield f"{name}: {mtr.told(hops)}"
+        elif mixed := places_in(Path(text)):
             yield f"{name}: {mixed}; --network takes a table from,to,rtt_ms and gives each pair its own"
 
 
@@ -117,8 +123,7 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
         raise
     result, folder = keep(result, record.history, folder, record) if output.store else (result, None)
     if output.json_to == "-":
-        sys.stdout.buffer.write(_json(result))
-        sys.stdout.flush()
+        print_json(_json(result))
     elif output.json_path is not None:
         output.json_path.write_bytes(_json(result))
     _show(result, found, output, folder, options)

@@ -2,21 +2,20 @@
 
 from __future__ import annotations
 
-import csv
 import difflib
 import os
 import re
-from collections import Counter
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import NamedTuple, NoReturn
+from typing import NoReturn
 
 from ..errors import UsageError
 from ..history.readers import names
-from ..history.readers.drawn import undrawn
+from ..history.readers.cells import MOST_TITLES, Row, Sheet
 from ..history.readers.text import Source
-from .quantities import LOST, UNITS, Numbers, unit_of, words
+from ..literal import from_cell
+from .quantities import LOST, UNITS, Numbers, clock_of, seconds_of, unit_of, words
 
 LONGEST_S = 3600
 TOTALS = frozenset(
@@ -28,9 +27,17 @@ TOTALS = frozenset(
     )
 )  # fmt: skip
 """What spreadsheets call the rows and columns that they add."""
+TIMES = frozenset(
+    (
+        "time", "timestamp", "when", "date", "datetime", "ts", "t", "epoch", "second", "seconds", "sec", "s", "minute",
+        "elapsed", "clock", "at", "zeit", "datum", "uhrzeit", "zeitstempel", "heure", "fecha", "hora", "data", "ora",
+    )
+)  # fmt: skip
+"""What people call a column of times."""
+HOSTS = frozenset(("host", "hostname", "target", "ip", "address", "addr", "server", "destination", "dest", "dst"))
 ONE_WAY, ROUND_TRIP = 1, 2
+_COLOUR = re.compile(r"\x1b\[[\d;]*[A-Za-z]")
 _DELAYS = frozenset(("latency", "latencies", "latenz", "latence", "latencia", "latenza", "delay", "delays"))
-MOST_TITLES = 10
 
 
 def opened(path: Path) -> Source:
@@ -54,11 +61,10 @@ def opened(path: Path) -> Source:
     return source
 
 
-class Row(NamedTuple):
-    """A line of a table: its number in the file, and its cells without white space around them."""
-
-    line: int
-    cells: list[str]
+def printed(source: Source) -> list[tuple[int, str]]:
+    """The numbered lines of a program's output, without the colours and odd spaces of a copy from a terminal."""
+    lines = source.lines((), damaged=True)
+    return [(number, _COLOUR.sub("", line).replace("\N{NO-BREAK SPACE}", " ").strip()) for number, line in lines]
 
 
 class Table:
@@ -74,8 +80,11 @@ class Table:
     def __init__(self, path: Path, text: str, is_header: Callable[[Sequence[str]], bool]) -> None:
         """``is_header``: of a row's cells; where no row of the first is one, the first is taken for it."""
         self.path = path
-        rows, self._separator = _rows(path, text)
-        self.commas = self._separator == ","
+        sheet = Sheet(text)
+        separator = sheet.separator()
+        self.commas = separator == ","
+        rows = [row for row in sheet.rows(path, separator) if any(row.cells) or len(row.cells) == 1]
+        rows = [row for row in rows if any(row.cells) or len(rows[0].cells) == 1]  # "" in a single column: a loss
         at = next((place for place, row in enumerate(rows[:MOST_TITLES]) if is_header(row.cells)), 0)
         while at + 1 < len(rows) and _is_title(rows[at], rows[at + 1]) and is_header(rows[at + 1].cells):
             at += 1
@@ -83,7 +92,7 @@ class Table:
         self.header = rows[at] if rows else Row(1, [])
         while self.header.cells and not self.header.cells[-1] and len(self.header.cells) > 1:
             self.header.cells.pop()
-        self.rows = [self._fitted(row) for row in rows[at + 1 :]]
+        self.rows = [self._fitted(Row(line, [*map(from_cell, cells)])) for line, cells in rows[at + 1 :]]
         self._take_units()
 
     def refuse(self, line: int, reason: str) -> NoReturn:
@@ -111,19 +120,74 @@ class Table:
         """
         width = len(self.header.cells)
         cells = row.cells[:width] + [cell for cell in row.cells[width:] if cell]
-        if self.commas and len(cells) > width and all(re.fullmatch(r"\d+\D*", cell) for cell in cells[width:]):
+        if self.commas and len(cells) > width and all(re.fullmatch(r"\d[\d.]*\D*", cell) for cell in cells[width:]):
             if width == 1 and len(cells) == 2:
-                return Row(row.line, [".".join(cells)])
+                return Row(row.line, [",".join(cells)])
             self.refuse(
                 row.line,
                 f"there are {len(cells)} cells under a header of {width}: are decimals written with commas? "
-                f"Write 80.5, or ';' between the cells",
+                f"Write 80.5 and 1250, or ';' between the cells",
             )
         return Row(row.line, cells)
 
+    def column(self, place: int) -> list[str]:
+        """The cells of a column; an empty one where a row is too short."""
+        return [cells[place] if place < len(cells) else "" for _, cells in self.rows]
+
+    def ascending(self, place: int) -> bool:
+        """Whether a column goes up all the way, as times do."""
+        times = seconds_of([cells[place] for _, cells in self.rows if len(cells) > place] or [""])
+        return times is not None and len(times) > 2 and times == sorted(set(times))
+
+    def times(self, place: int | None, named: Sequence[int], advice: str) -> list[float] | None:
+        """When each row was measured, in seconds on the table's own clock; None if no column says it.
+
+        Args:
+            place: the column of the measurements.
+            named: the columns whose names say that they hold times. Without any, one that looks like it is taken.
+            advice: what to do about a cell that is no time.
+
+        Raises:
+            UsageError: one of many times is none, as in a total.
+        """
+        names = self.header.cells
+        others = [other for other in range(len(names)) if other != place]
+        at = named or [other for other in others if all(re.search(r"\d:\d\d", cell) for cell in self.column(other))]
+        if not at or not self.rows:
+            return None
+        for columns in ([at[:2]] if len(at) > 1 else []) + [[each] for each in at]:  # a date and a time, or one of them
+            cells = [" ".join(row) for row in zip(*map(self.column, columns), strict=True)]
+            if len(columns) > 1 and not any(":" in cell for cell in cells):
+                continue  # two numbers, such as 1 and 250, are not one time
+            try:
+                found = clock_of(cells, names[columns[0]] if len(columns) == 1 else "")
+            except UsageError as error:
+                self.refuse(self.rows[0].line, str(error))
+            if found is not None and (len(found) == 1 or min(found) < max(found)):
+                return found
+            times = [bool(re.match(r"\d", cell)) for cell in cells]
+            if sum(times) > max(1, len(times) // 2) and not all(times):
+                odd = times.index(False)
+                self.refuse(self.rows[odd].line, f"{cells[odd]!r} is no time, as the others are: {advice}")
+        return None
+
+    def refuse_sum(self, values: Sequence[int | None]) -> None:
+        """Refuse a last line that is the sum of the others, though nothing says so; ``values`` are in ns."""
+        above = [value for value in values[:-1] if value]
+        telling = len(above) > 7 or any(value % UNITS["ms"] for value in above)  # 1, 2, 3 and 6 ms may be four pings
+        if len(above) > 2 and telling and values[-1] and abs(sum(above) - values[-1]) <= 1:
+            self.refuse_total(self.rows[-1], "the sum of the lines above")
+
+    def refuse_total(self, row: Row, what: str) -> NoReturn:
+        """Refuse the file for a row that a spreadsheet added."""
+        self.refuse(row.line, f"{what} is no measurement, but a total as spreadsheets add it: leave the line out")
+
     def numbers(self, cells: Sequence[str]) -> Numbers:
-        """A reader for these cells."""
-        return Numbers(cells, usually_comma=not self.commas)
+        """A reader for these cells. If they do not show their decimal mark, the rest of the table decides."""
+        found = Numbers(cells, usually_comma=not self.commas)
+        if found.decided:
+            return found
+        return Numbers((cell for row in self.rows for cell in row.cells), usually_comma=not self.commas)
 
     def ns(self, numbers: Numbers, line: int, text: str, unit: int, what: str) -> int:
         """A latency in ns, of a cell that has its own unit or is in ``unit`` (0: unknown).
@@ -185,31 +249,3 @@ def ways(name: str) -> int:
 def has_unit(name: str, cells: Sequence[str]) -> bool:
     """Whether a column's unit is known, by its name or by its cells."""
     return bool(unit_of(name)) or any(re.search(r"\d\s*[^\W\d_]+$", cell) for cell in cells)
-
-
-def _rows(path: Path, text: str) -> tuple[list[Row], str]:
-    """The lines that are not empty, and what separates their cells."""
-    lines = undrawn(text).split("\n")
-    skipped = 0
-    if first := re.fullmatch(r"\"?sep=(.)\"?;*,*", lines[0].strip(), re.IGNORECASE):  # as Excel has it
-        lines, skipped = lines[1:], 1
-    separator = first[1] if first else _separator(lines)
-    rows = []
-    try:
-        told = (f"{line}\n" if line.strip() and not line.startswith("```") else "\n" for line in lines)
-        reader = csv.reader(told, delimiter=separator, skipinitialspace=separator != "\t")
-        for cells in reader:
-            stripped = [cell.strip() for cell in cells]
-            if any(stripped) or len(stripped) == 1:  # a line with "" in it: of a single column, the value is missing
-                rows.append(Row(reader.line_num + skipped, stripped))
-    except csv.Error as error:
-        raise UsageError(f"{path} is no CSV: {error}") from None
-    return [row for row in rows if any(row.cells) or len(rows[0].cells) == 1], separator
-
-
-def _separator(lines: Sequence[str]) -> str:
-    """Tabs, semicolons or bars if most lines have them, else commas."""
-    seen = [re.sub(r'"[^"]*"', "", line) for line in lines[:100] if line.strip()]
-    counts = Counter({mark: sum(mark in line for line in seen) for mark in "\t;|"})
-    mark, count = counts.most_common(1)[0]
-    return mark if count * 2 > len(seen) else ","
