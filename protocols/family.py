@@ -199,6 +199,8 @@ class Family:
             seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
+        external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
+            guards. A server that loses its disk keeps them.
         audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
     """
 
@@ -238,6 +240,7 @@ class Family:
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
     audits: Callable[[], list[Audit]] = list
+    external: tuple[str, ...] = ()
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

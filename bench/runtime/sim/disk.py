@@ -80,9 +80,14 @@ class SimDisk:
         """
         self.lost, self.corrupt = False, 0
 
-    def lose(self, *, corrupt: bool = False) -> None:
-        """The disk is replaced by an empty one; or, with ``corrupt``, its first record is damaged, and all is cut."""
+    def lose(self, *, corrupt: bool = False, keep: tuple[str, ...] = ()) -> None:
+        """The disk is replaced by an empty one; or, with ``corrupt``, its first record is damaged, and all is cut.
+
+        Keys with a prefix in ``keep`` stand for other storage, and stay.
+        """
+        spared = {key: value for key, value in self.synced.keys.items() if key.startswith(keep)}
         self.synced = Image()
+        self.synced.keys.update(spared)
         self.unsynced = []
         if corrupt:
             self.corrupt = int(self.ever_written)

@@ -50,7 +50,7 @@ class Injector(LinkFaults, ClockFaults):
             self.wiped.add(machine.name)
             damage = fault.damage or ("corrupt" if self.rng.random() < 0.5 else "lost")
             self._fell(fault, [machine], fault.down, reset=False, damage=damage)
-            machine.disk.lose(corrupt=damage == "corrupt")
+            machine.disk.lose(corrupt=damage == "corrupt", keep=self.family.external)
 
     def _rolling_restart(self, fault: spec.RollingRestart) -> None:
         """One after the other, whatever the others do."""

@@ -4,6 +4,7 @@ from ...consensus.raft import family as log
 from ...family import Family
 from ..audits import DRIFT_MARGIN, audits
 from ..claims import allows
+from ..guarded import Guarded
 from ..service.config import KNOBS, VARIANTS, ClientConfig, ServerConfig, drift_ppm, promises
 from ..service.server import RECOVERY
 from .client import Client
@@ -33,6 +34,7 @@ family = Family(
     knobs=KNOBS | {"history_versions": (1, 2, 3)},
     drift_ppm=drift_ppm,
     audits=lambda: [*audits(), DRIFT_MARGIN],
+    external=tuple(Guarded.stored),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

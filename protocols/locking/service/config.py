@@ -128,10 +128,9 @@ def drift_ppm(server: ServerConfig, client: ClientConfig) -> float:
 
 KNOBS: dict[str, tuple[Any, ...]] = claims.KNOBS | {
     "operation_timeout_s": (1.0,),
-    "snapshot_entries": (10, 30),
+    "snapshot_entries": (25,),
     "drift_factor": (0.3,),
     "recheck": (False,),
-    "work_s": (0.02,),
 }
 """See :attr:`protocols.family.Family.knobs`."""
 VARIANTS: tuple[dict[str, object], ...] = (

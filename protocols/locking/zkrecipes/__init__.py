@@ -4,6 +4,7 @@ from ...consensus.zab import family as log
 from ...family import Family
 from ..audits import DRIFT_MARGIN, audits
 from ..claims import allows
+from ..guarded import Guarded
 from ..service.config import KNOBS, VARIANTS, ServerConfig, drift_ppm, promises
 from ..service.server import RECOVERY
 from .client import Client
@@ -38,6 +39,7 @@ family = Family(
     knobs=KNOBS | {"grace_s": (0.0, 0.2)},
     drift_ppm=drift_ppm,
     audits=lambda: [*audits(), DRIFT_MARGIN],
+    external=tuple(Guarded.stored),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]
