@@ -46,11 +46,32 @@ class WhollyOrNot(OfOrders):
         ending = next((each.endings[number] for each in views.values() if number in each.endings), "")
         if not ending or any(each.silent for each in views.values()):
             return None
-        wrong = "done" if ending != "sent" else "undone"
         for name, each in views.items():
             for step, entry in each.entries.get(number, {}).items():
-                if entry.state == wrong:
-                    return f"order {number} has ended as {ending}, and at {name} '{step}' is {wrong}"
+                if (entry.state == "done") != (ending == "sent"):
+                    return f"order {number} has ended as {ending}, and at {name} '{step}' is {entry.state}"
+        return None
+
+
+class PivotIsFinal(OfOrders):
+    """Once the pivot of an order is done, nothing of that order is compensated: not the pivot, nor any other step.
+
+    The balances cannot show this mistake. Handing a parcel over changes no account, so the books still add up when a
+    buyer keeps the parcel and is refunded.
+    """
+
+    name = "pivot_is_final"
+    pivot = "hand over"  # named here, because the orchestrator's table is part of what is being checked
+
+    def of(self, number: int, views: Mapping[str, View]) -> str | None:
+        """See :class:`OfOrders`."""
+        states = {step: entry.state for each in views.values() for step, entry in each.entries.get(number, {}).items()}
+        if states.get(self.pivot) == "undone":
+            return f"the pivot '{self.pivot}' of order {number} was done and then compensated"
+        if states.get(self.pivot) == "done":
+            for step, state in states.items():
+                if state in ("undone", "barred"):
+                    return f"'{step}' of order {number} was compensated although the pivot '{self.pivot}' is done"
         return None
 
 
@@ -78,7 +99,7 @@ class Conserved:
 
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
-    return [WhollyOrNot(), Conserved()]
+    return [WhollyOrNot(), PivotIsFinal(), Conserved()]
 
 
 def unsettled(views: Mapping[str, View]) -> str:

@@ -49,7 +49,7 @@ MUTANTS: tuple[Mutant, ...] = (
         why="Where a saga stands is not on disk: its orchestrator crashes, and nobody ends or undoes what was begun.",
         file="orchestrator",
         edits=(('        ctx.persist(f"saga:{number}", saga)\n', ""),),
-        caught_by=("shop", "conserved", "wholly_or_not"),
+        caught_by=("shop", "conserved", "wholly_or_not", "pivot_is_final"),
     ),
     Mutant(
         name="refund-in-full",
@@ -62,5 +62,21 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("shop", "conserved"),
+    ),
+    Mutant(
+        name="pivot-compensated",
+        why="The pivot is compensated when its answer is late: the buyer keeps the parcel and is refunded.",
+        file="table",
+        edits=(('    Step("hand over", PIVOT),\n', '    Step("hand over", COMPENSABLE),\n'),),
+        caught_by=("pivot_is_final",),
+        params={"work_s": 0.01, "patience_s": 0.01, "retry_s": 0.02},
+    ),
+    Mutant(
+        name="compensated-after-pivot",
+        why="A step after the pivot is compensated when its answer is late, although it must be retried until done.",
+        file="table",
+        edits=(('    Step("book", RETRYABLE),\n', '    Step("book", COMPENSABLE),\n'),),
+        caught_by=("pivot_is_final",),
+        params={"work_s": 0.01, "patience_s": 0.01, "retry_s": 0.02},
     ),
 )
