@@ -139,6 +139,7 @@ def commits(
     load_s: float = 1.0,
     warmup_s: float = 0.1,
     clients: int = 8,
+    spare_first: bool = False,
     **changes: Any,
 ) -> Trial:
     """So many transactions a second, at equal distances, each of which writes a key on every participant.
@@ -149,7 +150,9 @@ def commits(
     Args:
         protocol, rate, network, load_s, warmup_s, clients, changes: as for :func:`open_loop`.
         participants: of each transaction.
+        spare_first: the first server has no keys instead of the last. In Paxos Commit, that one is an acceptor.
     """
+    first = int(spare_first)
     calls = tuple(
         Call(
             at=nanoseconds((number + 0.5) / rate),
@@ -157,7 +160,11 @@ def commits(
             function="txn",
             key=-1,
             argument=tuple(
-                ("append", f"k{place + (participants + 1) * (number % 1000)}", 1 + number * participants + place)
+                (
+                    "append",
+                    f"k{first + place + (participants + 1) * (number % 1000)}",
+                    1 + number * participants + place,
+                )
                 for place in range(participants)
             ),
         )

@@ -1,7 +1,8 @@
 """Which protocol commits a transaction over several servers, at which distance, and what if its coordinator dies?
 
 Simulated. Each transaction writes a key on every participant and meets no other one; its coordinator is a server of its
-own (of Percolator: its client). A disk takes 0.25 ms to sync, a message 5 us of a server's time.
+own (of Percolator: its client). That server is not an acceptor of Paxos Commit, except in the way that says so.
+A disk takes 0.25 ms to sync, and a message takes 5 us of a server's time.
 
 - *quiet*: nothing goes wrong; how long a client waits, and what it costs.
 - *crash*: the coordinator dies and is back later; how long participants cannot tell what was decided.
@@ -10,11 +11,11 @@ own (of Percolator: its client). A disk takes 0.25 ms to sync, a message 5 us of
 
 from __future__ import annotations
 
+from statistics import mean, median
 from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.faults.spec import Crash
-from bench.history.history import OK
 from bench.network import Constant, Network
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.panels import lines
@@ -31,12 +32,15 @@ CRASH_S = 0.6
 """Seconds into the load at which the coordinator dies."""
 RESTART_S = 0.25
 """Seconds that each is down, where they die in turn."""
+ON_ACCEPTOR = "Paxos Commit, faster, on an acceptor"
+"""The way whose coordinator runs on the first acceptor's server, so that one crash takes both."""
 WAYS: dict[str, tuple[str, dict[str, Any]]] = {
     "2PC, presumed abort": ("commit", {"presume": "abort"}),
     "2PC, presumed commit": ("commit", {"presume": "commit"}),
     "3PC": ("threephase", {}),
     "Paxos Commit": ("paxoscommit", {}),
     "Paxos Commit, faster": ("paxoscommit", {"faster": True}),
+    ON_ACCEPTOR: ("paxoscommit", {"faster": True}),
     "Percolator": ("percolator", {}),
 }
 DELAYS = {
@@ -45,6 +49,7 @@ DELAYS = {
     "3PC": (6, 4),
     "Paxos Commit": (5, 2),
     "Paxos Commit, faster": (5, 2),
+    ON_ACCEPTOR: (5, 2),
     "Percolator": (10, 2),
 }
 """One-way delays and syncs that a client waits for."""
@@ -61,14 +66,16 @@ def trial(
 ) -> Trial:
     """Transactions at equal distances; and a crash in the middle, or one of everybody."""
     protocol, params = WAYS[way]
+    servers = [f"n{number + 1}" for number in range(participants + 1)]
+    spare = servers.pop(0 if way == ON_ACCEPTOR else -1)
     patient = {"vote_s": 0.3 + 2 * rtt_s, "retry_s": max(0.1, 3 * rtt_s)}
     if protocol == "percolator":
         patient = {"lock_s": 0.3 + 6 * rtt_s, "ask_again_s": 0.1 + 3 * rtt_s}
     else:
-        patient |= {"coordinator": f"n{participants + 1}"}
+        patient |= {"coordinator": spare}
         if protocol != "commit":
             patient |= {"patience_s": 0.6 + 4 * rtt_s}
-    coordinator = "c1" if protocol == "percolator" else f"n{participants + 1}"
+    coordinator = "c1" if protocol == "percolator" else spare
     faults: tuple[Crash, ...] = ()
     load_s = 1.0
     if part == "crash":
@@ -77,7 +84,7 @@ def trial(
     elif part == "crashes":
         if not 0 < crash_rate <= 1 / RESTART_S:
             raise UsageError(f"crash_rate {crash_rate:g} is out of range: above 0, up to {1 / RESTART_S:g} a second")
-        targets = (coordinator, *(f"n{number + 1}" for number in range(participants)))
+        targets = (coordinator, *servers)
         faults = tuple(
             Crash(at=nanoseconds((turn + 0.25) / crash_rate), target=target, down=nanoseconds(RESTART_S))
             for turn, target in enumerate(targets)
@@ -89,24 +96,42 @@ def trial(
         RATE,
         network=Network(latency=Constant(nanoseconds(rtt_s / 2))),
         load_s=load_s,
+        spare_first=way == ON_ACCEPTOR,
         service=ServiceTimes(message=5_000, byte=0.0, wakeup=0, fsync=nanoseconds(FORCE_S)),
         params={**params, **patient},
         measure=("atomic-commitment",),
         invariants=False,
+        trace=part == "quiet",
         faults=faults,
     )
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """How long participants were in doubt, and whether they agreed in the end."""
-    figures, answered = result.figures, int((record.history.outcome == OK).sum())
+    """How long participants were in doubt, and whether they agreed in the end.
+
+    Averages are over the load. The final read that follows it is many more transactions, of one participant each.
+    """
+    end = result.spec.duration
+    voted: dict[tuple[str, str], int] = {}
+    committed: dict[str, bool] = {}
+    waits = []
+    for event in record.emitted:
+        name = str(event.fields.get("transaction"))
+        if event.name == "Voted" and event.fields["yes"] and event.at < end:
+            voted.setdefault((event.node, name), event.at)
+        elif event.name == "Decided" and (event.at < end or (event.node, name) in voted):
+            committed[name] = bool(event.fields["commit"])
+            if (event.node, name) in voted:
+                waits.append((event.at - voted.pop((event.node, name))) / 1e9)
+    steady = range(end // 2, end)  # as many transactions begin in it as end
+    sent = sum(event.kind == "send" and event.node != event.peer and event.at in steady for event in record.trace or ())
     return {
-        "blocked_s": figures["atomic-commitment.blocking_max_s"],
-        "in_doubt_s": figures["atomic-commitment.blocking_p50_s"],
-        "doubt_s": figures["atomic-commitment.blocking_total_s"] / figures["atomic-commitment.transactions"],
-        "aborted": figures["atomic-commitment.aborted"] / figures["atomic-commitment.transactions"],
+        "blocked_s": result.figures["atomic-commitment.blocking_max_s"],
+        "in_doubt_s": median(waits),
+        "doubt_s": sum(waits) / len(committed),
+        "aborted": 1 - mean(committed.values()),
         "split": float(result.measured.get("atomic-commitment", "valid") == "invalid"),
-        "sent": (result.messages.server + result.messages.client) / answered if answered else None,
+        "sent": sent / (RATE * len(steady) / 1e9) if sent else None,
     }
 
 
@@ -118,7 +143,7 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(quiet):
         far = quiet[quiet["rtt_s"] == quiet["rtt_s"].max()]
         waits = far.groupby("way", sort=False)["p50_s"].median()
-        told = ", ".join(f"{way} {1e3 * wait:.0f} ms" for way, wait in waits.items())
+        told = "; ".join(f"{way} {1e3 * wait:.0f} ms" for way, wait in waits.items())
         answers.append(f"At a round trip of {1e3 * far['rtt_s'].max():g} ms a client waits: {told}")
         quiet = quiet.assign(model=[predicted(row.way, row.rtt_s) for row in quiet.itertuples()])
         panels.append(
@@ -151,7 +176,7 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(crash):
         longest = crash[crash["down_s"] == crash["down_s"].max()]
         blocked = longest.groupby("way", sort=False)["blocked_s"].median()
-        told = ", ".join(f"{way} {wait:.2f} s" for way, wait in blocked.items())
+        told = "; ".join(f"{way} {wait:.2f} s" for way, wait in blocked.items())
         answers.append(f"With a coordinator that is down for {longest['down_s'].max():g} s, in doubt for: {told}")
         panels.append(
             lines(
@@ -167,7 +192,7 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(crashes):
         most = crashes[crashes["crash_rate"] == crashes["crash_rate"].max()]
         served = most.groupby("way", sort=False)["throughput_ops_s"].median()
-        told = ", ".join(f"{way} {rate:.0f}" for way, rate in served.items())
+        told = "; ".join(f"{way} {rate:.0f}" for way, rate in served.items())
         answers.append(f"At {most['crash_rate'].max():g} crashes a second, answered of {RATE:g} a second: {told}")
         panels += [
             lines(crashes, "crash_rate", y, by="way", title=title, x_label="crashes/s", y_label=label, scale=scale)
@@ -178,7 +203,13 @@ def conclude(result: SweepResult) -> Conclusion:
                 ("doubt_s", "Doubt by crash rate", "all participants of an attempt [ms]", 1e3),
             )
         ]
-    return Conclusion(answer=f"{'. '.join(answers) or 'No part with an answer was run'}.", panels=panels)
+    details = [
+        "Assumes that a coordinator's messages to all participants leave together. For a crash between them, and for "
+        "Paxos Commit that asks all acceptors, see `bench sweep in_doubt`.",
+        "Assumes 5 us of work per message. For a slower coordinator, see `bench sweep commit_fanout`.",
+    ]
+    answer = f"{'. '.join(answers) or 'No part with an answer was run'}."
+    return Conclusion(answer=answer, details=details, panels=panels)
 
 
 PARTS = {

@@ -123,6 +123,7 @@ def conclude(result: SweepResult) -> Conclusion:
                             title="Held up while the payment service is down", x_label="held up [%]"))
     if not answers:
         return Conclusion(answer="No trial was complete.")
+    details.append("The saga of events has no broker here. With one, see `bench sweep saga_broker`.")
     answer = "; ".join(answers)
     return Conclusion(answer=f"{answer[:1].upper()}{answer[1:]}.", details=details, panels=panels)  # fmt: skip
 

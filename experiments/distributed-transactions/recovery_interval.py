@@ -39,6 +39,7 @@ def trial(loss: float, retry_s: float, load_s: float) -> Trial:
         params={"retry_s": retry_s, "coordinator": f"n{PARTICIPANTS + 1}", "vote_s": 0.1, "answer_s": 0.5},
         liveness=nanoseconds(60),
         invariants=False,
+        trace=True,
     )
 
 
@@ -52,10 +53,12 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
             votes.setdefault(place, event.at)
         elif event.name == "Decided" and event.fields["commit"] and place in votes:
             waits.append((event.at - votes.pop(place)) / 1e9)
+    end = result.spec.duration  # the final read after it is many transactions of one participant each
+    sent = sum(e.kind == "send" and e.node[0] == e.peer[0] == "n" and e.at < end for e in record.trace or ())
     return {
         "in_doubt_s": sum(waits) / len(waits) if waits else None,
         "longest_s": max(waits, default=None),
-        "sent": result.messages_per_operation,
+        "sent": sent / len(result.spec.workload.script),
     }
 
 

@@ -1,7 +1,7 @@
 """Who directs a saga: an orchestrator, or nobody? Messages, latency, and what one more step changes.
 
 Each step is a service on a server of its own. In a second part the parcel service is down, and a client asks where its
-order hangs.
+order hangs. Events go straight to the next service; ``saga_broker.py`` puts a broker between them.
 """
 
 from __future__ import annotations
@@ -127,7 +127,8 @@ def conclude(result: SweepResult) -> Conclusion:
         panels.append(lines(hanging, "steps", "questions", mean=True, title="Until it is known where an order hangs",
                             y_label="questions", **shown))
     answer = "; ".join(answers) or "no trial was complete"
-    return Conclusion(answer=f"{answer[:1].upper()}{answer[1:]}.", panels=panels)  # fmt: skip
+    details = ["Assumes that events go straight to the next service. With a broker, see `bench sweep saga_broker`."]
+    return Conclusion(answer=f"{answer[:1].upper()}{answer[1:]}.", details=details, panels=panels)  # fmt: skip
 
 
 sweep = Sweep(

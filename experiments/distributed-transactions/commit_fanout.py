@@ -1,0 +1,101 @@
+"""How does the latency of two-phase commit grow with the number of participants?
+
+Simulated, one transaction at a time, beside the mean latencies of Spanner (Corbett et al., OSDI 2012, table 4). A
+coordinator waits for the slowest of N votes, which grows with log N. It also sends N requests and handles N votes,
+``work_s`` each, which grows with N.
+
+Three values are fitted: the delay to Spanner's 1 participant, the spread of the votes to its 10, and ``work_s`` of
+0.35 ms to its 200. The paper does not say where Spanner's time goes.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import pandas as pd
+
+from bench.errors import UsageError
+from bench.history.history import OK
+from bench.network import Constant, Exponential, Network
+from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep.panels import lines
+from bench.trial import Result, ServiceTimes, Trial
+from bench.trial.presets import commits
+from bench.units import nanoseconds
+
+if TYPE_CHECKING:
+    from bench.trial.record import RunRecord
+
+SPANNER_MS = {1: 17.0, 2: 24.5, 5: 31.5, 10: 30.0, 25: 35.5, 50: 42.7, 100: 71.4, 200: 150.5}
+HOP_S, VOTE_S = 0.00244, 0.00674
+"""A message's delay including the work on it, and the mean time that a vote takes on top of that."""
+
+
+def trial(participants: int, work_s: float) -> Trial:
+    """Transactions so far apart that the coordinator has handled all acknowledgements before the next one."""
+    if not 0 <= work_s <= 0.001:
+        raise UsageError(f"work_s {work_s:g} is out of range: 0 to 0.001 seconds")
+    if participants < 1:
+        raise UsageError(f"participants {participants} is out of range: at least 1")
+    interval_s = 0.15 + 4 * participants * work_s
+    transactions = max(24, 400 // participants)  # the latency of few participants varies more
+    delay_s = HOP_S - 7 / 4 * work_s  # one participant's commit has 4 hops and is charged for work 7 times
+    patience_s = 10 * interval_s
+    return commits(
+        "commit",
+        participants,
+        1 / interval_s,
+        network=Network(
+            latency=Constant(nanoseconds(delay_s)), by_message=(("Vote", Exponential(nanoseconds(VOTE_S))),)
+        ),
+        load_s=transactions * interval_s,
+        warmup_s=interval_s,
+        clients=1,
+        service=ServiceTimes(message=nanoseconds(work_s), byte=0.0, wakeup=0, fsync=250_000),
+        params={"coordinator": f"n{participants + 1}"} | dict.fromkeys(("vote_s", "retry_s", "answer_s"), patience_s),
+        invariants=False,
+    )
+
+
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
+    """The mean latency of the load's transactions, which is what Spanner's table has."""
+    history, spec = record.history, result.spec
+    counted = (history.outcome == OK) & (history.invoked >= spec.warmup) & (history.invoked < spec.duration)
+    return {"commit_s": float((history.completed - history.invoked)[counted].mean()) / 1e9}
+
+
+def conclude(result: SweepResult) -> Conclusion:
+    """The most participants, by the coordinator's work."""
+    df = result.complete("commit_s")
+    df = df.assign(work=[f"{1e3 * each:g} ms per message" for each in df["work_s"]])
+    most = int(df["participants"].max())
+    took = df[df["participants"] == most].groupby("work", sort=False)["commit_s"].mean()
+    answer = f"With {most} participants a commit takes " + ", ".join(
+        f"{1e3 * seconds:.0f} ms at {work}" for work, seconds in took.items()
+    )
+    if most in SPANNER_MS:
+        answer += f"; Spanner measured {SPANNER_MS[most]:g} ms"
+    published = df[df["participants"].isin(SPANNER_MS)].drop_duplicates("participants")
+    published = published.assign(work="Spanner", commit_s=published["participants"].map(SPANNER_MS) / 1e3)
+    published = published.assign(cell=df["cell"].max() + 1)  # last in the legend
+    panel = lines(
+        pd.concat([df, published]), "participants", "commit_s", by="work", mean=True, scale=1e3, log_x=True,
+        title="Commit latency by participants", y_label="mean latency [ms]",
+    )  # fmt: skip
+    details = ["Assumes an idle coordinator that handles one message at a time, and exponentially distributed votes."]
+    return Conclusion(answer=f"{answer}.", details=details, panels=[panel])
+
+
+sweep = Sweep(
+    name="commit-fanout",
+    question="How does the latency of two-phase commit grow with the number of participants?",
+    grid={"participants": list(SPANNER_MS), "work_s": [0.0, 0.00035]},
+    trial=trial,
+    measure=measure,
+    seeds=1,
+    metric="commit_s",
+    conclude=conclude,
+)
+
+if __name__ == "__main__":
+    raise SystemExit(sweep.main())

@@ -1,0 +1,99 @@
+"""What does the read-only optimisation of two-phase commit save?
+
+Simulated, with 5 participants of which some only read, a round trip of 10 ms, and a coordinator without keys. A reader
+may leave with its vote only after all participants have done their work, so the optimisation needs a round for the
+work and another one for the votes. An interactive SQL transaction has these two rounds anyway.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any
+
+from msgspec.structs import replace
+
+from bench.errors import UsageError
+from bench.network import Constant, Network
+from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep.panels import lines
+from bench.trial import Result, ServiceTimes, Trial
+from bench.trial.presets import commits
+from bench.units import nanoseconds
+
+if TYPE_CHECKING:
+    from bench.trial.record import RunRecord
+
+PARTICIPANTS = 5
+WAYS: dict[str, dict[str, Any]] = {
+    "one round": {},
+    "two rounds": {"work": "first"},
+    "two rounds, readers leave": {"work": "first", "readers": "leave"},
+}
+
+
+def trial(way: str, readers: int, fsync_s: float) -> Trial:
+    """One transaction at a time, so that no two share a sync."""
+    if not 0 <= readers <= PARTICIPANTS:
+        raise UsageError(f"readers {readers} is out of range: 0 to {PARTICIPANTS}, the number of participants")
+    if not 0 <= fsync_s <= 0.015:
+        raise UsageError(f"fsync_s {fsync_s:g} is out of range: 0 to 0.015 seconds, or transactions would overlap")
+    writing = commits(
+        "commit", PARTICIPANTS, 5.0, network=Network(latency=Constant(nanoseconds(0.005))), load_s=6.0, warmup_s=0.2,
+        clients=1, service=ServiceTimes(message=5_000, byte=0.0, wakeup=0, fsync=nanoseconds(fsync_s)),
+        params={"coordinator": f"n{PARTICIPANTS + 1}", **WAYS[way]}, trace=True,
+    )  # fmt: skip
+    script = tuple(
+        replace(call, argument=(*(("r", key, None) for _, key, _ in call.argument[:readers]), *call.argument[readers:]))
+        for call in writing.workload.script
+    )
+    return replace(writing, workload=replace(writing.workload, script=script))
+
+
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
+    """Messages between servers and forced writes per transaction of the load."""
+    begin, end = result.spec.warmup, result.spec.duration
+    transactions = sum(begin <= call.at for call in result.spec.workload.script)
+    sent = [event for event in record.trace or () if event.kind == "send" and begin <= event.at < end]
+    return {
+        "sent": sum(event.node[0] == event.peer[0] == "n" for event in sent) / transactions,
+        "forced": sum(mark.name == "forced" and begin <= mark.at < end for mark in record.marks) / transactions,
+    }
+
+
+def conclude(result: SweepResult) -> Conclusion:
+    """Each way with the most readers."""
+    df = result.complete("forced")
+    df = df[df["fsync_s"] == df["fsync_s"].max()]
+    most = df[df["readers"] == df["readers"].max()].groupby("way", sort=False)[["p50_s", "sent", "forced"]].median()
+    costs = "; ".join(
+        f"{way}: {1e3 * row.p50_s:.0f} ms, {row.sent:.0f} messages, {row.forced:.0f} forced writes"
+        for way, row in most.iterrows()
+    )
+    panels = [
+        lines(df, "readers", column, by="way", title=title, y_label=label, scale=scale)
+        for column, title, label, scale in (
+            ("p50_s", "Latency", "median [ms]", 1e3),
+            ("sent", "Messages between servers", "per transaction", 1.0),
+            ("forced", "Forced writes", "per transaction", 1.0),
+        )
+    ]
+    return Conclusion(
+        answer=f"With {df['readers'].max()} readers among {PARTICIPANTS} participants, {costs}.",
+        details=[f"Assumes presumed abort, a round trip of 10 ms, and {1e3 * df['fsync_s'].max():g} ms per sync."],
+        panels=panels,
+    )
+
+
+sweep = Sweep(
+    name="read-only",
+    question="What does the read-only optimisation of two-phase commit save?",
+    grid={"way": list(WAYS), "readers": [0, 2, 4], "fsync_s": [0.001]},
+    named=("way",),
+    trial=trial,
+    measure=measure,
+    seeds=1,
+    metric="p50_s",
+    conclude=conclude,
+)
+
+if __name__ == "__main__":
+    raise SystemExit(sweep.main())

@@ -1,0 +1,96 @@
+"""After a crash, should an orchestrator continue its sagas (forward recovery) or compensate them (backward)?
+
+Simulated, with 100 ms of work per step. The fifth server has no service and only orchestrates, every fifth order. It
+is down for a second. In the second case the parcel service goes down with it, and is back 3 s after it. Nobody times
+out or cancels, and every buyer wants the parcel, so each order that is not sent is lost to the recovery.
+"""
+
+from __future__ import annotations
+
+from statistics import mean, median
+from typing import TYPE_CHECKING
+
+from bench.faults.spec import Crash
+from bench.history.readers.columns import operations_of
+from bench.network import Constant, Network
+from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep.panels import pairs
+from bench.trial import Result, Trial
+from bench.units import nanoseconds
+from bench.workload.spec import Call, Workload
+
+if TYPE_CHECKING:
+    from bench.trial.record import RunRecord
+
+RATE, CRASH_S, BACK_S, LATER_S = 200, 0.8, 1.8, 3.0
+"""Orders per second until the crash, when the orchestrator is back, and how much later the parcel service is."""
+OUTAGES = ("orchestrator", "orchestrator and parcel service")
+
+
+def trial(recovery: str, outage: str) -> Trial:
+    """Orders at equal intervals, so that the crash finds them evenly spread over their steps."""
+    script = tuple(
+        Call(at=nanoseconds(number / RATE), client=0, function="order", key=-1,
+             argument=(number, f"buyer{number}", f"article{number}", 1, True))
+        for number in range(1, int(RATE * CRASH_S))
+    )  # fmt: skip
+    until = {"n5": BACK_S} | ({"n4": BACK_S + LATER_S} if outage == OUTAGES[1] else {})
+    return Trial(
+        protocol="saga",
+        nodes=5,
+        duration=nanoseconds(BACK_S + LATER_S + 3),
+        network=Network(latency=Constant(nanoseconds(0.001))),
+        params={"recovery": recovery, "work_s": 0.1, "retry_s": 0.2, "patience_s": 0.0, "cancel_s": 0.0},
+        workload=Workload(clients=1, kind="transactions", keys=len(script) + 1, script=script),
+        faults=tuple(
+            Crash(at=nanoseconds(CRASH_S), target=node, down=nanoseconds(back_s - CRASH_S))
+            for node, back_s in until.items()
+        ),
+    )
+
+
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
+    """How the sagas that the orchestrator found on its disk ended, and how long after its restart."""
+    numbers = {mark.fields["number"] for mark in record.marks if mark.name == "resumed" and mark.node == "n5"}
+    orders = [e for e in operations_of(record.history) if e.function == "order" and e.argument[0] in numbers]
+    ended = [each.completed / 1e9 - BACK_S for each in orders]
+    return {
+        "interrupted": float(len(orders)),
+        "sent": mean(each.result == "sent" for each in orders),
+        "postage_lost": mean(each.result == "returned" for each in orders),
+        "ended_p50_s": median(ended),
+        "ended_max_s": max(ended),
+    }
+
+
+def conclude(result: SweepResult) -> Conclusion:
+    """What each recovery saves, and how soon it is over."""
+    df = result.complete("sent")
+    df = df.assign(case=df["recovery"] + ", " + df["outage"] + " down")
+    each = df.groupby("case", sort=False)[["sent", "ended_p50_s"]].mean()
+    found = "; ".join(f"{case}: {row.sent:.0%} and {row.ended_p50_s:.1f} s" for case, row in each.iterrows())
+    return Conclusion(
+        answer=f"Interrupted orders that are sent, and the median time from the restart to their end, {found}.",
+        details=["Assumes that compensating a step takes as long as doing it, and that buyers wait."],
+        panels=[
+            pairs(df, "case", {"": "sent"}, scale=100.0, title="Interrupted orders that are sent", x_label="sent [%]"),
+            pairs(df, "case", {"median": "ended_p50_s", "last": "ended_max_s"}, title="When they end",
+                  x_label="after the restart [s]"),
+        ],
+    )  # fmt: skip
+
+
+sweep = Sweep(
+    name="saga-recovery",
+    question="After a crash, should an orchestrator continue its sagas or compensate them?",
+    grid={"recovery": ["forward", "backward"], "outage": list(OUTAGES)},
+    named=("recovery", "outage"),
+    trial=trial,
+    measure=measure,
+    seeds=1,
+    metric="sent",
+    conclude=conclude,
+)
+
+if __name__ == "__main__":
+    raise SystemExit(sweep.main())
