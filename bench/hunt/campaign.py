@@ -71,19 +71,26 @@ def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = Fal
     failed = tuple(sorted(name for name, word in result.checks.items() if word == "invalid"))
     unknown = tuple(sorted(name for name, word in result.checks.items() if word == "unknown"))
     leaders = [mark for mark in record.leaders if mark[0] > 0]
-    has_leaders = load_family(protocol).leader is not None
     return Outcome(
         seed=seed,
         failed=failed,
         unknown=() if failed else unknown,
         reason=result.violations[0].reason if result.violations else "",
-        counts=result.operations.ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not has_leaders),
+        counts=result.operations.ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not record.leaders),
         events=result.events,
         ok=result.operations.ok,
         marks=dict(result.coverage),
         faults=dict(Counter(fault.kind for fault in record.faults)),
         crashes=next((each.reason for each in result.violations if each.name == "no_handler_crash"), ""),
     )
+
+
+def judge_real(protocol: str, mutant: str, seed: int) -> Outcome:
+    """The real protocol in the mutant's trial; in its own if it refuses the mutant's parameters."""
+    try:
+        return judge(protocol, mutant, seed, corrected=True)
+    except UsageError:
+        return judge(protocol, None, seed)
 
 
 def _judge(work: tuple[str, str | None, int]) -> Outcome:
@@ -216,10 +223,7 @@ def matrix(protocol: str, names: tuple[str, ...], limit: int, jobs: int, say: An
         for outcome in outcomes:
             tried += 1
             if outcome.failed:
-                try:
-                    real = judge(protocol, mutant.name, outcome.seed, corrected=True)
-                except UsageError:  # the real protocol refuses the mutant's parameters, so it gets its own
-                    real = judge(protocol, None, outcome.seed)
+                real = judge_real(protocol, mutant.name, outcome.seed)
                 if real.failed == outcome.failed == ("liveness",):
                     continue
                 caught = outcome
