@@ -5,11 +5,9 @@ from __future__ import annotations
 import pytest
 
 from bench.faults.spec import Crash
-from bench.history.history import OK
-from bench.network import Constant, Exponential, Network
+from bench.network import Constant, Network
 from bench.run import run_trial
 from bench.trial import ServiceTimes, Trial
-from bench.trial.presets import commits
 from bench.workload.spec import Call, Workload
 from tests.experiments import small
 from tests.protocols.transactions.one import DELAY, FORCE, MS, one
@@ -100,26 +98,17 @@ def test_in_doubt_when_coordinators_crash() -> None:
     assert len(voted - decided) == pytest.approx(6, rel=0.1)
 
 
-def answered_in(participants: int) -> float:
-    """Mean ms until a client knows, where a vote takes 6.7 ms on average beyond what everything else takes."""
-    network = Network(latency=Constant(2_440_000), by_message=(("Vote", Exponential(6_740_000)),))
-    service = ServiceTimes(message=0, byte=0.0, wakeup=0, fsync=MS // 4)
-    params = {"coordinator": f"n{participants + 1}"}
-    trial = commits(
-        "commit", participants, 100.0, network=network, load_s=4.0, service=service, params=params, invariants=False
-    )
-    _, record = run_trial(trial)
-    done = record.history.outcome == OK
-    return float((record.history.completed - record.history.invoked)[done].mean() / MS)
-
-
 @pytest.mark.long
-def test_spanners_commits_by_number_of_participants() -> None:
-    """Corbett et al. (OSDI 2012), table 4: 17.0, 30.0 and 42.7 ms with 1, 10 and 50. The first two give the two
-    parameters of the model; the third follows from them, as the mean of the latest of 50 votes."""
-    one_, ten, fifty = (answered_in(each) for each in (1, 10, 50))
-    assert ten / one_ == pytest.approx(30.0 / 17.0, rel=0.25)
-    assert fifty / one_ == pytest.approx(42.7 / 17.0, rel=0.25)
+@pytest.mark.parametrize(
+    ("work_s", "published_ms"), [(0, {1: 17.0, 10: 30.0, 50: 42.7}), (0.00035, {100: 71.4, 200: 150.5})]
+)
+def test_spanners_commits_by_number_of_participants(work_s: float, published_ms: dict[int, float]) -> None:
+    """Corbett et al. (OSDI 2012), table 4. The model is fitted to 1, 10 and 200 participants; 50 and 100 follow."""
+    name = "distributed-transactions/commit_fanout"
+    result = small.run(name, f"participants={','.join(map(str, published_ms))}", f"work_s={work_s}")
+    measured_ms = 1e3 * result.complete().set_index("participants")["commit_s"]
+    assert measured_ms.to_dict() == pytest.approx(published_ms, rel=0.2)
+    assert "Spanner measured" in small.concluded(name, result).answer
 
 
 @pytest.mark.long
