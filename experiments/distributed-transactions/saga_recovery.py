@@ -57,6 +57,7 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {
         "interrupted": float(len(orders)),
         "sent": mean(each.result == "sent" for each in orders),
+        "given_up": mean(each.result != "sent" for each in orders),
         "postage_lost": mean(each.result == "returned" for each in orders),
         "ended_p50_s": median(ended),
         "ended_max_s": max(ended),
@@ -88,7 +89,7 @@ sweep = Sweep(
     trial=trial,
     measure=measure,
     seeds=1,
-    metric="sent",
+    metric="given_up",
     conclude=conclude,
 )
 
