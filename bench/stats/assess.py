@@ -73,7 +73,8 @@ def assess(
     gap = summary.unavailability(history, warmup, end, faults, bursts=bool(Replays(trial.network, trial.seed)))
     rate = summary.throughput(history, warmup, end)
     acknowledged = int(np.count_nonzero(history.outcome == OK))
-    per_operation = record.messages_server / acknowledged if acknowledged else None
+    of_workload = acknowledged - record.final_reads
+    per_operation = (record.messages_server - record.final_messages) / of_workload if of_workload else None
     verdicts = [*_run_checks(trial, record, family, checks), *record.verdicts, *opinions.judge(trial, record, family)]
     more = beyond(trial.workload, family, promised(trial, family))
     measured = {

@@ -71,6 +71,8 @@ class RunRecord:
         workers: (a cluster) what each process was: its nodes, machine, Ray node, and the code it ran.
         figures: what the runtime measured beside verdicts; see :attr:`bench.trial.Result.figures`.
         bound_by_generator: why the load generator, not the system, was the bottleneck; empty if it was not.
+        final_reads, final_messages: (sim) the acknowledged operations of the final read, and the messages between
+            servers meanwhile. They are left out of the messages per operation, which are about the workload.
     """
 
     history: History
@@ -101,6 +103,8 @@ class RunRecord:
     workers: list[dict[str, Any]] = field(default_factory=list)
     figures: dict[str, float] = field(default_factory=dict)
     took_s: float = 0.0
+    final_reads: int = 0
+    final_messages: int = 0
 
 
 QUIET = 500_000_000

@@ -44,10 +44,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
     else:
         verdicts.append(Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead))
     marks = [Mark(mark.at - start, mark.node, mark.name, mark.fields) for mark in world.marks]
-    links = [
-        link for machine in world.machines.values() for link in machine.links.values() if link.target is not machine
-    ]
-    links += world.common.values()
+    server, client = messages_so_far(world)
     return RunRecord(
         history=run.load.history(),
         marks=marks,
@@ -61,8 +58,10 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
         lives=[(at - start, node, up) for at, node, up in world.lives],
         quiet=[(at - start, granted) for at, granted in run.quiet],
         leaders=[(mark.at, mark.node) for mark in marks if mark.name == run.family.recovery[1]],
-        messages_server=sum(link.sent for link in links if link.between_servers),
-        messages_client=sum(link.sent for link in links if not link.between_servers),
+        messages_server=server,
+        messages_client=client,
+        final_reads=run.final_reads,
+        final_messages=run.final_messages,
         events=world.events,
         trace_hash=world.trace_hash(),
         trace=None
@@ -81,6 +80,16 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
         figures=figures,
         took_s=took,
     )
+
+
+def messages_so_far(world: World) -> tuple[int, int]:
+    """How many were sent between servers, and how many from or to clients."""
+    links = [
+        link for machine in world.machines.values() for link in machine.links.values() if link.target is not machine
+    ]
+    links += world.common.values()
+    between = sum(link.sent for link in links if link.between_servers)
+    return between, sum(link.sent for link in links) - between
 
 
 def _emitted(world: World, start: int) -> list[Emitted]:

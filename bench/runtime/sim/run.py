@@ -30,7 +30,7 @@ from ...workload.loads import kind_of, make_load
 from ..phases import PROBES, end_quietly, liveness, settling
 from .faults import Injector
 from .machine import Machine
-from .recording import record_of
+from .recording import messages_so_far, record_of
 from .world import World
 
 CONVERGED_GRAIN = 5_000_000
@@ -89,6 +89,7 @@ class Simulation:
         self._until = trial.duration
         self._idle = [range(each.at, each.at + each.length) for each in trial.faults if isinstance(each, Idle)]
         self.figures: dict[str, float] = {}
+        self.final_reads = self.final_messages = 0  # see RunRecord
         self.quiet: list[tuple[int, bool]] = []  # see RunRecord
 
     def run(self) -> RunRecord:
@@ -189,6 +190,7 @@ class Simulation:
             if operation not in self._probes:
                 return  # begun before the heal: that it ends says nothing about what is begun now
             self._probes.remove(operation)
+            self.final_reads += self._final is not None and isinstance(outcome, Ok)
             if isinstance(outcome, Ok) and not (self._final and self._final.goes_on(client, outcome.value)):
                 self._wanted[client] -= 1
             if self._wanted[client] > 0:
@@ -325,11 +327,13 @@ class Simulation:
         """Have the clients read everything that was written."""
         if (final := final_read(self.load, order.copies)) is None:
             return "answers"
+        before, _ = messages_so_far(self.world)
         self._probe(self.world.now + order.limit, final)
         # A read that is stuck keeps retrying, and a run that does not end quietly cannot show what it is stuck on.
         until = self.world.now + order.limit
         while self._probes and self.world.now < until and not self.stopped:
             self.rest(max(20_000_000, order.limit // 500))
+        self.final_messages += messages_so_far(self.world)[0] - before
         return final.seen(order, kind_of(self.trial.workload, self.family), self.trial.duration)
 
     def _probe(self, deadline: int, final: FinalRead | None) -> int:

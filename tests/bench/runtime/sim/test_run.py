@@ -361,3 +361,14 @@ def test_clocks_differ_within_what_the_trial_says() -> None:
     assert all(abs(clock.offset) <= 5 * MS == clock.uncertainty for clock in clocks)
     assert all(abs(clock.rate - 1) <= 1e-4 for clock in clocks)
     assert len({clock.rate for clock in clocks}) == len(clocks)
+
+
+def test_the_final_read_does_not_dilute_the_messages_per_operation() -> None:
+    """Here it adds about one read per write, and these reads need no message between servers."""
+
+    def per_write(keys: int) -> float:
+        workload = Workload(clients=1, rate=500.0, keys=keys, mix=(("write", 1.0),))
+        trial = Trial(protocol="raft", duration=500 * MS, workload=workload, params={"reads": "lease"})
+        return run_trial(trial)[0].messages_per_operation or 0.0
+
+    assert per_write(10_000) == pytest.approx(per_write(1), rel=0.05)
