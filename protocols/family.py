@@ -242,6 +242,12 @@ class Family:
     audits: Callable[[], list[Audit]] = list
     external: tuple[str, ...] = ()
 
+    def own_audits(self) -> list[Audit]:
+        """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,
+        because they read private fields of the built-in roles."""
+        audits, *roles = (each.__module__.startswith("protocols.") for each in (self.audits, self.server, self.client))
+        return [] if audits and not all(roles) else self.audits()
+
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""
         promise = self.model if kind == "register" else self.kinds.get(kind, ())

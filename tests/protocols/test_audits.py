@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -61,6 +62,13 @@ def test_a_dropped_write_is_found_without_the_crash_that_would_lose_it(
     persist = Engine.persist
     monkeypatch.setattr(Engine, "persist", lambda ctx, name, value: name.startswith(key) or persist(ctx, name, value))
     assert "state_is_persisted" in failed(trial)
+
+
+def test_a_plug_in_with_a_role_of_its_own_inherits_no_audits() -> None:
+    family = load("setnx")
+    derived = replace(family, server=type("Server", (family.server,), {}))
+    assert family.own_audits() and not derived.own_audits()
+    assert replace(derived, audits=lambda: family.audits()).own_audits()
 
 
 def test_a_write_that_is_retried_after_the_lock_expired_is_found(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -22,6 +22,7 @@ family = replace(
     mutants=MUTANTS,
     kinds={"lock": ("no-lost-updates",)},
     allows=None,
+    audits=list,
     variants=tuple(
         {"way": way, "work_s": 0.005, "operation_timeout_s": timeout_s}
         for way in ("cas", "single-writer", "idempotent", "merge")

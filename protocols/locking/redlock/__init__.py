@@ -28,7 +28,7 @@ family = Family(
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,
     variants=(
-        {"clock": "monotonic", "keeps": "all", "agree": True, "fence": True, "drift_factor": 0.4},
+        {"clock": "monotonic", "keeps": "all", "agree": True, "fence": True},
         {"clock": "monotonic", "keeps": "all", "agree": True, "ttl_s": 0.15, "work_s": 0.01, "renew_s": 0.05},
         {"clock": "monotonic", "quiet_s": 0.3, "ttl_s": 0.25, "agree": True},
         {"agree": True, "fence": True, "recheck": False, "ttl_s": 0.15, "work_s": 0.01},

@@ -134,7 +134,7 @@ KNOBS: dict[str, tuple[Any, ...]] = claims.KNOBS | {
 }
 """See :attr:`protocols.family.Family.knobs`."""
 VARIANTS: tuple[dict[str, object], ...] = (
-    {"drift_factor": 0.4},
+    {},
     {"session_s": 0.4, "work_s": 0.01, "fence": True, "election_timeout_s": (0.05, 0.1), "answer_s": 0.04},
     {"session_s": 0.5, "fence": True, "recheck": False, "snapshot_entries": 50},
     {
@@ -148,7 +148,6 @@ VARIANTS: tuple[dict[str, object], ...] = (
 """Parameters for torture: sessions that expire often, snapshots, and connections that are lost within a session."""
 EXPIRING = {
     "session_s": 0.3,
-    "drift_factor": DRIFT,
     "connection_timeout_s": 0.0,
     "work_s": 0.1,
     "answer_s": 0.04,

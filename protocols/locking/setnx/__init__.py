@@ -28,14 +28,14 @@ family = Family(
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,
     variants=(
-        {"clock": "monotonic", "keeps": "all", "fence": True, "drift_factor": 0.4},
+        {"clock": "monotonic", "keeps": "all", "fence": True},
         {"clock": "monotonic", "keeps": "all", "ttl_s": 0.15, "work_s": 0.01, "renew_s": 0.05},
         {"clock": "monotonic", "quiet_s": 0.3, "ttl_s": 0.25, "fence": True},
         {"fence": True, "recheck": False, "ttl_s": 0.15, "work_s": 0.01},
     ),
     knobs=KNOBS
     | {"reserved_tokens": (0, 1, 3), "drift_factor": (0.15, 0.3), "renew_s": (0.01, 0.03), "answer_s": (0.02,)},
-    drift_ppm=lambda server, client: tolerated_ppm(client.drift_factor),
+    drift_ppm=lambda server, client: tolerated_ppm(getattr(client, "drift_factor", 0)),  # derived families may lack it
     audits=lambda: [*audits(store_on_disk), DRIFT_MARGIN],
 )
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...family import Mutant
 
-KEPT = {"clock": "monotonic", "keeps": "all", "ttl_s": 0.1, "work_s": 0.02, "drift_factor": 0.01}
+KEPT = {"clock": "monotonic", "keeps": "all", "ttl_s": 0.1, "work_s": 0.02}
 """Parameters under which exclusion is promised, and locks run out often enough."""
 
 MUTANTS: tuple[Mutant, ...] = (
