@@ -68,7 +68,7 @@ def test_a_plug_in_with_a_role_of_its_own_inherits_no_audits() -> None:
     family = load("setnx")
     derived = replace(family, server=type("Server", (family.server,), {}))
     assert family.own_audits() and not derived.own_audits()
-    assert replace(derived, audits=lambda: family.audits()).own_audits()
+    assert replace(derived, audits=lambda: family.audits()[:1]).own_audits()
 
 
 def test_a_write_that_is_retried_after_the_lock_expired_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
