@@ -11,6 +11,7 @@ import pytest
 from bench.faults.spec import AnyFault, ClockDrift, Crash, FullDisk, Nemesis, Partition, Pause
 from bench.history import OK
 from bench.network import Constant, Network, Uniform
+from bench.run import run_trial
 from bench.runtime.sim.recording import record_of
 from bench.runtime.sim.run import Simulation
 from bench.stats.assess import judged
