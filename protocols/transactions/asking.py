@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+from types import MappingProxyType
 from typing import Any, ClassVar, Literal
 
 import msgspec
@@ -15,6 +17,10 @@ LONGEST = 64
 """Times the first backoff that a client waits at most."""
 UNKNOWN = 0
 """In place of a server's life: no server has it, so the attempt is refused for certain, and the answer tells it."""
+KNOBS: Mapping[str, tuple[Any, ...]] = MappingProxyType(
+    {"coordinator": ("any", "n1"), "answer_s": (0.2,), "operation_timeout_s": (0.1,)}
+)
+"""Extreme values of the client's parameters; see :attr:`protocols.family.Family.knobs`."""
 
 
 class Ask(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

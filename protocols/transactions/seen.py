@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 KEPT = 1000
-"""Numbers of a sender that are remembered; older ones count as seen."""
+"""Numbers of a sender that are remembered by default; older ones count as seen."""
 
 
 class Seen:
     """What has come from each sender, whose numbers rise."""
 
-    __slots__ = ("_floors", "_numbers")
+    __slots__ = ("_floors", "_kept", "_numbers")
 
-    def __init__(self) -> None:
+    def __init__(self, kept: int = KEPT) -> None:
+        self._kept = kept
         self._numbers: dict[str, set[int]] = {}
         self._floors: dict[str, int] = {}
 
@@ -21,8 +22,8 @@ class Seen:
         if number in numbers or number <= self._floors.get(sender, -1):
             return False
         numbers.add(number)
-        if len(numbers) > 2 * KEPT:
-            kept = sorted(numbers)[KEPT:]
+        if len(numbers) > 2 * self._kept:
+            kept = sorted(numbers)[self._kept :]
             self._floors[sender] = kept[0] - 1
             self._numbers[sender] = {*kept}
         return True

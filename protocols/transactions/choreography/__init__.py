@@ -2,10 +2,12 @@
 
 from ...family import Family
 from ..claims import allows
-from ..saga.invariants import invariants, unsettled
+from ..saga.config import KNOBS
+from ..saga.invariants import unsettled
 from ..saga.service import View
 from .client import Client
 from .config import ClientConfig, ServerConfig
+from .invariants import invariants
 from .mutants import MUTANTS
 from .server import Server
 
@@ -34,6 +36,7 @@ family = Family(
     lives_partitioned=lambda config: False,
     timescale=lambda config: config.retry_s / 2,
     converged=unsettled,
+    knobs=KNOBS,
     variants=(
         {},
         {"work_s": 0.01},

@@ -100,12 +100,11 @@ class Server(Service):
     @on_timer("tell")
     def tell(self, ctx: Context, told: Told) -> None:
         """Tell it, and once more in a while."""
-        event = self.events.get(told)
-        if event is not None:
-            ctx.send(server_of(action(event.name).service, self.servers), event)
-            pause = self.pauses.get(told, round(self.config.retry_s * SECOND))
-            self.pauses[told] = min(2 * pause, round(self.config.retry_cap_s * SECOND))
-            ctx.set_timer("tell", pause, told)
+        event = self.events[told]
+        ctx.send(server_of(action(event.name).service, self.servers), event)
+        pause = self.pauses.get(told, round(self.config.retry_s * SECOND))
+        self.pauses[told] = min(2 * pause, round(self.config.retry_cap_s * SECOND))
+        ctx.set_timer("tell", pause, told)
 
     @on(Heard)
     def heard(self, ctx: Context, source: str, message: Heard) -> None:

@@ -1,6 +1,7 @@
 """Two-phase commit: everybody votes, and one decision binds all."""
 
 from ...family import Family
+from ..asking import KNOBS
 from ..waits import lingering
 from .client import Client, ClientConfig
 from .config import ServerConfig
@@ -36,6 +37,16 @@ family = Family(
         {"work": "first", "readers": "leave", "presume": "commit", "cooperative": True, "coordinator": "any"},
         {"coordinator": "any", "vote_s": 0.1, "cooperative": True},
     ),
+    knobs={
+        **KNOBS,
+        "max_outcomes": (2, 8),
+        "dedup_window": (2, 8),
+        "presume": ("commit",),
+        "cooperative": (True,),
+        "vote_s": (0.08,),
+        "idle_s": (0.04,),
+        "retry_s": (0.03,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

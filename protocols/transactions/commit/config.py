@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ...node import SECOND
+from ..limits import at_least_one
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -23,6 +24,10 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         vote_s: seconds without all votes after which a coordinator aborts.
         idle_s: seconds after which a participant that has not been asked for its vote gives its locks up.
         retry_s: seconds between repetitions of a decision that was not acknowledged, and of a question about one.
+        max_outcomes: number of recent decisions from which a server answers a participant in doubt. For an older
+            one the participant has to ask the coordinator, which has a record or a presumption. At least 1.
+        dedup_window: number of recent message numbers that a server remembers per sender to detect duplicates. An
+            older message is dropped, and its transaction times out. At least 1.
     """
 
     presume: Literal["abort", "commit"] = "abort"
@@ -32,6 +37,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     vote_s: float = 0.3
     idle_s: float = 1.0
     retry_s: float = 0.1
+    max_outcomes: int = 2000
+    dedup_window: int = 1000
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -47,6 +54,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         for name in ("vote_s", "idle_s", "retry_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
+        at_least_one(self, "max_outcomes", "dedup_window")
 
     @property
     def retry(self) -> int:

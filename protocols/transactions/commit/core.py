@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import islice
 from types import MappingProxyType
 from typing import Any, ClassVar
 
@@ -19,7 +20,7 @@ from .messages import Prepared, Record
 LIFE = 1_000_000_000
 """Transactions that a coordinator numbers in one life, at most."""
 KEPT = 2000
-"""Decisions that a server remembers."""
+"""Decisions that stay on disk even if ``max_outcomes`` is lower: a restart reports those whose events were lost."""
 
 
 class View(msgspec.Struct):
@@ -57,8 +58,9 @@ class Core(Node):
         self.life = durable.get("life", 0) + 1
         self.data = self._found(durable, "item:")
         self.outcomes: dict[str, bool] = self._found(durable, "ended:")
+        self.logged = dict.fromkeys(self.outcomes)  # the decisions that are on disk, or will be
         self.later: dict[str, Any] = {}  # what the next forced write takes along
-        self.seen = Seen()
+        self.seen = Seen(self.config.dedup_window)
         self.locks = Locks()
         ctx.persist("silent" if self.silent else "life", self.silent or self.life)
         for name, commit in self.outcomes.items():
@@ -84,12 +86,20 @@ class Core(Node):
             return {}
         ctx.emit(Decided(name, commit))
         changes: dict[str, Any] = {f"ended:{name}": commit}
-        if self.forgets and len(self.outcomes) >= KEPT:
-            oldest = next(iter(self.outcomes))
-            del self.outcomes[oldest]
-            changes[f"ended:{oldest}"] = None
         self.outcomes[name] = commit
+        self.logged[name] = None
+        if self.forgets:
+            _trim(self.outcomes, self.config.max_outcomes)
+            changes |= {f"ended:{old}": None for old in _trim(self.logged, max(KEPT, self.config.max_outcomes))}
         return changes
+
+
+def _trim(table: dict[str, Any], size: int) -> list[str]:
+    """Remove the oldest entries beyond that size, and return their keys."""
+    oldest = list(islice(table, max(0, len(table) - size)))
+    for name in oldest:
+        del table[name]
+    return oldest
 
 
 def number_of(name: str) -> tuple[str, int]:

@@ -40,11 +40,15 @@ class OneDecision:
                 break
             commit = view.outcomes[name]
             before, who = self.decided.setdefault(name, (commit, {}))
-            if before is not commit:
+            if before is not commit and not self.excused(name):
                 verbs = ("aborted", "committed")
                 return f"{node} {verbs[commit]} {name}, which {next(iter(who))} {verbs[before]}"
             who[node] = None
         return None
+
+    def excused(self, name: str) -> bool:
+        """Whether servers may disagree about this transaction."""
+        return False
 
 
 def invariants() -> list[Invariant]:

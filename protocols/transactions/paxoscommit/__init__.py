@@ -1,10 +1,11 @@
 """Paxos Commit: the decision is kept by acceptors, and outlives the coordinator."""
 
 from ...family import Family
-from ..commit.invariants import invariants
+from ..asking import KNOBS
 from ..waits import lingering
 from .client import Client, ClientConfig
 from .config import ServerConfig
+from .invariants import invariants
 from .mutants import MUTANTS
 from .server import Server, View
 
@@ -27,6 +28,15 @@ family = Family(
     lingers=lambda config: lingering(max(config.vote_s, config.patience_s)),
     timescale=lambda config: config.vote_s / 3,  # a transaction takes several delays and syncs
     variants=({}, {"spread": True}, {"faster": True}, {"faults": 2, "faster": True, "spread": True, "vote_s": 0.1}),
+    knobs={
+        **KNOBS,
+        "max_outcomes": (2, 8),
+        "dedup_window": (2, 8),
+        "faults": (0, 2),
+        "vote_s": (0.05,),
+        "patience_s": (0.02, 0.1),
+        "retry_s": (0.02,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -7,6 +7,7 @@ from typing import ClassVar
 import msgspec
 
 from ...node import SECOND
+from ..limits import at_least_one
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -19,6 +20,10 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         vote_s: seconds without a decision after which a coordinator has one found in another ballot.
         patience_s: seconds after its yes that a participant waits before it asks an acceptor for that.
         retry_s: seconds (with jitter) until the next ballot; each time twice as long.
+        max_outcomes: number of recent decisions from which a server answers a participant in doubt. For an older
+            one the participant has to ask for another ballot. At least 1.
+        dedup_window: number of recent message numbers that a server remembers per sender to detect duplicates. An
+            older message is dropped, and its transaction times out. At least 1.
     """
 
     presume: ClassVar[str] = "abort"
@@ -33,6 +38,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     vote_s: float = 0.3
     patience_s: float = 0.5
     retry_s: float = 0.1
+    max_outcomes: int = 2000
+    dedup_window: int = 1000
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -41,6 +48,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         for name in ("vote_s", "patience_s", "retry_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
+        at_least_one(self, "max_outcomes", "dedup_window")
 
     @property
     def retry(self) -> int:

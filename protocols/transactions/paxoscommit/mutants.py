@@ -29,7 +29,7 @@ MUTANTS: tuple[Mutant, ...] = (
                 '        self.later[f"register:{name}"] = register\n',
             ),
         ),
-        caught_by=("atomic-commitment", "one_decision", "list-append"),
+        caught_by=("atomic-commitment", "one_decision", "committed_by_quorum", "list-append"),
         seed=0,
     ),
     Mutant(
@@ -42,7 +42,7 @@ MUTANTS: tuple[Mutant, ...] = (
                 "Propose(name, leading.ballot, accepted > 0 and commit))\n",
             ),
         ),
-        caught_by=("atomic-commitment", "one_decision", "list-append"),
+        caught_by=("atomic-commitment", "one_decision", "committed_by_quorum", "list-append"),
         seed=0,
     ),
 )

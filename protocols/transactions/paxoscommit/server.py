@@ -22,7 +22,8 @@ from ...node import Context, Durable, on, on_timer
 from ...partitioning.ring import natural
 from ..asking import Answer
 from ..commit import Server as TwoPhase
-from ..commit.core import View, number_of
+from ..commit.core import View as TwoPhaseView
+from ..commit.core import number_of
 from ..commit.messages import Decide
 from ..commit.participant import Held
 from ..waits import Waits
@@ -34,6 +35,20 @@ FREE = Register()
 """Of a transaction that an acceptor has not heard of."""
 ROUND = 1 << 40
 """Ballots of a round: each server has one of its own in each of its lives."""
+
+
+class View(TwoPhaseView):
+    """As of two-phase commit, and what this server has as an acceptor.
+
+    Attributes:
+        registers: by transaction; ``written`` names the one that changed last.
+        faults, servers: F as it was configured, and the size of the cluster.
+    """
+
+    registers: dict[str, Register] = {}  # noqa: RUF012 (msgspec copies it)
+    written: str = ""
+    faults: int = 0
+    servers: int = 1
 
 
 class Leading(msgspec.Struct):
@@ -60,6 +75,7 @@ class Server(TwoPhase):
         self.leading: dict[str, Leading] = {}
         self.rounds: dict[str, int] = {}
         self.asked = 0
+        self.written = ""
         faults = min(self.config.faults, (len(ctx.bootstrap) - 1) // 2)
         self.acceptors = tuple(sorted(ctx.bootstrap, key=natural))[: 2 * faults + 1]
         self.majority = faults + 1
@@ -93,6 +109,7 @@ class Server(TwoPhase):
 
     def _keep(self, ctx: Context, name: str, register: Register) -> None:
         self.registers[name] = register
+        self.written = name
         self._force(ctx, "acceptor", {f"register:{name}": register})
 
     @on(Accepted)
@@ -234,6 +251,14 @@ class Server(TwoPhase):
         if not self.silent and message.ballot >= self.registers.get(name, FREE).promised:
             self._keep(ctx, name, Register(message.ballot, message.ballot, message.commit))
             ctx.send(source, Accepted(name, message.ballot, message.commit))
+
+    def inspect(self) -> View:
+        """See :class:`View`."""
+        view = super().inspect()
+        return View(
+            view.silent, view.outcomes, view.prepared, view.data, view.waits,
+            self.registers, self.written, self.config.faults, len(self.servers),
+        )  # fmt: skip
 
 
 __all__ = ["Server", "View"]

@@ -27,6 +27,14 @@ family = Family(
     lingers=lambda config: lingering(config.lock_s + config.retry_s),
     timescale=lambda config: config.lock_s / 6,  # a transaction takes several delays and syncs
     variants=({}, {"lock_s": 0.1}),
+    knobs={
+        "max_versions": (1, 3),
+        "timestamp_batch": (1, 5),
+        "lock_s": (0.05,),
+        "retry_s": (0.02,),
+        "ask_again_s": (0.03,),
+        "operation_timeout_s": (0.3,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

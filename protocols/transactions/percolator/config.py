@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import msgspec
 
+from ..limits import at_least_one
+
 
 def _check(config: msgspec.Struct, *names: str) -> None:
     for name in names:
@@ -17,14 +19,21 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     Attributes:
         lock_s: seconds that a lock may stand before its transaction is taken for abandoned.
         retry_s: seconds between questions to a primary that does not answer.
+        max_versions: number of versions that are kept of each key. A transaction that needs an older one starts
+            again with a new timestamp. At least 1.
+        timestamp_batch: number of timestamps that the oracle reserves with one write to its disk. A restart skips the
+            unused ones. At least 1.
     """
 
     lock_s: float = 0.3
     retry_s: float = 0.1
+    max_versions: int = 50
+    timestamp_batch: int = 1000
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         _check(self, "lock_s", "retry_s")
+        at_least_one(self, "max_versions", "timestamp_batch")
 
 
 class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

@@ -33,11 +33,6 @@ from .messages import (
     Versions,
 )
 
-RESERVED = 1000
-"""Timestamps that the oracle may give out between two writes."""
-VERSIONS = 50
-"""Of a key that are kept, at most."""
-
 
 class View(msgspec.Struct):
     """What invariants and reports see; live, not to be kept."""
@@ -89,7 +84,7 @@ class Server(Node):
             return
         self.time += 1
         if self.time > self.reserved:
-            self.reserved = self.time + RESERVED
+            self.reserved = self.time + self.config.timestamp_batch
             ctx.persist("reserved", self.reserved)
         ctx.send(source, Stamped(message.number, self.time))
 
@@ -115,7 +110,7 @@ class Server(Node):
         for committed, value in reversed(versions):
             if committed <= time:
                 return value
-        return b"" if len(versions) < VERSIONS else None
+        return b"" if len(versions) < self.config.max_versions else None
 
     # --- writes ------------------------------------------------------------------------------------------------------
 
@@ -166,7 +161,7 @@ class Server(Node):
             lock = self.locks.pop(key)
             ctx.delete(f"lock:{key}")
             if time:
-                self.versions[key] = (*self.versions.get(key, ()), (time, lock.value))[-VERSIONS:]
+                self.versions[key] = (*self.versions.get(key, ()), (time, lock.value))[-self.config.max_versions :]
                 ctx.persist(f"versions:{key}", self.versions[key])
         self.ended[start] = time
         self.asked.discard(start)

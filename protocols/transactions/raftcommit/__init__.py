@@ -30,6 +30,11 @@ family = Family(
         {"groups": 4, "settle_s": 0.1, "election_timeout_s": (0.05, 0.1)},
         {"groups": 3, "snapshot_entries": 20, "pre_vote": False},
     ),
+    knobs={
+        "max_blockers": (2,),
+        "abandoned_s": (0.02, 0.1),
+        "operation_timeout_s": (0.5,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -22,8 +22,6 @@ from .config import ClientConfig
 
 LONGEST = 64
 """Times the first backoff that a client waits at most."""
-MET = 1000
-"""Transactions in its way that a client remembers: those that it met last."""
 InnerClient = inward(RaftClient)
 
 
@@ -218,7 +216,7 @@ class Client(Node):
             self._ask(ctx, -group - 1, primary, Finish(holder, commit=False))
             return
         self.met[group, holder] = since
-        if len(self.met) > MET:
+        if len(self.met) > self.config.max_blockers:
             del self.met[next(iter(self.met))]
 
 

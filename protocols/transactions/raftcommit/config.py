@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from ...partitioning.replicated import ClientConfig as StoreClientConfig
 from ...partitioning.replicated import ServerConfig
+from ..limits import at_least_one
 
 
 class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -15,10 +16,13 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
         again_s: seconds (with jitter) before a transaction that met another one is tried again; each time twice as
             long, up to 64 times.
         abandoned_s: seconds that a client meets the same transaction before it ends that one.
+        max_blockers: number of transactions in its way for which a client remembers since when they have been. One
+            that is forgotten gets ``abandoned_s`` anew. At least 1.
     """
 
     again_s: float = 0.002
     abandoned_s: float = 0.5
+    max_blockers: int = 1000
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -26,6 +30,7 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
         for name in ("again_s", "abandoned_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
+        at_least_one(self, "max_blockers")
 
 
 __all__ = ["ClientConfig", "ServerConfig"]

@@ -3,7 +3,7 @@
 from ...family import Family
 from ..claims import allows
 from .client import Client
-from .config import ClientConfig, ServerConfig
+from .config import KNOBS, ClientConfig, ServerConfig
 from .invariants import invariants, unsettled
 from .mutants import MUTANTS
 from .server import Server
@@ -34,6 +34,12 @@ family = Family(
     lives_partitioned=lambda config: False,
     timescale=lambda config: config.retry_s / 2,
     converged=unsettled,
+    knobs={
+        **KNOBS,
+        "patience_s": (0.01, 0.05),
+        "recovery": ("backward",),
+        "cancel_s": (0.02, 0.1, 2.0),
+    },
     variants=(
         {},
         {"work_s": 0.01, "patience_s": 0.05, "max_ended": 4},

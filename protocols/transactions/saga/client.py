@@ -117,9 +117,8 @@ class Client(Node):
     @on_timer("give_up")
     def give_up(self, ctx: Context, number: int) -> None:
         """Too long; what has begun goes on."""
-        found = self.ordered.pop(number, None)
-        if found is not None:
-            ctx.reply(found[0], Fail("no answer in time"))
+        operation, _ = self.ordered.pop(number)
+        ctx.reply(operation, Fail("no answer in time"))
 
     # --- reading -----------------------------------------------------------------------------------------------------
 
@@ -161,6 +160,4 @@ class Client(Node):
     @on_timer("stop_reading")
     def stop_reading(self, ctx: Context, question: int) -> None:
         """Too long."""
-        reading = self.readings.pop(question, None)
-        if reading is not None:
-            ctx.reply(reading.operation, Fail("no answer in time"))
+        ctx.reply(self.readings.pop(question).operation, Fail("no answer in time"))

@@ -2,9 +2,22 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from collections.abc import Mapping
+from types import MappingProxyType
+from typing import Any, Literal
 
 import msgspec
+
+KNOBS: Mapping[str, tuple[Any, ...]] = MappingProxyType(
+    {
+        "commutative": (False,),
+        "refusals": (0.2,),
+        "retry_s": (0.02,),
+        "worry_s": (0.02, 0.3),
+        "operation_timeout_s": (1.5,),
+    }
+)
+"""Extreme values for both styles of sagas; see :attr:`protocols.family.Family.knobs`."""
 
 
 class ServiceConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

@@ -75,6 +75,36 @@ class PivotIsFinal(OfOrders):
         return None
 
 
+class OfJournal(OfOrders):
+    """Compares a server's journal with the rest of its state: for each order that a turn touches, and all at a boot."""
+
+    def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
+        """See :class:`protocols.family.Invariant`."""
+        own = {node: view}
+        if node not in self.versions:
+            for number in view.entries:
+                if (problem := self.of(number, own)) is not None:
+                    return problem
+        return super().step(node, view, own)
+
+
+class LocksHeld(OfJournal):
+    """With ``semantic_lock``, an account stays marked as an order's from its step until that is freed or undone."""
+
+    name = "locks_held"
+    freed_by = (("pay", "free buyer", "buyer"), ("take", "free article", "article"))
+
+    def of(self, number: int, views: Mapping[str, View]) -> str | None:
+        """See :class:`OfOrders`."""
+        ((name, view),) = views.items()
+        entries = view.entries.get(number, {})
+        for step, freeing, kind in self.freed_by if view.locking else ():
+            due = step in entries and entries[step].state == "done" and freeing not in entries
+            if due and not any(holder == number and account.startswith(kind) for account, holder in view.locks.items()):
+                return f"'{step}' of order {number} is done at {name}, but its {kind} is not marked as that order's"
+        return None
+
+
 class Conserved:
     """Money and goods are neither made nor lost: seen whenever no order is under way."""
 
@@ -99,7 +129,7 @@ class Conserved:
 
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
-    return [WhollyOrNot(), PivotIsFinal(), Conserved()]
+    return [WhollyOrNot(), PivotIsFinal(), LocksHeld(), Conserved()]
 
 
 def unsettled(views: Mapping[str, View]) -> str:

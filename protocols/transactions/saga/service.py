@@ -71,6 +71,7 @@ class View(msgspec.Struct):
         entries: number of an order -> name of an action -> what became of it here.
         endings: of the orders whose end this server has told.
         locks: account -> the order that has marked it.
+        locking: whether orders mark accounts (``semantic_lock``).
     """
 
     version: int
@@ -82,6 +83,7 @@ class View(msgspec.Struct):
     entries: dict[int, dict[str, Entry]]
     endings: dict[int, str]
     locks: dict[str, int]
+    locking: bool = False
 
 
 class Service(Node):
@@ -110,7 +112,7 @@ class Service(Node):
         """See :class:`View`."""
         return View(
             self.version, self.touched, self.silent, self.config.exact, self.drift, self.under_way(), self.entries,
-            self.endings, self.locks,
+            self.endings, self.locks, self.config.semantic_lock,
         )  # fmt: skip
 
     @on(Look)
@@ -188,9 +190,7 @@ class Service(Node):
     @on_timer("worked")
     def worked(self, ctx: Context, place: Place) -> None:
         """The work is done: write."""
-        work = self.work.pop(place, None)
-        if work is None:
-            return
+        work = self.work.pop(place)
         job, found = work.job, action(place[1])
         if not self.config.commutative and self.config.reread and self._has_changed(work):
             ctx.mark("again")

@@ -33,6 +33,16 @@ family = Family(
         {"refusals": 0.1, "patience_s": 0.2},
         {"expiry_s": 0.05, "patience_s": 0.1},
     ),
+    knobs={
+        "basket": (True,),
+        "think_s": (0.0, 0.05),
+        "refusals": (0.2,),
+        "expiry_s": (0.03, 0.3),
+        "patience_s": (0.02, 0.1),
+        "retry_s": (0.02,),
+        "ask_again_s": (0.05,),
+        "operation_timeout_s": (1.5,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -31,9 +31,25 @@ class ClosedAlike(OfOrders):
         return None
 
 
+class ConfirmedIfReserved(OfOrders):
+    """An order is confirmed somewhere only if no service has refused to reserve for it."""
+
+    name = "confirmed_if_reserved"
+
+    def of(self, number: int, views: Mapping[str, View]) -> str | None:
+        """See :class:`..saga.invariants.OfOrders`. Nothing is known of a service that is down."""
+        found = [(service, each.entries.get((number, service))) for each in views.values() for service in SERVICES]
+        states = {service: entry.state for service, entry in found if entry is not None}
+        if "confirmed" in states.values():
+            for service, state in states.items():
+                if state in ("failed", "refused"):
+                    return f"order {number} is confirmed although {service} has not reserved for it"
+        return None
+
+
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
-    return [ClosedAlike(), Conserved()]
+    return [ClosedAlike(), ConfirmedIfReserved(), Conserved()]
 
 
 def unsettled(views: Mapping[str, View]) -> str:

@@ -42,8 +42,9 @@ MUTANTS: tuple[Mutant, ...] = (
         file="participant",
         edits=(
             (
-                "            ctx.send(self.coordinator(request), Overdue(place[1], request))\n",
-                "            self.close(ctx, self.coordinator(request), Close(place[1], request, False))\n",
+                "        ctx.send(self.coordinator(request), Overdue(place[1], request))\n"
+                '        ctx.set_timer("expire", round(self.config.retry_cap_s * SECOND), place)\n',
+                "        self.close(ctx, self.coordinator(request), Close(place[1], request, False))\n",
             ),
         ),
         caught_by=("shop", "conserved", "closed_alike"),

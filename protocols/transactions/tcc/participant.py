@@ -86,7 +86,7 @@ class Participant(Node):
         kind, _, name = stored.partition(":")
         if kind == "account":
             self.accounts[name] = value
-        elif kind == "entry":
+        else:
             number, _, service = name.partition("/")
             self.entries[int(number), service] = value
             if value.state in ("tried", "failed"):
@@ -159,11 +159,10 @@ class Participant(Node):
     @on_timer("expire")
     def expire(self, ctx: Context, place: Place) -> None:
         """Long enough: whoever coordinates the order decides now, if that has not been done, and tells us."""
-        if place in self.reserved:
-            ctx.mark("overdue")
-            request = self.entries[place].request
-            ctx.send(self.coordinator(request), Overdue(place[1], request))
-            ctx.set_timer("expire", round(self.config.retry_cap_s * SECOND), place)
+        ctx.mark("overdue")
+        request = self.entries[place].request
+        ctx.send(self.coordinator(request), Overdue(place[1], request))
+        ctx.set_timer("expire", round(self.config.retry_cap_s * SECOND), place)
 
     @on(Look)
     def look(self, ctx: Context, source: str, message: Look) -> None:

@@ -3,10 +3,11 @@
 from typing import Any
 
 from ...family import Family
+from ..asking import KNOBS
 from ..waits import lingering
 from .client import Client, ClientConfig
 from .config import ServerConfig
-from .invariants import invariants
+from .invariants import invariants, unsettled
 from .mutants import MUTANTS
 from .server import Server, View
 
@@ -42,6 +43,14 @@ family = Family(
     lives_partitioned=lambda config: False,
     lingers=lambda config: lingering(config.patience_s),
     timescale=lambda config: config.vote_s / 3,  # a transaction takes several delays and syncs
+    converged=unsettled,
+    knobs={
+        **KNOBS,
+        "dedup_window": (2, 8),
+        "vote_s": (0.08,),
+        "patience_s": (0.1, 0.31),
+        "retry_s": (0.03,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

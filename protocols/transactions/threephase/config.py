@@ -7,6 +7,7 @@ from typing import ClassVar
 import msgspec
 
 from ...node import SECOND
+from ..limits import at_least_one
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -19,6 +20,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             second phase, after which it commits, for whoever did not answer is down.
         patience_s: seconds without a word from the coordinator after which a participant decides alone.
         retry_s: seconds between repetitions of a decision that was not acknowledged, and of a question about one.
+        dedup_window: number of recent message numbers that a server remembers per sender to detect duplicates. An
+            older message is dropped, and its transaction times out. At least 1.
     """
 
     presume: ClassVar[str] = "abort"
@@ -32,12 +35,14 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     vote_s: float = 0.3
     patience_s: float = 0.7
     retry_s: float = 0.1
+    dedup_window: int = 1000
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         for name in ("vote_s", "patience_s", "retry_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
+        at_least_one(self, "dedup_window")
         if self.patience_s <= self.vote_s:
             raise ValueError(
                 f"patience_s {self.patience_s:g} is out of range: above vote_s, {self.vote_s:g}, for so long a "

@@ -1,8 +1,9 @@
-"""What holds of three-phase commit at every step, if the network is as it is claimed to be."""
+"""What holds of three-phase commit at every step, with and without the assumption that no message is late."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import combinations
 from typing import Any
 
 from ...family import Invariant
@@ -19,6 +20,69 @@ class OneDecisionInTime(OneDecision):
         return super().step(node, view, views) if view.synchronous else None
 
 
+class SplitOnlyByTimeout(OneDecision):
+    """However late messages are, servers disagree only if a participant has aborted by its timeout.
+
+    That participant must have been up since its vote, and must not have known that all had voted yes.
+    """
+
+    name = "split_only_by_timeout"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.must_not: dict[str, set[str]] = {}  # server -> what it may not abort alone in this incarnation
+        self.timed_out: set[str] = set()
+
+    def restarted(self, node: str) -> None:
+        """Its next view shows what it recovered."""
+        super().restarted(node)
+        self.must_not.pop(node, None)
+
+    def step(self, node: str, view: Any, views: Mapping[str, Any]) -> str | None:
+        """Note the aborts by timeout, then compare decisions."""
+        if node not in self.must_not:
+            self.must_not[node] = set(view.prepared)
+        self.must_not[node].update(view.ready)
+        for name in reversed(view.outcomes):
+            if name == self.checked.get(node):
+                break
+            if name in view.alone and not view.outcomes[name]:
+                if name in self.must_not[node]:
+                    return f"{node} aborted {name} by its timeout after a restart, or knowing that all had voted yes"
+                self.timed_out.add(name)
+        return super().step(node, view, views)
+
+    def excused(self, name: str) -> bool:
+        """See the class."""
+        return name in self.timed_out
+
+
+class LocksExclude:
+    """Of the transactions that are prepared on a server, none writes a key that another uses."""
+
+    name = "locks_exclude"
+
+    def restarted(self, node: str) -> None:
+        """It keeps no state."""
+
+    def step(self, node: str, view: Any, views: Mapping[str, Any]) -> str | None:
+        """Compare each pair."""
+        for one, other in combinations(view.prepared, 2):
+            for writer, user in ((one, other), (other, one)):
+                for key in view.held[writer].writes or ():
+                    if key in view.prepared[user]:
+                        return f"{writer} and {user} are both prepared on {node}, and both use {key}, which is written"
+        return None
+
+
+def unsettled(views: Mapping[str, Any]) -> str:
+    """Which server has unfinished transactions; empty if none has, or a disk was lost."""
+    if any(view.silent for view in views.values()):
+        return ""
+    busy = (name for name, view in views.items() if view.held or view.coordinating)
+    return next((f"{name} has unfinished transactions" for name in busy), "")
+
+
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
-    return [OneDecisionInTime()]
+    return [OneDecisionInTime(), SplitOnlyByTimeout(), LocksExclude()]

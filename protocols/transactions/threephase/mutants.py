@@ -10,7 +10,7 @@ MUTANTS: tuple[Mutant, ...] = (
         why="Who has crashed in doubt decides by what it knew before, while the others went on.",
         file="server",
         edits=(("        self.recovered[name] = {}\n", ""),),
-        caught_by=("atomic-commitment", "one_decision_if_synchronous", "list-append"),
+        caught_by=("atomic-commitment", "one_decision_if_synchronous", "split_only_by_timeout", "list-append"),
         seed=0,
         params={"synchronous": True},
     ),

@@ -24,9 +24,21 @@ from .messages import Doubt, PreCommit, Ready
 
 
 class View(TwoPhaseView):
-    """As of two-phase commit; ``synchronous``: whether one decision is promised."""
+    """As of two-phase commit, and what holds even where messages are late.
+
+    Attributes:
+        synchronous: whether one decision is promised.
+        held: the transactions that take part here.
+        ready: those of which this server knows that all have voted yes.
+        alone: those that it decided by its timeout since it booted.
+        coordinating: how many it has yet to decide, or to tell the decision of.
+    """
 
     synchronous: bool = False
+    held: dict[str, Held] = {}  # noqa: RUF012 (msgspec copies it)
+    ready: dict[str, None] = {}  # noqa: RUF012
+    alone: set[str] = set()  # noqa: RUF012
+    coordinating: int = 0
 
 
 class Server(TwoPhase):
@@ -48,6 +60,7 @@ class Server(TwoPhase):
         known = sorted(key[len("ready:") :] for key in durable.keys if key.startswith("ready:"))
         self.ready = dict.fromkeys(known)  # transactions of which this server knows that all have voted yes
         self.recovered: dict[str, dict[str, bool]] = {}  # since a crash in doubt -> who else is, and is ready
+        self.alone: set[str] = set()
         super().start(ctx, durable)
         for name in known:
             if name not in self.held:
@@ -126,6 +139,7 @@ class Server(TwoPhase):
             self._agree_all(ctx, name)
         else:
             ctx.mark("alone")
+            self.alone.add(name)
             ctx.emit(TimedOut(name))
             self.decide(ctx, ctx.id, Decide(name, name in self.ready))
 
@@ -179,4 +193,7 @@ class Server(TwoPhase):
     def inspect(self) -> View:
         """See :class:`View`."""
         view = super().inspect()
-        return View(view.silent, view.outcomes, view.prepared, view.data, view.waits, self.config.synchronous)
+        return View(
+            view.silent, view.outcomes, view.prepared, view.data, view.waits, self.config.synchronous,
+            self.held, self.ready, self.alone, len(self.running) + len(self.telling),
+        )  # fmt: skip
