@@ -5,14 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from ...family import Invariant
-from ..saga import invariants as saga
+from ..saga.invariants import OfJournal
+from ..saga.invariants import invariants as of_every_saga
 from ..saga.service import View
 
 LAST = frozenset({("book", "done"), ("store", "done"), ("open", "refused"), ("open", "undone")})
 """The lines of a journal with which an order is over."""
 
 
-class EndingKnown(saga.OfJournal):
+class EndingKnown(OfJournal):
     """The server that took an order's last step knows how it ended, or a client that asks again is never answered."""
 
     name = "ending_known"
@@ -28,4 +29,4 @@ class EndingKnown(saga.OfJournal):
 
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
-    return [*saga.invariants(), EndingKnown()]
+    return [*of_every_saga(), EndingKnown()]
