@@ -30,6 +30,7 @@ class View(msgspec.Struct):
         outcomes: what was decided here lately: transaction -> whether it was committed.
         prepared: transactions in doubt, with their keys.
         waits: who waits for whom.
+        held: the transactions that take part here, as :class:`.participant.Held`.
     """
 
     silent: bool
@@ -37,6 +38,7 @@ class View(msgspec.Struct):
     prepared: dict[str, tuple[str, ...]]
     data: dict[str, bytes]
     waits: dict[str, list[str]]
+    held: dict[str, Any] = {}
 
 
 class Core(Node):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import combinations
 
 from ...family import Invariant
 from .core import View
@@ -51,6 +52,24 @@ class OneDecision:
         return False
 
 
+class LocksExclude:
+    """Of the transactions that are prepared on a server, none writes a key that another uses."""
+
+    name = "locks_exclude"
+
+    def restarted(self, node: str) -> None:
+        """It keeps no state."""
+
+    def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
+        """Compare each pair."""
+        for one, other in combinations(view.prepared, 2):
+            for writer, user in ((one, other), (other, one)):
+                for key in view.held[writer].writes or ():
+                    if key in view.prepared[user]:
+                        return f"{writer} and {user} are both prepared on {node}, and both use {key}, which is written"
+        return None
+
+
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
-    return [OneDecision()]
+    return [OneDecision(), LocksExclude()]

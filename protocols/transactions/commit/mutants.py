@@ -57,7 +57,7 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A restarted server is read before it has heard of a commit that clients were told of (Citus, issue 3780).",
         file="participant",
         edits=(("            self.locks.ask(name, held.age, *keys_of(held.steps))\n", ""),),
-        caught_by=("list-append",),
+        caught_by=("list-append", "locks_exclude"),
         seed=0,
         params={"retry_s": 0.2},
     ),

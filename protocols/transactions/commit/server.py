@@ -18,7 +18,7 @@ class Server(Coordinator, Participant):
         """See :class:`View`."""
         prepared = {name: tuple(step[1] for step in held.steps) for name, held in self.held.items() if held.prepared}
         waits = {name: self.locks.waits_for(name) for name in self.locks.waiting}
-        return View(self.silent, self.outcomes, prepared, self.data, waits)
+        return View(self.silent, self.outcomes, prepared, self.data, waits, self.held)
 
 
 __all__ = ["Server", "View"]

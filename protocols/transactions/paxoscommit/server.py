@@ -256,7 +256,7 @@ class Server(TwoPhase):
         """See :class:`View`."""
         view = super().inspect()
         return View(
-            view.silent, view.outcomes, view.prepared, view.data, view.waits,
+            view.silent, view.outcomes, view.prepared, view.data, view.waits, view.held,
             self.registers, self.written, self.config.faults, len(self.servers),
         )  # fmt: skip
 

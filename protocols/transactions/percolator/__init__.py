@@ -1,7 +1,7 @@
 """Percolator: snapshot isolation over servers that know nothing of each other; the locks on one of them decide."""
 
 from ...family import Family
-from ..commit.invariants import invariants
+from ..commit.invariants import OneDecision
 from ..waits import lingering
 from .client import Client
 from .config import ClientConfig, ServerConfig
@@ -16,7 +16,7 @@ family = Family(
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,
-    invariants=invariants,
+    invariants=lambda: [OneDecision()],
     mutants=MUTANTS,
     model="none",
     functions=(),

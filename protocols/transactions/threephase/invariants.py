@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from itertools import combinations
 from typing import Any
 
 from ...family import Invariant
-from ..commit.invariants import OneDecision
+from ..commit.invariants import LocksExclude, OneDecision
 
 
 class OneDecisionInTime(OneDecision):
@@ -55,24 +54,6 @@ class SplitOnlyByTimeout(OneDecision):
     def excused(self, name: str) -> bool:
         """See the class."""
         return name in self.timed_out
-
-
-class LocksExclude:
-    """Of the transactions that are prepared on a server, none writes a key that another uses."""
-
-    name = "locks_exclude"
-
-    def restarted(self, node: str) -> None:
-        """It keeps no state."""
-
-    def step(self, node: str, view: Any, views: Mapping[str, Any]) -> str | None:
-        """Compare each pair."""
-        for one, other in combinations(view.prepared, 2):
-            for writer, user in ((one, other), (other, one)):
-                for key in view.held[writer].writes or ():
-                    if key in view.prepared[user]:
-                        return f"{writer} and {user} are both prepared on {node}, and both use {key}, which is written"
-        return None
 
 
 def unsettled(views: Mapping[str, Any]) -> str:

@@ -28,15 +28,13 @@ class View(TwoPhaseView):
 
     Attributes:
         synchronous: whether one decision is promised.
-        held: the transactions that take part here.
         ready: those of which this server knows that all have voted yes.
         alone: those that it decided by its timeout since it booted.
         coordinating: how many it has yet to decide, or to tell the decision of.
     """
 
     synchronous: bool = False
-    held: dict[str, Held] = {}  # noqa: RUF012 (msgspec copies it)
-    ready: dict[str, None] = {}  # noqa: RUF012
+    ready: dict[str, None] = {}  # noqa: RUF012 (msgspec copies it)
     alone: set[str] = set()  # noqa: RUF012
     coordinating: int = 0
 
@@ -194,6 +192,6 @@ class Server(TwoPhase):
         """See :class:`View`."""
         view = super().inspect()
         return View(
-            view.silent, view.outcomes, view.prepared, view.data, view.waits, self.config.synchronous,
-            self.held, self.ready, self.alone, len(self.running) + len(self.telling),
+            view.silent, view.outcomes, view.prepared, view.data, view.waits, view.held,
+            self.config.synchronous, self.ready, self.alone, len(self.running) + len(self.telling),
         )  # fmt: skip

@@ -12,13 +12,14 @@ from bench.errors import UsageError
 from bench.trial.params import build_configs
 from protocols.registry import load
 from protocols.transactions.choreography.invariants import EndingKnown
+from protocols.transactions.commit.invariants import LocksExclude
 from protocols.transactions.paxoscommit.invariants import CommittedByQuorum, PromisesKept
 from protocols.transactions.paxoscommit.messages import Register
 from protocols.transactions.saga.invariants import LocksHeld
 from protocols.transactions.saga.messages import Entry
 from protocols.transactions.seen import Seen
 from protocols.transactions.tcc.invariants import ConfirmedIfReserved
-from protocols.transactions.threephase.invariants import LocksExclude, SplitOnlyByTimeout, unsettled
+from protocols.transactions.threephase.invariants import SplitOnlyByTimeout, unsettled
 from tests.protocols.transactions.rough import rough
 
 LIMITS = {
