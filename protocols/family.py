@@ -197,6 +197,8 @@ class Family:
             seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
+        stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
+            ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
     """
 
     name: str
@@ -234,6 +236,7 @@ class Family:
     allows: Callable[[Any, Any, int, str], Mapping[str, str]] | None = None
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
+    stops_without_disk: bool = False
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

@@ -118,7 +118,7 @@ DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [defa
     FAULTS,
     "--extremes",
     metavar="NAMES",
-    help="With --torture: none, or some of size, knobs, workload, keys, calm, clients, late, slow, drift, gap.  "
+    help="With --torture: none, or some of size, knobs, workload, keys, calm, clients, late, slow, drift, disk, gap.  "
     "[default: drawn by the seed]",
 )
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write the result as JSON; - for standard output.")

@@ -71,12 +71,15 @@ def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = Fal
     failed = tuple(sorted(name for name, word in result.checks.items() if word == "invalid"))
     unknown = tuple(sorted(name for name, word in result.checks.items() if word == "unknown"))
     leaders = [mark for mark in record.leaders if mark[0] > 0]
+    # A trial that is judged for safety only has no final read, so a check may have had nothing to judge.
+    empty = bool(unknown) and "liveness" not in result.checks
+    rich = result.operations.ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not record.leaders)
     return Outcome(
         seed=seed,
         failed=failed,
-        unknown=() if failed else unknown,
+        unknown=() if failed or empty else unknown,
         reason=result.violations[0].reason if result.violations else "",
-        counts=result.operations.ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not record.leaders),
+        counts=rich and not empty,
         events=result.events,
         ok=result.operations.ok,
         marks=dict(result.coverage),

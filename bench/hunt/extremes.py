@@ -25,6 +25,7 @@ from ..faults.spec import (
     ClockDrift,
     Crash,
     Idle,
+    LoseDisk,
     LossyLink,
     Nemesis,
     Partition,
@@ -142,6 +143,15 @@ def _drift(trial: Trial, family: Family, rng: Random) -> Trial:
     return replace(_with(trial, *faults), nemesis=nemesis, clock_drift_ppm=0.0)
 
 
+def _disk(trial: Trial, family: Family, rng: Random) -> Trial:
+    """A server loses its disk late in the load, although the protocol cannot replace it: it must stay safe."""
+    if not family.stops_without_disk or family.tolerates(trial.nodes) or trial.nemesis is None:
+        return trial
+    at, server = rng.randint(trial.duration // 2, trial.duration * 3 // 4), f"n{rng.randint(1, min(3, trial.nodes))}"
+    wiped = _with(trial, LoseDisk(at=at // MS * MS, target=server, down=MS))
+    return replace(wiped, nemesis=without(trial.nemesis, "lose-disk"))
+
+
 def _gap(trial: Trial, family: Family, rng: Random) -> Trial:
     """The load stops for seconds or minutes, mostly after an outage has caught operations half done.
 
@@ -193,6 +203,7 @@ EXTREMES: dict[str, Extreme] = {
     "late": Extreme(0.35, ("faults", "network"), _late),
     "slow": Extreme(0.2, ("faults", "network"), _slow),
     "drift": Extreme(0.4, ("faults", "nemesis", "clock_drift_ppm"), _drift),
+    "disk": Extreme(0.1, ("faults", "nemesis"), _disk),
     "gap": Extreme(0.15, ("faults", "nemesis", "duration"), _gap),
 }
 """In the order in which they are applied."""

@@ -17,6 +17,7 @@ from types import FunctionType, MethodType, ModuleType
 from typing import Any
 
 from protocols.family import Family
+from protocols.node import Node
 from protocols.registry import MODULES
 
 from ...errors import UsageError
@@ -52,24 +53,37 @@ def handler_code(protocol: str) -> list[Function]:
     """The protocol's handlers and what they call, in order of file and line.
 
     Code that it shares with others, such as a base class, is included. Another registered protocol that it is built on
-    is not: that one is measured under its own name.
+    is not, nor the shared code that this one uses: both are measured under that protocol's name.
 
     Raises:
         UsageError: there is no such protocol, or it is a real server.
     """
-    family = load_family(protocol)
+    load_family(protocol)
     if protocol not in MODULES:
         raise UsageError(f"{protocol} is a real server, which cannot be simulated: name a protocol of 'bench list'")
+    found, bases = _reachable(protocol)
+    for theirs, their_bases in map(_reachable, bases):
+        if protocol not in their_bases:  # or neither would measure it
+            found = {key: each for key, each in found.items() if key not in theirs}
+    return [found[key] for key in sorted(found)]
+
+
+def _reachable(protocol: str) -> tuple[dict[tuple[str, int], Function], list[str]]:
+    """Its functions and shared ones, by module and line; and the protocols whose roles it runs or extends."""
     package = MODULES[protocol]
     roots = own_packages(protocol)
-    others = [other for other in MODULES.values() if not _within(package, other) and _top(other) == "protocols"]
-    graph = _CallGraph(family, {*roots, "protocols"})
+    others = {
+        name: other for name, other in MODULES.items() if not _within(package, other) and _top(other) == "protocols"
+    }
+    graph = _CallGraph(load_family(protocol), {*roots, "protocols"})
+    foreign = (*API, *others.values())
     found = {
         (function.module, function.node.lineno): function
         for function in graph.functions
-        if _top(function.module) in roots and not any(_within(function.module, other) for other in (*API, *others))
+        if _top(function.module) in roots and not any(_within(function.module, other) for other in foreign)
     }
-    return [found[key] for key in sorted(found)]
+    nodes = {base.__module__ for cls in graph.classes if issubclass(cls, Node) for base in cls.__mro__}
+    return found, [name for name, other in others.items() if any(_within(module, other) for module in nodes)]
 
 
 def own_packages(protocol: str) -> set[str]:

@@ -42,10 +42,9 @@ class Injector(LinkFaults, ClockFaults):
 
     def _lose_disk(self, fault: spec.LoseDisk) -> None:
         """Never more than a minority over the whole run: beyond that no protocol can keep what it promised."""
-        allowed = self.family.tolerates(len(self.world.servers))
         machines = [machine for machine in self._machines(fault.target) if machine.is_server]
         for machine in machines:
-            if machine.name in self.wiped or len(self.wiped) >= allowed:
+            if machine.name in self.wiped or len(self.wiped) >= self.wipeable:
                 continue
             self.wiped.add(machine.name)
             damage = fault.damage or ("corrupt" if self.rng.random() < 0.5 else "lost")

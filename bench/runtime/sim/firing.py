@@ -27,7 +27,7 @@ class Firing:
 
     Attributes:
         records: what fired, in order.
-        wiped: servers that have lost their disk.
+        wiped: servers that have lost their disk; at most ``wipeable`` do.
         origin: virtual ns at which the load started; what people read counts from there.
     """
 
@@ -41,6 +41,7 @@ class Firing:
         self._next = 0
         self._owner: dict[str, int] = {}  # who is down -> the fault that brought it down
         self.wiped: set[str] = set()
+        self.wipeable = family.tolerates(len(world.servers))
         self.over = False
         self.origin = 0
 

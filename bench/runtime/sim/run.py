@@ -19,7 +19,7 @@ from protocols.node import Fail, Info, Node, Ok, Outcome
 from ...checkers.verdict import Verdict
 from ...faults.nemesis import generate
 from ...faults.skew import first_clocks
-from ...faults.spec import AnyFault, Idle, Partition
+from ...faults.spec import AnyFault, Idle, LoseDisk, Partition
 from ...faults.targets import zones_of
 from ...trial import Trial
 from ...trial.record import QUIET, RunRecord
@@ -27,7 +27,7 @@ from ...trial.remedies import remedy
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
-from ..phases import PROBES, end_quietly, liveness, settling
+from ..phases import CALM, PROBES, end_quietly, liveness, settling
 from .faults import Injector
 from .machine import Machine
 from .recording import messages_so_far, record_of
@@ -80,6 +80,8 @@ class Simulation:
         servers, clients = ([machine.name for machine in each] for each in (self.world.servers, self.world.clients))
         zones = zones_of(trial.network, servers, clients)
         self.injector = Injector(self.world, family, trial.seed, zones)
+        if family.stops_without_disk and any(isinstance(each, LoseDisk) for each in trial.faults):
+            self.injector.wipeable = max(1, self.injector.wipeable)
         self.world.on_crash = lambda machine: None if machine.is_server else self._client_died(machine)
         self._where: dict[int, int] = {}  # operation -> client index
         self._probing = False
@@ -110,6 +112,8 @@ class Simulation:
                 self.injector.schedule(_shifted(fault, start))
         world.run(start + trial.duration)
         load_end = world.now - start
+        if len(self.injector.wiped) > self.family.tolerates(trial.nodes):
+            return self._end_unrecoverable(load_end, began)
         equal = None if world.stopped else self._converge()
         dead = "" if world.stopped else liveness(self, trial, self.family, self.server_config)
         lingers_s, settles = self.family.lingers(self.server_config), kind_of(trial.workload, self.family).settles
@@ -120,6 +124,15 @@ class Simulation:
         return record
 
     # --- phases ------------------------------------------------------------------------------------------------------
+
+    def _end_unrecoverable(self, load_end: int, began: float) -> RunRecord:
+        """More disks are lost than the protocol tolerates. It owes no service and no final state, only safety."""
+        self.heal()
+        self.rest(CALM)
+        self.load.abandon(self.world.now - self.started)
+        record = record_of(self, load_end, "", None, time.perf_counter() - began)
+        record.verdicts = [each for each in record.verdicts if each.name != "liveness"]
+        return record
 
     def _pending(self, within: int) -> bool:
         recent = takewhile(lambda each: each[0] > self.world.now - within, reversed(self.world.emitted))

@@ -26,6 +26,7 @@ family = Family(
     kind="transactions",
     kinds={"transactions": PROMISED},
     tolerates=lambda n: 0,  # one copy, and who has voted yes waits for whoever decides
+    stops_without_disk=True,
     lives_partitioned=lambda config: False,
     lingers=lambda config: lingering(config.retry_s),
     timescale=lambda config: config.vote_s / 3,  # a transaction takes several delays and syncs

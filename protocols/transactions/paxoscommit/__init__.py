@@ -24,6 +24,7 @@ family = Family(
     kind="transactions",
     kinds={"transactions": ("strict-serializable", "atomic-commitment")},
     tolerates=lambda n: 0,  # the decision outlives a disk, the only copy of the keys there does not
+    stops_without_disk=True,
     lives_partitioned=lambda config: False,
     lingers=lambda config: lingering(max(config.vote_s, config.patience_s)),
     timescale=lambda config: config.vote_s / 3,  # a transaction takes several delays and syncs

@@ -23,6 +23,7 @@ family = Family(
     kind="transactions",
     kinds={"transactions": ("snapshot-isolation", "atomic-commitment")},
     tolerates=lambda n: 0,  # one copy
+    stops_without_disk=True,
     lives_partitioned=lambda config: False,
     lingers=lambda config: lingering(config.lock_s + config.retry_s),
     timescale=lambda config: config.lock_s / 6,  # a transaction takes several delays and syncs

@@ -31,6 +31,7 @@ family = Family(
     allows=allows,
     kinds={"transactions": shop},
     tolerates=lambda n: 0,  # one copy of each account
+    stops_without_disk=True,
     lives_partitioned=lambda config: False,
     timescale=lambda config: config.retry_s / 2,
     converged=unsettled,

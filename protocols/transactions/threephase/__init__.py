@@ -40,6 +40,7 @@ family = Family(
     kinds={"transactions": promised},
     beyond=("atomic-commitment",),
     tolerates=lambda n: 0,  # one copy
+    stops_without_disk=True,
     lives_partitioned=lambda config: False,
     lingers=lambda config: lingering(config.patience_s),
     timescale=lambda config: config.vote_s / 3,  # a transaction takes several delays and syncs

@@ -123,3 +123,11 @@ def test_a_stale_seed_is_replaced_by_one_that_catches_the_mutant(monkeypatch, ca
     assert written == [("abd", mutant.name, mutant.seed)]
     assert not renew.renew("abd", [replace(mutant, seed=999)], 0)
     assert "not caught in 0 seeds" in capsys.readouterr().out
+
+
+def test_a_disk_loss_that_cannot_be_tolerated_is_judged_for_safety_only():
+    trial = torture("commit", 1, extremes=("disk", "calm"), duration=SECOND)
+    result, _ = run_trial(trial)
+    assert [fault.kind for fault in result.faults].count("lose-disk") == 1
+    assert not result.violations and "liveness" not in result.checks and "atomic-commitment" in result.checks
+    assert not torture("setnx", 1, extremes=("disk",)).faults, "it does not promise to stay silent"
