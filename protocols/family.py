@@ -199,6 +199,7 @@ class Family:
             seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
+    stops_without_disk: bool = False
         external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
             guards. A server that loses its disk keeps them.
         audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
@@ -239,6 +240,7 @@ class Family:
     allows: Callable[[Any, Any, int, str], Mapping[str, str]] | None = None
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
+    stops_without_disk: bool = False
     audits: Callable[[], list[Audit]] = list
     external: tuple[str, ...] = ()
 

@@ -1,7 +1,7 @@
 """Percolator: snapshot isolation over servers that know nothing of each other; the locks on one of them decide."""
 
 from ...family import Family
-from ..commit.invariants import invariants
+from ..commit.invariants import OneDecision
 from ..waits import lingering
 from .client import Client
 from .config import ClientConfig, ServerConfig
@@ -16,17 +16,26 @@ family = Family(
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,
-    invariants=invariants,
+    invariants=lambda: [OneDecision()],
     mutants=MUTANTS,
     model="none",
     functions=(),
     kind="transactions",
     kinds={"transactions": ("snapshot-isolation", "atomic-commitment")},
     tolerates=lambda n: 0,  # one copy
+    stops_without_disk=True,
     lives_partitioned=lambda config: False,
     lingers=lambda config: lingering(config.lock_s + config.retry_s),
     timescale=lambda config: config.lock_s / 6,  # a transaction takes several delays and syncs
     variants=({}, {"lock_s": 0.1}),
+    knobs={
+        "max_versions": (1, 3),
+        "timestamp_batch": (1, 5),
+        "lock_s": (0.05,),
+        "retry_s": (0.02,),
+        "ask_again_s": (0.03,),
+        "operation_timeout_s": (0.3,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]
