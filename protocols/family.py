@@ -199,7 +199,8 @@ class Family:
             seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
-    stops_without_disk: bool = False
+        stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
+            ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
         external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
             guards. A server that loses its disk keeps them.
         audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
