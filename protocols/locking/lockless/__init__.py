@@ -9,6 +9,8 @@ from .invariants import CountedOnce
 from .mutants import MUTANTS
 from .server import Server
 
+_UNFENCED = "a writer that has lost its lease can still write (fence=false)"
+
 family = replace(
     setnx.family,
     name="lockless",
@@ -20,12 +22,17 @@ family = replace(
     client_config=Config,
     invariants=lambda: [CountedOnce()],
     mutants=MUTANTS,
-    kinds={"lock": ("no-lost-updates",)},
-    allows=None,
-    variants=tuple(
-        {"way": way, "work_s": 0.005, "operation_timeout_s": timeout_s}
-        for way in ("cas", "single-writer", "idempotent", "merge")
-        for timeout_s in (0.3, 5.0)
+    kinds={"lock": lambda server, client, nodes: ("no-lost-updates",) * server.safe},
+    allows=lambda server, client, nodes, kind: {} if server.safe else {"lost_writes": _UNFENCED},
+    variants=(
+        *(
+            {"way": way, "work_s": 0.005, "operation_timeout_s": timeout_s}
+            for way in ("cas", "single-writer", "idempotent", "merge")
+            for timeout_s in (0.3, 5.0)
+        ),
+        {"way": "leased-writer", "work_s": 0.005, "operation_timeout_s": 0.3},
+        {"way": "leased-writer", "work_s": 0.005, "lease_s": 0.15, "answer_s": 0.05},
+        {"way": "leased-writer", "work_s": 0.02, "lease_s": 0.1, "answer_s": 0.03},
     ),
 )
 

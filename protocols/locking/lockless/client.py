@@ -11,9 +11,9 @@ from ...node import SECOND, Context, Durable, Fail, Info, Node, Ok, Outcome, on,
 from ...partitioning.ring import natural
 from ...requests import Inspect, Update
 from ...sessions import Evicted, Stamps
-from ..guarded import guarding
+from ..guarded import guarding, place
 from .config import Config
-from .messages import Closed, Conflict, Counts, Load, Loaded, Store, Stored, total
+from .messages import Closed, Conflict, Counts, Load, Loaded, NotWriter, Store, Stored, total
 
 
 class Session(msgspec.Struct):
@@ -23,6 +23,7 @@ class Session(msgspec.Struct):
         queue: operations with their deadlines; the first is under way.
         name, sequence: the idempotency key of that one.
         pending: the request that awaits its reply.
+        candidate: counts the candidates for a leased writer that were tried in vain.
     """
 
     queue: deque[tuple[int, int]]
@@ -30,12 +31,13 @@ class Session(msgspec.Struct):
     sequence: int = 0
     read: Counts = ()
     pending: Load | Store | None = None
+    candidate: int = 0
 
 
 class Client(Node):
     """One process, with one update of a key at a time."""
 
-    messages: ClassVar[Any] = Loaded | Stored | Conflict | Closed | Evicted
+    messages: ClassVar[Any] = Loaded | Stored | Conflict | Closed | NotWriter | Evicted
 
     config: Config
 
@@ -61,7 +63,7 @@ class Client(Node):
         session = self.sessions[key]
         if ctx.monotonic() >= session.queue[0][1]:
             self._end(ctx, key, Fail("not written in time"))
-        elif self.config.way == "single-writer":
+        elif self.config.way in ("single-writer", "leased-writer"):
             self.write(ctx, key)
         elif self.config.way == "idempotent":
             ctx.set_timer("worked", round(self.config.work_s * SECOND), key)
@@ -69,9 +71,18 @@ class Client(Node):
             self.number += 1
             self._send(ctx, Load(key, self.number))
 
+    def _server(self, key: str) -> str:
+        """The key's store; or its presumed leased writer, which is one of the other servers if there are any."""
+        store = guarding(key, self.servers)
+        if self.config.way != "leased-writer":
+            return store
+        first = place(key, self.servers)
+        others = [each for each in (*self.servers[first:], *self.servers[:first]) if each != store] or [store]
+        return others[self.sessions[key].candidate % len(others)]
+
     def _send(self, ctx: Context, message: Load | Store) -> None:
         self.sessions[message.key].pending = message
-        ctx.send(guarding(message.key, self.servers), message)
+        ctx.send(self._server(message.key), message)
         ctx.set_timer("answer", round(self.config.answer_s * SECOND), message.key)
 
     @on_timer("worked")
@@ -112,6 +123,13 @@ class Client(Node):
             ctx.attempt_failed(session.queue[0][0])
             ctx.set_timer("begin", round(self.config.backoff_s * (0.5 + ctx.rng.random()) * SECOND), key)
 
+    @on(NotWriter)
+    def not_writer(self, ctx: Context, source: str, message: NotWriter) -> None:
+        """Try the next candidate soon, with the same idempotency key."""
+        key, session = message.key, self.sessions.get(message.key)
+        if session and session.pending and session.pending.number == message.number and source == self._server(key):
+            ctx.set_timer("answer", round(self.config.backoff_s * (0.5 + ctx.rng.random()) * SECOND), key)
+
     @on(Evicted)
     def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
         """The server no longer knows whether it has applied the update."""
@@ -128,6 +146,7 @@ class Client(Node):
         session = self.sessions[key]
         message, session.pending = session.pending, None
         assert message is not None
+        session.candidate += 1
         if ctx.monotonic() < session.queue[0][1]:
             self._send(ctx, message)
         elif isinstance(message, Store):

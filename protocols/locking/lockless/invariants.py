@@ -15,7 +15,7 @@ class CountedOnce:
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """See :class:`protocols.family.Invariant`."""
-        for key, receipts in view.receipts.items():
+        for key, receipts in view.receipts.items() if view.safe else ():
             counts = view.counters.get(key, ())
             updates = sum(each.sequence for each in receipts.values()) + dict(counts).get(RETIRED, 0)
             value = total(counts)

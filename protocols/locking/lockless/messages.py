@@ -15,14 +15,14 @@ def total(counts: Counts) -> int:
     return sum(count for _, count in counts)
 
 
-def incremented(counts: Counts, session: str) -> Counts:
+def incremented(counts: Counts, session: str, by: int = 1) -> Counts:
     """The counter after one more update by a session.
 
     >>> incremented((("a", 2),), "b")
     (('a', 2), ('b', 1))
     """
     known = dict(counts)
-    return tuple((known | {session: known.get(session, 0) + 1}).items())
+    return tuple((known | {session: known.get(session, 0) + by}).items())
 
 
 class Load(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
@@ -75,3 +75,36 @@ class Closed(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
     key: str
     number: int
+
+
+class NotWriter(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """This server does not hold the key's lease. It may have written the update before it lost the lease."""
+
+    key: str
+    number: int
+
+
+class Claim(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """A new writer's read of the counter, which also raises the fence to its token."""
+
+    key: str
+    token: int
+
+
+class Commit(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """A writer sets the counter to ``value`` for a client's update. ``step`` counts its writes under this token."""
+
+    token: int
+    step: int
+    client: str
+    update: Store
+    value: int
+
+
+class Current(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """The counter's value after a writer's :class:`Commit`, or after its :class:`Claim` (step 0)."""
+
+    key: str
+    token: int
+    step: int
+    value: int

@@ -38,4 +38,13 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("counted_once",),
         params={"way": "merge"},
     ),
+    Mutant(
+        name="writer-not-fenced",
+        why="The store trusts the lease: a late write of the former writer erases its successor's updates.",
+        file="server",
+        edits=(('if self.config.fence and message.token < ctx.read("fence:" + key, 0):', "if False:"),),
+        caught_by=("counted_once",),
+        seed=2,
+        params={"way": "leased-writer", "work_s": 0.02, "lease_s": 0.1, "answer_s": 0.03},
+    ),
 )

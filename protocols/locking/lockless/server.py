@@ -11,7 +11,22 @@ import msgspec
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...sessions import Evicted, SessionTable
 from .config import Config
-from .messages import RETIRED, Closed, Conflict, Counts, Load, Loaded, Store, Stored, incremented, total
+from .messages import (
+    RETIRED,
+    Claim,
+    Closed,
+    Commit,
+    Conflict,
+    Counts,
+    Current,
+    Load,
+    Loaded,
+    Store,
+    Stored,
+    incremented,
+    total,
+)
+from .writer import Writer
 
 
 class Receipt(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -23,10 +38,11 @@ class Receipt(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class View(msgspec.Struct, frozen=True):
-    """Each key's counter, and its receipts by session. Live, not to be kept."""
+    """Each key's counter, and its receipts by session. Live, not to be kept. ``safe``: :attr:`.Config.safe`."""
 
     counters: dict[str, Counts]
     receipts: dict[str, dict[str, Receipt]]
+    safe: bool = True
 
 
 def merged(one: Counts, other: Counts) -> Counts:
@@ -38,18 +54,19 @@ def merged(one: Counts, other: Counts) -> Counts:
     return tuple(dict(sorted(one + other)).items())
 
 
-class Server(Node):
-    """A server of some keys. As their single writer it has no successor: they wait while it is down."""
+class Server(Writer, Node):
+    """The store of some keys, which wait while it is down. It makes the mark ``write_fenced``."""
 
-    messages: ClassVar[Any] = Load | Store
+    messages: ClassVar[Any] = Load | Store | Claim | Commit | Current
     stored: ClassVar[Mapping[str, Any]] = MappingProxyType(
-        {"counter:": Counts, "receipt:": Receipt, **SessionTable.STORED}
+        {"counter:": Counts, "receipt:": Receipt, "fence:": int, **SessionTable.STORED}
     )
 
     config: Config
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """Read the disk. The writer's queues are lost; clients retry."""
+        super().start(ctx, durable)
         self.counters: dict[str, Counts] = {}
         self.receipts: dict[str, dict[str, Receipt]] = {}
         self.queues: dict[str, dict[str, tuple[str, Store]]] = {}
@@ -70,10 +87,9 @@ class Server(Node):
     def store(self, ctx: Context, source: str, message: Store) -> None:
         """Apply an update once, in the way that is configured."""
         current, way = self.counters.get(message.key, ()), self.config.way
-        last = self.receipts.get(message.key, {}).get(message.session, Receipt())
-        if message.sequence <= last.sequence:
-            ctx.send(source, Stored(message.key, message.number, last.before, last.after))
-        elif self._refused(ctx, source, message):
+        if way == "leased-writer":
+            self.enqueue(ctx, source, message)
+        elif self._repeated(ctx, source, message) or self._refused(ctx, source, message):
             return
         elif way == "single-writer":
             queue = self.queues.setdefault(message.key, {})
@@ -100,6 +116,33 @@ class Server(Node):
             self._write(ctx, source, message, incremented(self.counters.get(key, ()), message.session))
         if queue:
             ctx.set_timer("worked", round(self.config.work_s * SECOND), key)
+
+    @on(Claim)
+    def claim(self, ctx: Context, source: str, message: Claim) -> None:
+        """Raise the fence with the read: otherwise an old writer could still write before the new one's first write."""
+        if message.token > ctx.read("fence:" + message.key, 0):
+            ctx.persist("fence:" + message.key, message.token)
+        ctx.send(source, Current(message.key, message.token, 0, total(self.counters.get(message.key, ()))))
+
+    @on(Commit)
+    def commit(self, ctx: Context, source: str, message: Commit) -> None:
+        """Store a leased writer's value and answer its client. A fenced writer finds out at its next renewal."""
+        client, update, key = message.client, message.update, message.update.key
+        if self.config.fence and message.token < ctx.read("fence:" + key, 0):
+            ctx.mark("write_fenced")
+            return
+        if not (self._repeated(ctx, client, update) or self._refused(ctx, client, update)):
+            current = self.counters.get(key, ())
+            self._write(ctx, client, update, incremented(current, update.session, message.value - total(current)))
+        ctx.send(source, Current(key, message.token, message.step, total(self.counters.get(key, ()))))
+
+    def _repeated(self, ctx: Context, source: str, message: Store) -> bool:
+        """Answer a retry from its receipt."""
+        last = self.receipts.get(message.key, {}).get(message.session, Receipt())
+        if message.sequence <= last.sequence:
+            ctx.send(source, Stored(message.key, message.number, last.before, last.after))
+            return True
+        return False
 
     def _refused(self, ctx: Context, source: str, message: Store) -> bool:
         """Refuse an update of an evicted session. None comes back, for its entry in the counter is gone too."""
@@ -134,4 +177,4 @@ class Server(Node):
 
     def inspect(self) -> View:
         """See :class:`View`."""
-        return View(self.counters, self.receipts)
+        return View(self.counters, self.receipts, self.config.safe)
