@@ -41,13 +41,14 @@ family = Family(
     tolerates=lambda n: (min(n, 3) - 1) // 2,  # any two servers may be two of a group's three
     lives_partitioned=lambda config: False,  # a majority of servers need not hold one of every group
     timescale=lambda config: config.election_timeout_s[0],
-    background=("transaction_timeout_s", "scan_s"),
+    background=("transaction_timeout_s", "scan_s", "producer_expiry_s"),
     variants=(
         {},
         _SOON | {"groups": 2, "batch_records": 1, "settle_s": 0.0},
         _SOON | {"snapshot_entries": 40, "work_s": 0.02, "operation_timeout_s": 1.0},
         {"groups": 2, "transaction_timeout_s": 0.1, "scan_s": 0.05, "reads": "follower", "in_flight": 2},
         _SOON | {"groups": 2, "idempotence": False, "processing": "at-least-once"},
+        _SOON | {"groups": 2, "producer_expiry_s": 0.1, "batch_records": 2},
     ),
 )
 

@@ -31,6 +31,7 @@ class Client(Node):
         self.tasks: dict[int, Task] = {}
         self.positions: dict[Address, int] = {}
         self.started: dict[int, bool] = {}  # by unanswered operation: whether it has left its queue
+        self.running = 0  # operations that have started and not ended, those that have timed out included
         self.queues: dict[str, deque[tuple[int, Routine[Outcome]]]] = {}  # by transactional id
 
     @on_request(Produce, Consume, Counts, Transact, Process)
@@ -54,7 +55,7 @@ class Client(Node):
 
     def _produce(self, request: Produce) -> Routine[Outcome]:
         (offset,) = yield from self.plain.send([((EVENTS, request.partition), (request.value,))])
-        return Ok(offset)
+        return Info("the producer's state has expired") if offset is None else Ok(offset)
 
     def _consume(self, address: Address) -> Routine[Outcome]:
         fetched = yield from self.cluster.fetch(address, self.positions.setdefault(address, 0))
@@ -84,7 +85,9 @@ class Client(Node):
         if operation not in self.started:
             return
         self.started[operation] = True
+        self.running += 1
         outcome = yield from routine
+        self.running -= 1
         if self.started.pop(operation, False):
             ctx.cancel_timer("timeout", operation)
             ctx.reply(operation, outcome)
@@ -98,8 +101,24 @@ class Client(Node):
     def answered(self, ctx: Context, child: str, event: Answered) -> None:
         """A group's response, or the lack of one."""
         self.cluster.answered(event)
+        self._assert_progress()
 
     @on_timer("wake")
     def wake(self, ctx: Context, number: int) -> None:
         """The end of a backoff, or of a transaction's work."""
         self.cluster.wake(number)
+        self._assert_progress()
+
+    def _assert_progress(self) -> None:
+        """Only a response or a timer frees a slot or resumes an operation, so without either nothing may be left.
+
+        A history does not show this mistake: blocked records merely time out, and other partitions still serve.
+        """
+        if self.cluster.waiting:
+            return
+        for (topic, number), lane in self.plain.lanes.items():
+            assert not lane.flying, (
+                f"batch {lane.flying[0]} for partition {number} of topic {topic} holds an in-flight slot for good: "
+                "no request is under way"
+            )
+        assert not self.running, f"{self.running} operations wait for good: no request is under way"

@@ -17,6 +17,7 @@ from ...inward import Answered, inward
 from ...node import SECOND, Context, Ok
 from ...partitioning.replicated.placing import members_of, name_of
 from ...requests import Read, Write
+from ...sessions import Evicted, Stamps
 from .config import ClientConfig
 from .messages import Address, Fetched, Request, Response, encode, home_of
 
@@ -46,6 +47,7 @@ class Cluster:
         self.groups: dict[int, tuple[Context, Any]] = {}
         self.waiting: dict[int, Callback] = {}
         self.number = ctx.rng.getrandbits(60)  # responses to a former life may still arrive
+        self.stamps = Stamps(ctx)
 
     def call(self, group: int, request: Request) -> Routine[Response]:
         """The final response. Retries never end: a gap in the sequence numbers would block all later batches."""
@@ -53,7 +55,9 @@ class Cluster:
             outcome = yield partial(self._ask, group, Write("", encode(request)))
             if isinstance(outcome, Ok):
                 response = _response(outcome.value)
-                if response.error in ("", "fenced"):
+                if response.error == "expired":  # this client's clock may be behind
+                    self.stamps.catch_up(self.ctx, Evicted(0, response.number))
+                if response.error in ("", "fenced", "expired"):
                     return response
                 self.ctx.mark(response.error)
             yield partial(self.sleep, self.config.backoff_s)

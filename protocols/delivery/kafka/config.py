@@ -19,17 +19,21 @@ class ServerConfig(StoreServerConfig, frozen=True, kw_only=True, forbid_unknown_
         transaction_timeout_s: age at which an open transaction is aborted (``transaction.timeout.ms``).
         scan_s: seconds between two scans for those (``transaction.abort.timed.out.transaction.cleanup.interval.ms``).
         retry_s: seconds between two attempts at a marker.
+        producer_expiry_s: seconds after its last batch at which a scan removes an idempotent producer's state from a
+            partition (``producer.id.expiration.ms``). A batch that is retried for longer may be refused, and its
+            outcome is then unknown.
     """
 
     groups: int = 3
     transaction_timeout_s: float = 60.0
     scan_s: float = 10.0
     retry_s: float = 0.2
+    producer_expiry_s: float = 86400.0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
-        for name in ("transaction_timeout_s", "scan_s", "retry_s"):
+        for name in ("transaction_timeout_s", "scan_s", "retry_s", "producer_expiry_s"):
             if not 0.001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.001 to 86400 seconds")
 

@@ -22,7 +22,10 @@ def home_of(address: Address, groups: int) -> int:
 
 
 class Batch(msgspec.Struct, frozen=True, tag=True, array_like=True):
-    """Records for one partition. ``sequence`` counts the batches of an epoch; without a ``producer`` nothing does."""
+    """Records for one partition. ``sequence`` counts the batches of an epoch; without a ``producer`` nothing does.
+
+    ``stamp`` is the producer's time when it made the batch, and ``previous`` the stamp of its batch before this one.
+    """
 
     address: Address
     producer: str
@@ -30,6 +33,8 @@ class Batch(msgspec.Struct, frozen=True, tag=True, array_like=True):
     sequence: int
     transactional: bool
     records: tuple[Record, ...]
+    stamp: int = 0
+    previous: int = 0
 
 
 class InitProducerId(msgspec.Struct, frozen=True, tag=True, array_like=True):
@@ -77,14 +82,20 @@ class Complete(msgspec.Struct, frozen=True, tag=True, array_like=True):
     epoch: int
 
 
+class ExpireProducers(msgspec.Struct, frozen=True, tag=True, array_like=True):
+    """A leader's order to forget the idempotent producers whose last batch is stamped before this time."""
+
+    before: int
+
+
 class Response(msgspec.Struct, frozen=True, array_like=True):
-    """An offset or an epoch, or an error."""
+    """An offset or an epoch, or an error. With ``expired`` the number is the greatest stamp that is refused."""
 
     number: int = 0
-    error: Literal["", "fenced", "out-of-order", "concurrent"] = ""
+    error: Literal["", "fenced", "out-of-order", "concurrent", "expired"] = ""
 
 
-Request = Batch | InitProducerId | AddPartitions | EndTxn | Marker | Complete
+Request = Batch | InitProducerId | AddPartitions | EndTxn | Marker | Complete | ExpireProducers
 FENCED, OUT_OF_ORDER, CONCURRENT = Response(0, "fenced"), Response(0, "out-of-order"), Response(0, "concurrent")
 
 encode = msgspec.msgpack.Encoder().encode

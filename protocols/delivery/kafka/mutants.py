@@ -117,4 +117,24 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("no_hanging_transaction",),
         seed=1,
     ),
+    Mutant(
+        name="in-flight-slot-leaked",
+        why="A response frees its slot only if it is the oldest batch's, so one that overtakes blocks the partition.",
+        file="producer",
+        edits=(
+            (
+                "        lane.flying.remove(batch.sequence)\n",
+                "        if lane.flying[0] == batch.sequence:\n            lane.flying.pop(0)\n",
+            ),
+        ),
+        caught_by=("no_handler_crash",),
+    ),
+    Mutant(
+        name="retry-accepted-after-expiry",
+        why="A partition accepts an old batch of a producer that it has forgotten, so a late retry is appended again.",
+        file="partition",
+        edits=(("if not batch.transactional and batch.stamp <= self.expired:", "if False:"),),
+        caught_by=_EITHER,
+        params={"producer_expiry_s": 0.02, "scan_s": 0.02, "idempotence": True, "processing": "exactly-once"},
+    ),
 )

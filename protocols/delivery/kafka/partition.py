@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
+from ...sessions import NONE
 from .messages import FENCED, OUT_OF_ORDER, Batch, Fetched, Marker, Record, Response
 
 RETAINED = 5
@@ -13,11 +14,16 @@ FETCHED = 2000
 
 
 class ProducerState(msgspec.Struct, array_like=True):
-    """A producer's epoch, its next sequence number, and the first offset of its last batches by their number."""
+    """A producer's epoch, its next sequence number, and the first offset of its last batches by their number.
+
+    ``stamp`` is that of its last batch. A transactional producer has none and never expires: its entry fences late
+    writes, and it keeps its id over restarts, so such entries do not pile up.
+    """
 
     epoch: int
     sequence: int = 0
     recent: dict[int, int] = {}
+    stamp: int | None = None
 
 
 class Partition(msgspec.Struct, array_like=True):
@@ -26,17 +32,26 @@ class Partition(msgspec.Struct, array_like=True):
     Attributes:
         records: by offset; None for a marker or an aborted record.
         open: by producer, the epoch and the offsets of its undecided transaction.
+        expired: the greatest stamp of an expired producer. A batch up to it may be a retry that is no longer
+            recognised, so it is refused (the rule of :mod:`protocols.sessions`).
     """
 
     records: list[Record | None] = []
     producers: dict[str, ProducerState] = {}
     open: dict[str, tuple[int, list[int]]] = {}
+    expired: int = NONE
 
     def append(self, batch: Batch) -> Response:
         """The offset of a batch's first record; a retry gets the offset of the original."""
         offset = len(self.records)
         if batch.producer:
             state = self.producers.get(batch.producer)
+            if not batch.transactional and batch.stamp <= self.expired:
+                return Response(self.expired, "expired")
+            if state is None and not batch.transactional:
+                if batch.sequence and batch.previous > self.expired:  # its predecessor is still to come
+                    return OUT_OF_ORDER
+                state = self.producers[batch.producer] = ProducerState(batch.epoch, batch.sequence)
             if state is None or batch.epoch > state.epoch:
                 state = self.producers[batch.producer] = ProducerState(batch.epoch)
             if batch.epoch < state.epoch:
@@ -46,6 +61,7 @@ class Partition(msgspec.Struct, array_like=True):
             if batch.sequence != state.sequence:
                 return OUT_OF_ORDER
             state.sequence = batch.sequence + 1
+            state.stamp = None if batch.transactional else batch.stamp
             state.recent[batch.sequence] = offset
             state.recent.pop(batch.sequence - RETAINED, None)
         self.records += batch.records
@@ -64,6 +80,17 @@ class Partition(msgspec.Struct, array_like=True):
             for offset in offsets:
                 self.records[offset] = None
         self.records.append(None)
+
+    def idle(self, before: int) -> dict[str, int]:
+        """The idempotent producers whose last batch is stamped before that time, with its stamp."""
+        stamps = ((name, state.stamp) for name, state in self.producers.items())
+        return {name: stamp for name, stamp in stamps if stamp is not None and stamp < before}
+
+    def expire(self, before: int) -> None:
+        """Forget those producers (Kafka's ``ProducerStateManager.removeExpiredProducers``)."""
+        for name, stamp in self.idle(before).items():
+            del self.producers[name]
+            self.expired = max(self.expired, stamp)
 
     @property
     def last_stable(self) -> int:

@@ -6,7 +6,7 @@ the former owner, which remains as a zombie with stale counts and a stale offset
 
 from __future__ import annotations
 
-from ...node import Fail, Ok, Outcome
+from ...node import Fail, Info, Ok, Outcome
 from ...requests.log import WINDOW
 from .cluster import Cluster, Routine
 from .messages import CHANGELOG, COUNTS, EVENTS, OFFSETS
@@ -80,5 +80,7 @@ class Task:
         if self.atomic:
             return (yield from self.producer.transact([*output, *state, *offset]))
         written = yield from self.plain.send([*output, *state])
+        if None in written:
+            return Info("the producer's state has expired")
         yield from self.plain.send(offset)
         return Ok(written)

@@ -8,6 +8,7 @@ from functools import partial
 
 from ...node import Fail, Info, Ok, Outcome
 from ...partitioning.replicated.placing import group_of
+from ...sessions import NONE
 from .cluster import Callback, Cluster, Routine, run
 from .messages import AddPartitions, Address, Batch, EndTxn, InitProducerId, Record, home_of
 
@@ -21,6 +22,7 @@ class _Lane:
         self.queue: deque[tuple[Record, Callback]] = deque()
         self.flying: list[int] = []
         self.sequence = 0
+        self.stamp = NONE  # of the last batch
 
 
 class Producer:
@@ -31,7 +33,7 @@ class Producer:
         self.lanes: defaultdict[Address, _Lane] = defaultdict(_Lane)
 
     def send(self, writes: Writes) -> Routine[tuple[int | None, ...]]:
-        """The offsets of the records, once all are acknowledged; None for each that was fenced."""
+        """The offsets of the records, once all are acknowledged; None for each that was fenced or has expired."""
         offsets = (yield partial(self._enqueue, writes)) if writes else {}
         return tuple(offsets[place] for place in range(len(writes)))
 
@@ -61,7 +63,8 @@ class Producer:
     def _deliver(self, address: Address, taken: list[tuple[Record, Callback]]) -> Routine[None]:
         lane = self.lanes[address]
         records = tuple(record for record, _ in taken)
-        batch = Batch(address, self.name, self.epoch, lane.sequence, self.transactional, records)
+        previous, lane.stamp = lane.stamp, self.cluster.stamps.next(self.cluster.ctx)
+        batch = Batch(address, self.name, self.epoch, lane.sequence, self.transactional, records, lane.stamp, previous)
         lane.flying.append(batch.sequence)
         lane.sequence += 1
         response = yield from self.cluster.call(home_of(address, self.cluster.config.groups), batch)

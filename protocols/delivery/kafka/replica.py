@@ -12,7 +12,19 @@ from ...node import Context, Durable
 from ...requests import Executable, Read, Write
 from ...statemachine import Command, KeyValue, Result
 from .coordinator import Transaction
-from .messages import AddPartitions, Address, Batch, Complete, EndTxn, InitProducerId, Marker, Request, Response, encode
+from .messages import (
+    AddPartitions,
+    Address,
+    Batch,
+    Complete,
+    EndTxn,
+    ExpireProducers,
+    InitProducerId,
+    Marker,
+    Request,
+    Response,
+    encode,
+)
 from .partition import Partition
 
 _request = msgspec.msgpack.Decoder(Request).decode
@@ -29,7 +41,7 @@ class Broker(KeyValue):
         super().__init__()
         self.partitions: defaultdict[Address, Partition] = defaultdict(Partition)
         self.transactions: defaultdict[str, Transaction] = defaultdict(Transaction)
-        self.fresh: list[Request] = []  # applied, and not yet reported to the server
+        self.fresh: list[Executed] = []  # applied, and not yet reported to the server
 
     def apply(self, command: Command) -> Result:
         """The response to a command of the log."""
@@ -38,8 +50,8 @@ class Broker(KeyValue):
         if not isinstance(command.request, Write):
             return None
         request = _request(command.request.value)
-        if not isinstance(request, Batch):
-            self.fresh.append(request)
+        if not isinstance(request, Batch | ExpireProducers):
+            self.fresh.append(Executed(request))
         return encode(self._respond(request))
 
     def _respond(self, request: Request) -> Response:
@@ -56,6 +68,9 @@ class Broker(KeyValue):
                 self.partitions[request.address].mark(request)
             case Complete():
                 self.transactions[request.producer].complete(request)
+            case ExpireProducers():
+                for partition in self.partitions.values():
+                    partition.expire(request.before)
         return Response()
 
     def read(self, request: Executable, more: tuple[Executable, ...] = ()) -> Result:
@@ -80,7 +95,7 @@ class Broker(KeyValue):
 class Executed(msgspec.Struct, frozen=True):
     """A request about a transaction that this replica has applied."""
 
-    request: Request
+    request: InitProducerId | AddPartitions | EndTxn | Marker | Complete
 
 
 class Replica(RaftServer):
@@ -109,5 +124,5 @@ class Replica(RaftServer):
     def _learn_commit(self, ctx: Context, index: int) -> None:
         super()._learn_commit(ctx, index)
         fresh, self.machine.fresh = self.machine.fresh, []
-        for request in fresh:
-            ctx.emit(Executed(request))
+        for event in fresh:
+            ctx.emit(event)

@@ -9,7 +9,7 @@ from ...partitioning.replicated import Server as StoreServer
 from ...partitioning.replicated import View as StoreView
 from ...partitioning.replicated.placing import group_of, members_of
 from .config import ServerConfig
-from .messages import Address, Complete, EndTxn, Marked, Marker, home_of
+from .messages import Address, Complete, EndTxn, ExpireProducers, Marked, Marker, home_of
 from .replica import Broker, Executed, Replica
 
 
@@ -20,7 +20,7 @@ class View(StoreView):
 
 
 class Server(StoreServer):
-    """Marks: ``timed_out``, and those of Raft with their group before them."""
+    """Marks: ``timed_out``, ``producers_expired``, and those of Raft with their group before them."""
 
     messages: ClassVar[Any] = StoreServer.messages | Marker | Marked
     member = Replica
@@ -111,10 +111,14 @@ class Server(StoreServer):
 
     @on_timer("scan")
     def scan(self, ctx: Context, key: Any) -> None:
-        """Abort transactions that are older than their timeout."""
+        """Abort transactions that are older than their timeout, and expire idle producers."""
         ctx.set_timer("scan", round(self.config.scan_s * SECOND))
         timeout = round(self.config.transaction_timeout_s * SECOND)
+        before = ctx.wall() - round(self.config.producer_expiry_s * SECOND)
         for group, replica in self.replicas.items():
+            if replica.leading and any(each.idle(before) for each in replica.machine.partitions.values()):
+                ctx.mark("producers_expired")
+                replica.propose(self.groups[group][0], ExpireProducers(before))
             for producer, each in replica.machine.transactions.items():
                 if each.phase == "ongoing" and self._age(ctx, producer, each.epoch) > timeout and replica.leading:
                     ctx.mark("timed_out", producer=producer)
