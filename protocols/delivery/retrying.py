@@ -57,9 +57,14 @@ class RetryConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         """
         return min(self.backoff_s * 2.0 ** min(tried - 1, 64), self.backoff_max_s)
 
+    @property
+    def span_s(self) -> float:
+        """The longest time from a request's first try to its last."""
+        return sum(self.wait_s(tried) for tried in range(1, self.tries))
+
     def ends_within(self, window_s: float) -> bool:
         """Whether the last retry arrives so soon after the first try."""
-        return sum(self.wait_s(tried) for tried in range(1, self.tries)) + MARGIN_S <= window_s
+        return self.span_s + MARGIN_S <= window_s
 
     def models(
         self, *, no_loss: bool, no_duplicates: bool, order: bool = False, window_s: float = 0.0
