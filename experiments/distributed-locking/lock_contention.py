@@ -1,7 +1,8 @@
 """Do I need a lock? Throughput, waiting and fairness of locks and their alternatives, by contention.
 
 All clients update one key, each as fast as it can: read, work, write. A lock makes the others wait, compare-and-set
-makes them work again, a single writer queues them; idempotent and mergeable updates run side by side.
+makes them work again, a single writer queues them; idempotent and mergeable updates run side by side. Both locks poll
+at the same interval, ``poll_s``, because that decides their fairness and their defaults differ.
 """
 
 from __future__ import annotations
@@ -11,6 +12,7 @@ from typing import Any
 import numpy as np
 
 from bench.history import OK
+from bench.history.readers.columns import operations_of
 from bench.network import Lognormal, Network
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.lockless import WAYS as LOCKLESS
@@ -23,22 +25,22 @@ from bench.workload.spec import Workload
 WAYS: dict[str, tuple[str, dict[str, Any]]] = {
     "lock": ("setnx", {"fence": True}),
     "redlock": ("redlock", {}),
-    **{way: ("lockless", {"way": way}) for way in LOCKLESS},
+    **{way: ("lockless", {"way": way}) for way in (*LOCKLESS, "leased-writer")},
 }
 
 
-def trial(way: str, clients: int, work_s: float) -> Trial:
+def trial(way: str, clients: int, work_s: float, poll_s: float = 0.005) -> Trial:
     """A closed loop on one key, with round trips of 1 ms, for as long as 200 updates take in turn."""
     protocol, params = WAYS[way]
     duration_s = 200 * (work_s + 0.003)
-    patient = {"operation_timeout_s": 5 + duration_s} | ({} if protocol == "lockless" else {"ttl_s": 1 + 2 * work_s})
+    lock = {} if protocol == "lockless" else {"ttl_s": 1 + 2 * work_s, "poll_s": poll_s}
     return Trial(
         protocol=protocol,
         nodes=5,
         duration=nanoseconds(duration_s),
         liveness=nanoseconds(10 + duration_s),
         network=Network(latency=Lognormal(nanoseconds(0.0005), 0.2), fifo=True),
-        params=params | patient | {"work_s": work_s},
+        params=params | lock | {"work_s": work_s, "operation_timeout_s": 5 + duration_s},
         workload=Workload(clients=clients, keys=1),
     )
 
@@ -48,8 +50,9 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     history = record.history
     ok = history.outcome == OK
     served = np.bincount(history.process[ok & (history.completed <= nanoseconds(result.duration_s))])
+    updates = sum(each.function == "update" and each.outcome == OK for each in operations_of(history))
     return {
-        "work_an_update": 1 + result.coverage.get("conflict", 0) / int(ok.sum()),
+        "work_an_update": 1 + result.coverage.get("conflict", 0) / updates,
         "longest_s": float((history.completed - history.invoked)[ok].max()) / 1e9,
         "busiest_share": float(served.max() / served.sum()),
     }
@@ -58,6 +61,9 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 def conclude(result: SweepResult) -> Conclusion:
     """The ways at the highest contention."""
     df = result.complete()
+    if df["poll_s"].nunique() > 1:
+        polled = df["way"] + df["poll_s"].map(lambda poll_s: f", polled every {poll_s * 1e3:g} ms")
+        df = df.assign(way=polled.where(df["way"].isin(("lock", "redlock")), df["way"]))
     most = df["clients"].max()
     rows = df[df["clients"] == most].groupby("way")[["throughput_ops_s", "work_an_update", "busiest_share"]].median()
     told = [
@@ -68,17 +74,18 @@ def conclude(result: SweepResult) -> Conclusion:
         lines(df, "clients", y, by="way", log_x=True, log_y=True, title=title, x_label="clients on one key",
               y_label=label)
         for y, title, label in (
-            ("throughput_ops_s", "Throughput by contention", "updates a second"),
+            ("throughput_ops_s", "Throughput by contention", "updates per second"),
             ("longest_s", "The longest wait", "slowest update [s]"),
         )
     ]  # fmt: skip
-    return Conclusion(answer=f"With {most} on one key: {'; '.join(told)}.", panels=panels)
+    details = ["A lock's busiest client takes more the longer the others wait between polls (poll_s)."]
+    return Conclusion(answer=f"With {most} on one key: {'; '.join(told)}.", details=details, panels=panels)
 
 
 sweep = Sweep(
     name="lock-contention",
     question="Do I need a lock, or does compare-and-set or a single writer do better?",
-    grid={"way": list(WAYS), "clients": [1, 2, 4, 16], "work_s": [0.005]},
+    grid={"way": list(WAYS), "clients": [1, 2, 4, 16], "work_s": [0.005], "poll_s": [0.005]},
     named=("way",),
     trial=trial,
     measure=measure,

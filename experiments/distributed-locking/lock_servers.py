@@ -1,11 +1,14 @@
 """Five Redlock servers, or one with a fence?
 
-Three clients update one key, with 200 ms of work under a lock of 1 s. They do not look at the clock before they write.
+Three clients update one key, with 200 ms of work under a lock of 1 s. Only in the ways named ``recheck`` do they
+look at the clock before they write.
 
 - pauses: every two seconds one of the clients is paused for 1.5 s.
+- stalls: the same, but the pause falls between a client's last step and the sending of its message.
 - restarts: every second one of the first two servers is killed, in turn, and is back after 1 ms without its locks.
 - outage: the first lock server is down for 5 s.
-- resource-outage: the resource's server is down for 5 s. It is also the single writer, and has no successor.
+- resource-outage: the resource's server is down for 5 s. It is also the single writer; for one with a
+  successor see ``writer_failover.py``.
 
 The ways without a lock need no server but the resource's.
 """
@@ -34,6 +37,8 @@ WAYS: dict[str, tuple[str, dict[str, Any]]] = {
     "one": ("setnx", LOCK),
     "replica": ("failoverlock", LOCK | REPLICA),
     "five": ("redlock", LOCK),
+    "one-recheck": ("setnx", LOCK | {"recheck": True}),
+    "five-recheck": ("redlock", LOCK | {"recheck": True}),
     "one-writes-fenced": ("setnx", FENCED | {"fence_reads": False}),
     "one-fenced": ("setnx", FENCED),
     "replica-fenced": ("failoverlock", FENCED | REPLICA),
@@ -41,6 +46,7 @@ WAYS: dict[str, tuple[str, dict[str, Any]]] = {
 }
 TROUBLES = {
     "pauses": [f"pause c{turn % 3 + 1} at {1 + 2 * turn}s for 1500ms" for turn in range(12)],
+    "stalls": [f"stall c{turn % 3 + 1} at {1 + 2 * turn}s for 1500ms" for turn in range(12)],
     "restarts": [f"crash n{turn % 2 + 1} at {turn + 1}s for 1ms" for turn in range(24)],
     "outage": ["crash n1 at 10s for 5s"],
     "resource-outage": ["crash n3 at 10s for 5s"],
@@ -63,11 +69,12 @@ def trial(way: str, trouble: str) -> Trial:
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """Double holds, lost updates, and the longest time without an update."""
+    """Double holds, writes accepted after their hold, lost updates, and the longest time without an update."""
     history = record.history
     done = np.sort(history.completed[(history.outcome == OK) & (history.completed < nanoseconds(result.duration_s))])
     return {
         "double_holds": result.figures.get("mutual-exclusion.together", 0.0),
+        "late_writes": result.figures.get("fencing.late", 0.0),
         "lost_percent": 100 * result.figures["lock.lost"],
         "gap_s": float(np.diff(done).max()) / 1e9,
     }
@@ -83,8 +90,14 @@ def conclude(result: SweepResult) -> Conclusion:
         {name: lambda rows, column=column: round(rows[column].mean(), 1) for name, column in FIGURES.items()},
         title="Locks and their alternatives under faults", x_label="fault", y_label="way",
     )  # fmt: skip
-    safe = ", ".join(worst[worst == 0].index)
-    return Conclusion(answer=f"Lost updates: {losing or 'none'}. Lost nothing: {safe or 'none'}.", panels=[panel])
+    # What a late write has replaced is known only if its client waits for the answer, which a recheck prevents.
+    late = df.groupby("way")["late_writes"].max()
+    doubtful = [way for way in worst[worst == 0].index if late[way] and not WAYS[str(way)][1].get("fence")]
+    safe = ", ".join(worst[worst == 0].index.drop(doubtful))
+    answer = f"Lost updates: {losing or 'none'}. Lost nothing: {safe or 'none'}."
+    if doubtful:
+        answer += f" No loss was seen, but writes landed after their lock had expired: {', '.join(doubtful)}."
+    return Conclusion(answer=answer, panels=[panel])
 
 
 sweep = Sweep(

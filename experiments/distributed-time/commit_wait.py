@@ -1,7 +1,9 @@
 """What does commit wait cost, by the uncertainty of clocks?
 
 One key. A single client shows the latency of a commit, several the most that the key can take. The time to make a write
-durable (``sync_s``) stands for replication, which the wait overlaps.
+durable (``sync_s``) stands for replication. Only the share ``overlap`` of it comes after the write has its timestamp,
+and so runs during the wait. An overlap of 1 is the best case and 0 the worst. Spanner lies between them: commit wait
+added 5 ms to a write of 9.4 ms, where epsilon is about 4 ms (Corbett et al., OSDI 2012, table 3).
 """
 
 from __future__ import annotations
@@ -9,9 +11,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import numpy as np
+from msgspec.structs import replace
 
+from bench.errors import UsageError
 from bench.history import OK
 from bench.history.history import WRITE
+from bench.network import Constant
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
@@ -19,12 +24,17 @@ from bench.trial.presets import closed_loop
 from bench.units import nanoseconds
 
 if TYPE_CHECKING:
+    import pandas as pd
+
     from bench.trial.record import RunRecord
 
 
-def trial(epsilon_s: float, sync_s: float, clients: int) -> Trial:
+def trial(epsilon_s: float, sync_s: float, clients: int, overlap: float = 1.0) -> Trial:
     """Long enough for some 150 commits, with a few reads to judge them by; clocks are off by a tenth of epsilon."""
-    return closed_loop(
+    if not 0 <= overlap <= 1:
+        raise UsageError(f"overlap {overlap:g} is out of range: 0 to 1")
+    before = nanoseconds((1 - overlap) * sync_s)
+    whole = closed_loop(
         "mvcc",
         clients,
         network="lan",
@@ -35,8 +45,9 @@ def trial(epsilon_s: float, sync_s: float, clients: int) -> Trial:
         params={"clock": "truetime", "epsilon_s": epsilon_s, "retry_s": 60.0, "operation_timeout_s": 60.0},
         liveness=nanoseconds(60),
         clock_offset=nanoseconds(epsilon_s / 10),
-        service=ServiceTimes(fsync=nanoseconds(sync_s)),
+        service=ServiceTimes(fsync=nanoseconds(overlap * sync_s)),
     )
+    return replace(whole, network=replace(whole.network, by_message=(("Put", Constant(before)),))) if before else whole
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
@@ -48,37 +59,63 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     return {"write_s": float(np.median(took)) / 1e9 if len(took) else None, "commits": len(took) / end * 1e9}
 
 
+def _added(few: pd.DataFrame) -> str:
+    """The range of what the wait adds to the slowest write over all overlaps, if there are trials without a wait."""
+    slow = few[few["sync_s"] == few["sync_s"].max()]
+    took = slow.pivot_table(values="write_s", index="epsilon", columns="overlap", aggfunc="median") * 1e3
+    if 0 not in took.index or len(took) == 1:
+        return ""
+    added = (took - took.loc[0]).drop(index=0).clip(lower=0)
+    told = "; ".join(f"{epsilon:g} ms: {row.min():.0f} to {row.max():.0f} ms" for epsilon, row in added.iterrows())
+    return f" What the wait adds to a sync of {slow['sync_s'].max() * 1e3:g} ms depends on the overlap. {told}."
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """Latency with the fewest clients, throughput with the most."""
     df = result.complete("write_s")
     if df.empty:
         return Conclusion(answer="No trial was complete.")
-    wait = 2 * df["epsilon_s"]
-    df = df.assign(epsilon=df["epsilon_s"] * 1e3, least=np.maximum(wait, df["sync_s"]), most=1 / wait.where(wait > 0))
+    wait, during = 2 * df["epsilon_s"], df["overlap"] * df["sync_s"]
+    least = df["sync_s"] - during + np.maximum(wait, during)
+    df = df.assign(epsilon=df["epsilon_s"] * 1e3, least=least, most=1 / wait.where(wait > 0))
     few, many = (df[df["clients"] == count] for count in (df["clients"].min(), df["clients"].max()))
-    fast = df["sync_s"].min()
-    took = few[few["sync_s"] == fast].groupby("epsilon")["write_s"].median()
+    added = _added(few)
+    if df["epsilon"].max() > 0:  # 0 is only the baseline, and has no place on a logarithmic axis
+        few, many = few[few["epsilon"] > 0], many[many["epsilon"] > 0]
+    fast, slow, best = df["sync_s"].min(), df["sync_s"].max(), df["overlap"].max()
+    many = many[many["overlap"] == best]
+    took = few[(few["sync_s"] == fast) & (few["overlap"] == best)].groupby("epsilon")["write_s"].median()
     rates = many[many["sync_s"] == fast].groupby("epsilon")["commits"].median()
     told = "; ".join(
         f"{epsilon:g} ms: {took[epsilon] * 1e3:.1f} ms, {rates[epsilon]:.0f}/s"
         for epsilon in took.index.intersection(rates.index)
     )
     panels = [
-        lines(few, "epsilon", "write_s", by="sync_s", model="least", title="Latency of a commit", scale=1e3,
+        lines(few[few["sync_s"] == slow], "epsilon", "write_s", by="overlap", model="least", scale=1e3,
+              title=f"Latency of a commit with a sync of {slow * 1e3:g} ms",
               x_label="epsilon [ms]", y_label="commit latency [ms]", log_x=True, log_y=True),
         lines(many, "epsilon", "commits", by="sync_s", model="most", title="Throughput of one key",
               x_label="epsilon [ms]", y_label="commits of one key [1/s]", log_x=True, log_y=True),
     ]  # fmt: skip
-    return Conclusion(answer=f"A commit's latency, and the commits of one key, by epsilon. {told}.", panels=panels)
+    return Conclusion(
+        answer=f"A commit's latency, and the commits of one key, by epsilon. {told}.{added}",
+        details=["Throughput is an upper bound: a key is locked for the wait only, not until its write is durable."],
+        panels=panels,
+    )
 
 
 sweep = Sweep(
     name="commit-wait",
     question="What does commit wait cost, by the uncertainty of clocks?",
-    grid={"epsilon_s": [0.0005, 0.001, 0.004, 0.007, 0.025, 0.1], "sync_s": [0.00025, 0.01], "clients": [1, 8]},
+    grid={
+        "epsilon_s": [0.0, 0.0005, 0.001, 0.004, 0.007, 0.025, 0.1],
+        "sync_s": [0.00025, 0.01],
+        "clients": [1, 8],
+        "overlap": [1.0, 0.3, 0.0],
+    },
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=2,
     metric="write_s",
     conclude=conclude,
 )

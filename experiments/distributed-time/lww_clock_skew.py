@@ -1,7 +1,8 @@
 """Last write wins, by whose clock? What skewed clocks lose, and what siblings keep.
 
 Registers are overwritten; timestamps come from the wall clock, from Lamport's or from a hybrid one. Carts are read,
-added to and written back (Dynamo, section 4.4). Clocks are off by up to the given skew.
+added to and written back (Dynamo, section 4.4). Clocks are off by up to the given skew, so two of them differ by up
+to twice as much. The hybrid clock ignores timestamps more than 500 ms ahead, unless it is "without a bound".
 """
 
 from __future__ import annotations
@@ -25,6 +26,7 @@ SCHEMES = {
     "register, lww with tokens": {"conflict": "lww", "sessions": True},
     "register, lamport": {"conflict": "lww", "clock": "lamport"},
     "register, hlc": {"conflict": "lww", "clock": "hlc"},
+    "register, hlc without a bound": {"conflict": "lww", "clock": "hlc", "max_offset_s": 3600.0},
     WAITS: {"conflict": "lww", "clock": "truetime"},
     "cart, lww": {"conflict": "lww", "cart": True},
     "cart, siblings": {"conflict": "dvv", "cart": True},
@@ -70,6 +72,10 @@ def conclude(result: SweepResult) -> Conclusion:
         shares = "; ".join(f"{scheme} loses {share:.1%}" for scheme, share in by.items())
         said.append("A write loses to an earlier one that has a larger timestamp.")
         said.append(f"Of acknowledged writes, with clocks off by up to {skew * 1e3:g} ms: {shares}.")
+    broken = df[~cart & (df["holds.read-your-writes"] == "invalid")].groupby("scheme", sort=False)["skew_s"].min()
+    if len(broken):
+        since = "; ".join(f"{scheme} from {skew * 1e3:g} ms" for scheme, skew in broken.items())
+        said.append(f"Clients did not always read their own writes: {since}.")
     if not waits.empty:
         most = waits[waits["skew_s"] == waits["skew_s"].max()]
         said.append(

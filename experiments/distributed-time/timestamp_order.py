@@ -67,7 +67,8 @@ def conclude(result: SweepResult) -> Conclusion:
     shares = {f"{name} broken [% of trials]": broken(model) for name, model in ORDERS.items()}
     panel = tables(df, "clock", "skew_s", shares, title="Trials that broke each order", one_scale=True)
     answer = f"In all trials, with clocks off by up to {df['skew_s'].max() * 1e3:g} ms: {'; '.join(said)}."
-    return Conclusion(answer=f"{answer} Only truetime promises real-time order.", details=details, panels=[panel])
+    caveat = "Only truetime promises real-time order. Both hlc and truetime were given a bound that covers the skew."
+    return Conclusion(answer=f"{answer} {caveat}", details=details, panels=[panel])
 
 
 sweep = Sweep(

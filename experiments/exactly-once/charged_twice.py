@@ -1,7 +1,8 @@
 """A customer was charged twice, an event was lost: which pattern, which retries, which window?
 
-Simulated, in three parts. Every pattern on one lossy network, with a crash of the server. Then the number of tries.
-Then an outage that begins just after replies were lost, so that the retries of finished requests outlast it.
+Simulated, in four parts. Every pattern on one lossy network, with a crash of the server. Then the number of tries.
+Then an outage that begins just after replies were lost, so that the retries of finished requests outlast it. Last,
+the same outage on a lossy network, where the first retry after the outage is not always the last.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 from typing import Any
 
 import pandas as pd
+from msgspec.structs import replace
 
 from bench.faults.spec import Crash, SendOmission
 from bench.network import Constant, Network
@@ -18,6 +20,7 @@ from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
+from protocols.delivery.retrying import MARGIN_S, RetryConfig
 
 PATTERNS: dict[str, tuple[str, dict[str, Any]]] = {
     "fire and forget": ("delivery", {"dedup": "none", "acks": False}),
@@ -32,10 +35,15 @@ PATTERNS: dict[str, tuple[str, dict[str, Any]]] = {
 }
 """Protocol and parameters."""
 DELAY, RATE, LOAD_S, IN_FLIGHT = nanoseconds(0.001), 200.0, 10.0, 25
+CAPPED = RetryConfig(tries=20, backoff_s=1.0, backoff_max_s=30.0)
+"""The retries of the part ``lossy-window``."""
+RULE = f"A window must cover the time from a request's first try to its last, plus {MARGIN_S:g} s for delays."
 
 
 def trial(part: str, **point: Any) -> Trial:
     """The trial of a cell."""
+    if part == "lossy-window":
+        return lossy_outage(**point)
     return outage(**point) if part == "window" else lossy(crash=part == "patterns", **point)
 
 
@@ -55,9 +63,10 @@ def lossy(loss: float, *, crash: bool, pattern: str = "request id", tries: int =
     )
 
 
-def outage(outage_s: float, window_s: float, backoff_max_s: float) -> Trial:
+def outage(outage_s: float, window_s: float, backoff_max_s: float, requests: int = IN_FLIGHT) -> Trial:
     """Requests that take effect and lose their replies; then the server is down. Backoff doubles from 1 s."""
-    calls = [Call(at=(1 + each) * DELAY, client=0, function="submit", argument=each) for each in range(IN_FLIGHT)]
+    gap = DELAY * IN_FLIGHT // requests
+    calls = [Call(at=(1 + each) * gap, client=0, function="submit", argument=each) for each in range(requests)]
     tries = 20 + round(outage_s / max(1.0, backoff_max_s))
     retries = {"tries": tries, "backoff_s": 1.0, "backoff_max_s": backoff_max_s, "jitter": 0.0}
     return Trial(
@@ -71,6 +80,17 @@ def outage(outage_s: float, window_s: float, backoff_max_s: float) -> Trial:
             SendOmission(at=0, target="n1", loss=1.0, length=nanoseconds(0.1)),
             Crash(at=nanoseconds(0.1), target="n1", down=nanoseconds(outage_s)),
         ),
+    )
+
+
+def lossy_outage(outage_s: float, window_s: float, loss: float) -> Trial:
+    """:func:`outage` with 250 requests and lost messages, until the last of a fixed number of tries is over."""
+    base = outage(outage_s, window_s, CAPPED.backoff_max_s, requests=250)
+    return replace(
+        base,
+        duration=nanoseconds(max(outage_s, CAPPED.span_s) + 2 * CAPPED.backoff_max_s),
+        network=replace(base.network, loss=loss),
+        params={**base.params, "tries": CAPPED.tries},
     )
 
 
@@ -112,22 +132,36 @@ def _window(df: pd.DataFrame) -> Conclusion:
         held = rows[rows["duplicated"] == 0]["window_s"]
         told.append(f"{f'{held.min():,g} s' if len(held) else 'none'} for an outage of {outage_s:,g} s")
     return Conclusion(
-        answer=f"The shortest of these windows that held with every backoff: {', '.join(told)}.",
-        details=["A window has to be longer than the outage plus the last wait, which uncapped is as long again."],
+        answer=f"The shortest of these windows that held with every backoff: {', '.join(told)}, if no retry is lost.",
+        details=[RULE],
         panels=[tables(rows, "window_s", "outage_s", {"duplicated [%]": lambda cell: 100 * cell["duplicated"].mean()},
                        title=f"Requests in flight at an outage, backoff capped at {cap:,g} s")
                 for cap, rows in df.groupby("backoff_max_s")],
     )  # fmt: skip
 
 
+def _lossy_window(df: pd.DataFrame) -> Conclusion:
+    worst = df.groupby(["window_s", "outage_s"])["duplicated"].mean().groupby("window_s").max()
+    told = ", ".join(f"{share:.1%} with {window_s:,g} s" for window_s, share in worst.items())
+    span_s = CAPPED.span_s
+    return Conclusion(
+        answer=f"With lost messages, the worst outage duplicated {told}. These {CAPPED.tries} tries span {span_s:g} s, "
+        f"so choose a window of at least {span_s + MARGIN_S:g} s.",
+        details=[RULE],
+        panels=[tables(df, "window_s", "outage_s", {"duplicated [%]": lambda cell: 100 * cell["duplicated"].mean()},
+                       title="Requests in flight at an outage, with lost messages",
+                       caption=f"An outage beyond {span_s:g} s duplicates nothing, but leaves outcomes unknown.")],
+    )  # fmt: skip
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """One sentence a part."""
     df = result.complete("duplicated")
-    of = {"patterns": _patterns, "retries": _retries, "window": _window}
-    parts = [of[str(part)](rows) for part, rows in df.groupby("part")] if len(df) else []
+    of = {"patterns": _patterns, "retries": _retries, "window": _window, "lossy-window": _lossy_window}
+    parts = [of[str(part)](rows) for part, rows in df.groupby("part", sort=False)] if len(df) else []
     return Conclusion(
         answer=" ".join(part.answer for part in parts) or "No trial was complete.",
-        details=[each for part in parts for each in part.details],
+        details=list(dict.fromkeys(each for part in parts for each in part.details)),
         panels=[each for part in parts for each in part.panels],
     )
 
@@ -136,6 +170,7 @@ PARTS = {
     "patterns": ("pattern", "loss"),
     "retries": ("tries", "loss"),
     "window": ("outage_s", "window_s", "backoff_max_s"),
+    "lossy-window": ("outage_s", "window_s", "loss"),
 }
 sweep = Sweep(
     name="charged-twice",
@@ -146,7 +181,7 @@ sweep = Sweep(
         "loss": [0.1],
         "tries": [1, 2, 3, 5],
         "outage_s": [30.0, 70.0, 260.0, 1800.0],
-        "window_s": [120.0, 300.0, 86400.0],
+        "window_s": [120.0, 300.0, 600.0, 86400.0],
         "backoff_max_s": [30.0, 3600.0],
     },
     parts=PARTS,

@@ -63,15 +63,33 @@ def conclude(result: SweepResult) -> Conclusion:
     answers, panels = [], []
     if len(calm):
         times = 1e3 * calm.groupby("way")[["answer_s", "visible_s"]].median()
-        answers += [f"{way}: answered after {row.answer_s:.1f} ms, downstream after {row.visible_s:.1f} ms."
-                    for way, row in times.iterrows()]
-        panels.append(pairs(calm, "way", {"answered": "answer_s", "visible downstream": "visible_s"}, scale=1e3,
-                            title="What an order takes", x_label="mean [ms]"))
+        answers += [
+            f"{way}: answered after {row.answer_s:.1f} ms, downstream after {row.visible_s:.1f} ms."
+            for way, row in times.iterrows()
+        ]
+        panels.append(
+            pairs(
+                calm,
+                "way",
+                {"answered": "answer_s", "visible downstream": "visible_s"},
+                scale=1e3,
+                title="What an order takes",
+                x_label="mean [ms]",
+            )
+        )
     if len(outage):
         shares = ", ".join(f"{share:.0%} ({way})" for way, share in outage.groupby("way")["accepted"].mean().items())
         answers.append(f"Accepted while the second service is down: {shares}.")
-        panels.append(pairs(outage, "way", {"": "accepted"}, scale=100.0, x_label="orders [%]",
-                            title="Accepted while the second service is down"))
+        panels.append(
+            pairs(
+                outage,
+                "way",
+                {"": "accepted"},
+                scale=100.0,
+                x_label="orders [%]",
+                title="Accepted while the second service is down",
+            )
+        )
     return Conclusion(answer=" ".join(answers) or "No trial was complete.", panels=panels)  # fmt: skip
 
 

@@ -71,23 +71,68 @@ def conclude(result: SweepResult) -> Conclusion:
     answers, panels = [], []
     if len(lag):
         each = lag[lag["batch"] == lag["batch"].max()].groupby("poll_s")[["lag_s", "statement_rate"]].median()
-        answers += [f"A poll every {poll:g} s: {1e3 * row.lag_s:.0f} ms of lag, {row.statement_rate:.0f} statements/s."
-                    for poll, row in each.iloc[[0, -1]].drop_duplicates().iterrows()]
-        panels.append(lines(lag, "poll_s", "lag_s", by="batch", title="From an order to its effect",
-                            y_label="mean lag [ms]", scale=1e3, log_y=True, **axis))
-        panels.append(lines(lag, "poll_s", "statement_rate", by="batch", title="The relay's load on the database",
-                            y_label="statements/s", log_y=True, **axis))
+        answers += [
+            f"A poll every {poll:g} s: {1e3 * row.lag_s:.0f} ms of lag, {row.statement_rate:.0f} statements/s."
+            for poll, row in each.iloc[[0, -1]].drop_duplicates().iterrows()
+        ]
+        panels.append(
+            lines(
+                lag,
+                "poll_s",
+                "lag_s",
+                by="batch",
+                title="From an order to its effect",
+                y_label="mean lag [ms]",
+                scale=1e3,
+                log_y=True,
+                **axis,
+            )
+        )
+        panels.append(
+            lines(
+                lag,
+                "poll_s",
+                "statement_rate",
+                by="batch",
+                title="The relay's load on the database",
+                y_label="statements/s",
+                log_y=True,
+                **axis,
+            )
+        )
     if len(cap):
         worst = cap.loc[cap["lag_s"].idxmax()]
-        answers.append(f"A relay that sleeps {worst.poll_s:g} s after each batch of {worst.batch:g} publishes "
-                       f"{worst.publish_rate:.0f} of {worst.rate:g} events/s.")
-        panels.append(lines(cap, "poll_s", "publish_rate", by="batch", title="A relay that sleeps after a full batch",
-                            y_label="published [events/s]", **axis))
+        answers.append(
+            f"A relay that sleeps {worst.poll_s:g} s after each batch of {worst.batch:g} publishes "
+            f"{worst.publish_rate:.0f} of {worst.rate:g} events/s."
+        )
+        panels.append(
+            lines(
+                cap,
+                "poll_s",
+                "publish_rate",
+                by="batch",
+                title="A relay that sleeps after a full batch",
+                y_label="published [events/s]",
+                **axis,
+            )
+        )
     if len(skips):
         most = skips.groupby(["reads", "poll_s"])["skipped"].mean().groupby("reads").max()
         answers.append("Skipped at worst: " + ", ".join(f"{share:.1%} ({way})" for way, share in most.items()) + ".")
-        panels.append(lines(skips, "poll_s", "skipped", by="reads", title="Events that are never published",
-                            y_label="skipped [%]", scale=100.0, mean=True, **axis))
+        panels.append(
+            lines(
+                skips,
+                "poll_s",
+                "skipped",
+                by="reads",
+                title="Events that are never published",
+                y_label="skipped [%]",
+                scale=100.0,
+                mean=True,
+                **axis,
+            )
+        )
     return Conclusion(answer=" ".join(answers) or "No trial was complete.", panels=panels)  # fmt: skip
 
 

@@ -24,6 +24,8 @@ INCIDENTS = re.findall(r"\| `(bench run [^`]+)` \| `(bench run [^`]+)` \|", PAGE
         ("max_offset", "skew_s=0.09 max_offset_s=0.1,0.25", "90 ms behind: 250 ms"),
         ("max_offset", "skew_s=0.2 max_offset_s=0.05,0.25,0.5 think_s=0", "200 ms behind: 500 ms"),
         ("commit_wait", "epsilon_s=0.004,0.1 sync_s=0.00025", r"4 ms: 8\.\d ms, 12\d/s"),
+        ("commit_wait", "epsilon_s=0,0.004 sync_s=0.01 clients=1", "overlap. 4 ms: 0 to 8 ms"),
+        ("lww_clock_skew", "'scheme=register, hlc' skew_s=0.2,1", "own writes: register, hlc from 1000 ms"),
         ("vector_size", "actors=3,20", r"unpruned: \d+ bytes, 0% .*10 entries: \d+ bytes, (4[6-9]|5[0-4])%"),
         ("sibling_explosion", "writes=10,30", "2 with dvv, 30 with vv"),
         ("reused_dots", "code=mutant", "dot-reused, mutant: lost in 1 of 1.*doomstone, mutant: lost in 1 of 1"),

@@ -16,8 +16,11 @@ def test_charged_twice() -> None:
     result = run(name, "pattern=fire and forget,retried SET,ledger", "tries=2", "outage_s=260")
     answer = concluded(name, result).answer
     assert "duplicated nothing: ledger." in answer
-    assert "86,400 s for an outage of 260 s" in answer
-    assert result.complete().query("window_s == 300")["duplicated"].tolist() == [0, 1], "only a capped backoff holds"
+    assert "600 s for an outage of 260 s" in answer
+    assert "0.0% with 600 s" in answer and "a window of at least 571 s" in answer
+    capped, uncapped, lossy = result.complete().query("window_s == 300")["duplicated"]
+    assert (capped, uncapped) == (0, 1), "only a capped backoff holds"
+    assert lossy > 0.1, "and only while no message is lost"
 
 
 def test_bloom_bits() -> None:

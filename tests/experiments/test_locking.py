@@ -59,6 +59,28 @@ def test_one_server_with_a_fence_keeps_what_five_lose() -> None:
 
 
 @pytest.mark.long
+def test_a_look_at_the_clock_is_not_reported_as_safe() -> None:
+    name = "distributed-locking/lock_servers"
+    answer = small.concluded(name, small.run(name, "way=five-recheck,one-fenced", "trouble=stalls")).answer
+    assert "Lost nothing: one-fenced." in answer and "had expired: five-recheck." in answer
+
+
+def test_both_locks_poll_at_the_same_interval() -> None:
+    trial = small.script("distributed-locking/lock_contention").trial
+    assert trial("lock", 16, 0.005).params["poll_s"] == trial("redlock", 16, 0.005).params["poll_s"]
+
+
+@pytest.mark.long
+def test_a_successor_ends_the_outage_and_needs_the_fence() -> None:
+    name = "distributed-locking/writer_failover"
+    result = small.run(name, "fault=stall", "lease_s=0,0.5", "clients=give-up-then-idle", "down_s=3")
+    answer = small.concluded(name, result).answer
+    assert "Without the fence, 1 of 1 trials lost" in answer and "With the fence, 0 of 1" in answer
+    alone, succeeded = result.complete().query("part == 'outage'")["gap_s"]
+    assert succeeded < 0.6 < 3 < alone
+
+
+@pytest.mark.long
 def test_a_deadlock_shows_as_waiting() -> None:
     longest = swept("lock_order", "order", "order=sorted,own-first", "renewed=false")["longest_s"]
     assert longest["sorted"] < 0.5 < longest["own-first"]

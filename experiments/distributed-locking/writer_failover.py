@@ -1,0 +1,124 @@
+"""What happens when a single writer is killed or paused?
+
+Four clients increment one key 20 times per second, and an increment takes 20 ms of work. After a second, a fault of
+``down_s`` hits the writer in the middle of its work. Each seed picks another moment between two renewals of its lease.
+
+- outage: the longest time without an acknowledged update. With ``lease_s=0`` the writer is the key's store and has no
+  successor. The fault ``store-crash`` hits the store instead of the writer.
+- harm: acknowledged updates that are lost, with and without the fence, under a lease of 0.5 s. Clients either retry
+  until they are answered, or give up after 0.3 s. With ``give-up-then-idle`` their updates also stop well before the
+  old writer returns.
+"""
+
+from __future__ import annotations
+
+from random import Random
+from typing import Any
+
+import numpy as np
+import pandas as pd
+
+from bench.errors import UsageError
+from bench.history import OK
+from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep.panels import tables
+from bench.trial import Result, Trial
+from bench.trial.record import RunRecord
+from bench.trial.sessions import scripted
+from bench.units import nanoseconds
+from protocols.locking.lockless.lease import RENEWALS
+
+EVERY_S, WORK_S, CLIENTS = 0.05, 0.02, 4
+WRITER, STORE = "n1", "n2"
+FAULTS = ("crash", "pause", "stall", "suspend", "store-crash")
+BEHAVIOURS = ("retry", "give-up", "give-up-then-idle")
+
+
+def trial(
+    part: str, fault: str, down_s: float, seed: int, lease_s: float = 0.5, fence: bool = True, clients: str = "retry"
+) -> Trial:
+    """Three servers, 1 ms apart; the key is read once more after the load."""
+    if not 0.1 <= down_s <= 3600:
+        raise UsageError(f"down_s {down_s:g} is out of range: 0.1 to 3600 seconds")
+    at_s = 1 + EVERY_S * Random(seed).randrange(1 + int(max(lease_s, 0) / RENEWALS / EVERY_S)) + WORK_S / 2
+    end_s = at_s + down_s + 1
+    last_s = at_s + down_s / 2 if clients == "give-up-then-idle" else end_s
+    calls = [f"c{n % CLIENTS + 1} update k0 {n + 1} at {n * EVERY_S:.2f}s" for n in range(int(last_s / EVERY_S))]
+    target = WRITER if lease_s and fault != "store-crash" else STORE
+    params: dict[str, Any] = {"way": "leased-writer", "lease_s": lease_s} if lease_s else {"way": "single-writer"}
+    params |= {"fence": fence, "work_s": WORK_S, "operation_timeout_s": 10 * end_s if clients == "retry" else 0.3}
+    hit = f"{fault.removeprefix('store-')} {target} at {at_s:.3f}s for {down_s:.3f}s"
+    liveness = nanoseconds(10 + end_s)
+    return scripted("lockless", calls, [hit], end_s, params, liveness=liveness, invariants=part == "harm")
+
+
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
+    """The longest gap between acknowledged updates, the updates lost, and the writes that the fence refused."""
+    history, last = record.history, result.spec.workload.script[-1].at
+    done = np.sort(history.completed[(history.outcome == OK) & (history.invoked <= last)])
+    return {
+        "gap_s": float(np.diff(done).max()) / 1e9,
+        "lost": float(result.harm["lost_writes"].count),
+        "refused": float(result.coverage.get("write_fenced", 0)),
+    }
+
+
+def _outage(df: pd.DataFrame) -> Conclusion:
+    told = [
+        f"{gap_s:.1f} s " + (f"with a lease of {lease_s:g} s" if lease_s else "without a successor")
+        for lease_s, gap_s in df[df["fault"] != "store-crash"].groupby("lease_s")["gap_s"].max().items()
+    ]
+    values = {"mean [s]": lambda rows: rows["gap_s"].mean(), "longest [s]": lambda rows: rows["gap_s"].max()}
+    panel = tables(df, "fault", "lease_s", values, title="Outage", x_label="lease (0: no successor)", one_scale=True)
+    answer = f"The longest outage after a fault of the writer was {', '.join(told)}." if told else ""
+    return Conclusion(answer=answer, panels=[panel])
+
+
+def _harm(df: pd.DataFrame) -> Conclusion:
+    told, panels = [], []
+    for fence, rows in df.groupby("fence"):
+        setting = "With the fence" if fence else "Without the fence"
+        told.append(f"{setting}, {(rows['lost'] > 0).sum()} of {len(rows)} trials lost acknowledged updates.")
+        values = {"updates lost per trial": lambda cell: cell["lost"].mean()}
+        panels.append(tables(rows, "fault", "clients", values, title=setting))
+    return Conclusion(answer=" ".join(told), panels=panels)
+
+
+def conclude(result: SweepResult) -> Conclusion:
+    """The outage by lease, and the harm with and without the fence."""
+    df = result.complete("gap_s")
+    if df.empty:
+        return Conclusion(answer="No trial was complete.")
+    parts = [(_outage if part == "outage" else _harm)(rows) for part, rows in df.groupby("part", sort=False)]
+    return Conclusion(
+        answer=" ".join(
+            [*(part.answer for part in parts), "A successor does not help while the store is down."]
+        ).strip(),
+        panels=[each for part in parts for each in part.panels],
+    )
+
+
+sweep = Sweep(
+    name="writer-failover",
+    question="What happens when a single writer is killed or paused?",
+    grid={
+        "part": ["outage", "harm"],
+        "fault": list(FAULTS),
+        "down_s": [6.0],
+        "lease_s": [0.0, 0.5, 2.0],
+        "fence": [True, False],
+        "clients": list(BEHAVIOURS),
+    },
+    parts={"outage": ("lease_s",), "harm": ("fence", "clients")},
+    named=("fault", "clients"),
+    where=lambda fault, lease_s=0.5, **_: bool(lease_s) or fault != "store-crash",  # the same as "crash" there
+    trial=trial,
+    measure=measure,
+    seeds=5,
+    metric="gap_s",
+    conclude=conclude,
+    biases=("The successor is running already and has no state to load. One server is both store and lease service.",),
+)
+
+if __name__ == "__main__":
+    raise SystemExit(sweep.main())
