@@ -20,7 +20,7 @@ class ServerConfig(StoreServerConfig, frozen=True, kw_only=True, forbid_unknown_
         scan_s: seconds between two scans for those (``transaction.abort.timed.out.transaction.cleanup.interval.ms``).
         retry_s: seconds between two attempts at a marker.
         producer_expiry_s: seconds after its last batch at which a scan removes an idempotent producer's state from a
-            partition (``producer.id.expiration.ms``). A batch that is retried for longer may be refused, and its
+            partition (``producer.id.expiration.ms``). A record that takes longer to deliver may be refused, and its
             outcome is then unknown.
     """
 

@@ -24,7 +24,7 @@ def home_of(address: Address, groups: int) -> int:
 class Batch(msgspec.Struct, frozen=True, tag=True, array_like=True):
     """Records for one partition. ``sequence`` counts the batches of an epoch; without a ``producer`` nothing does.
 
-    ``stamp`` is the producer's time when it made the batch, and ``previous`` the stamp of its batch before this one.
+    ``stamp`` is the producer's time when it accepted the last of them, and ``previous`` the stamp of the batch before.
     """
 
     address: Address

@@ -128,6 +128,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("no_handler_crash",),
+        seed=4,
     ),
     Mutant(
         name="retry-accepted-after-expiry",

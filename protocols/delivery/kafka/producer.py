@@ -19,7 +19,7 @@ class _Lane:
     """A producer's records for one partition: those that wait, and the numbers of the batches under way."""
 
     def __init__(self) -> None:
-        self.queue: deque[tuple[Record, Callback]] = deque()
+        self.queue: deque[tuple[Record, int, Callback]] = deque()  # each record with its stamp
         self.flying: list[int] = []
         self.sequence = 0
         self.stamp = NONE  # of the last batch
@@ -45,8 +45,10 @@ class Producer:
             if len(offsets) == len(writes):
                 then(offsets)
 
+        # One stamp for all, so that an expiry refuses the rest of these records and leaves no hole among them.
+        stamp = self.cluster.stamps.next(self.cluster.ctx)
         for place, (address, record) in enumerate(writes):
-            self.lanes[address].queue.append((record, partial(acknowledged, place)))
+            self.lanes[address].queue.append((record, stamp, partial(acknowledged, place)))
         for address in dict(writes):
             self._drain(address)
 
@@ -60,17 +62,17 @@ class Producer:
                 )
             )
 
-    def _deliver(self, address: Address, taken: list[tuple[Record, Callback]]) -> Routine[None]:
+    def _deliver(self, address: Address, taken: list[tuple[Record, int, Callback]]) -> Routine[None]:
         lane = self.lanes[address]
-        records = tuple(record for record, _ in taken)
-        previous, lane.stamp = lane.stamp, self.cluster.stamps.next(self.cluster.ctx)
+        records = tuple(record for record, _, _ in taken)
+        previous, lane.stamp = lane.stamp, taken[-1][1]
         batch = Batch(address, self.name, self.epoch, lane.sequence, self.transactional, records, lane.stamp, previous)
         lane.flying.append(batch.sequence)
         lane.sequence += 1
         response = yield from self.cluster.call(home_of(address, self.cluster.config.groups), batch)
         lane.flying.remove(batch.sequence)
         self._drain(address)
-        for offset, (_, acknowledged) in enumerate(taken, response.number):
+        for offset, (_, _, acknowledged) in enumerate(taken, response.number):
             acknowledged(None if response.error else offset)
 
 

@@ -12,6 +12,7 @@ from bench.network import Exponential, Network
 from bench.run import prepare, run_trial
 from bench.runtime.sim.run import Simulation
 from bench.trial import Trial
+from bench.workload.log import Log
 from bench.workload.spec import Workload
 from protocols.delivery.kafka.messages import OUT_OF_ORDER, Batch, Marker, Response
 from protocols.delivery.kafka.partition import Partition
@@ -21,9 +22,9 @@ from tests.protocols.delivery.test_kafka import HERE, MS, call, scripted
 BUSY = Trial(
     protocol="kafka",
     nodes=1,
-    duration=300 * MS,
+    duration=600 * MS,
     network=Network(latency=Exponential(2 * MS)),
-    workload=Workload(clients=1, keys=1, rate=300.0, mix=(("produce", 0.8), ("consume", 0.2))),
+    workload=Workload(clients=1, keys=1, rate=150.0, kind="log", functions=(("produce", 0.8), ("consume", 0.2))),
 )
 SOON = {"producer_expiry_s": 0.2, "scan_s": 0.05}
 
@@ -58,8 +59,8 @@ def test_an_expired_producer_continues_in_order_and_its_retries_are_refused() ->
 
 @pytest.mark.parametrize(("params", "entries"), [({}, 4), (SOON, 0)])
 def test_restarted_clients_leave_no_state_behind(params: dict[str, Any], entries: int) -> None:
-    calls = [call(at, 0, "produce", at) for at in (100, 200, 300, 400)] + [call(900, 1, "consume")]
-    crashes = tuple(Crash(at=at * MS, target="c1", down=10 * MS) for at in (150, 250, 350))
+    calls = [call(at, 0, "produce", at) for at in (400, 500, 600, 700)] + [call(1200, 1, "consume")]
+    crashes = tuple(Crash(at=at * MS, target="c1", down=10 * MS) for at in (450, 550, 650))
     trial = replace(scripted(calls, crashes[0], params=params, liveness=1), faults=crashes)
     simulation = Simulation(trial, *prepare(trial))
     simulation.run()
@@ -73,3 +74,14 @@ def test_a_producer_whose_clock_is_behind_is_refused_once() -> None:
     trial = scripted([*calls, call(700, 0, "consume")], behind, params=SOON)
     result = run_trial(replace(trial, faults=(behind, Crash(at=10 * MS, target="c2", down=10 * MS))))[0]
     assert (result.operations.ok, result.operations.info, result.violations) == (3, 1, ())
+
+
+@pytest.mark.long
+def test_an_expiry_leaves_no_hole_in_a_processors_output() -> None:
+    params = {"processing": "at-least-once", "producer_expiry_s": 0.02, "scan_s": 0.05, "batch_records": 2}
+    lossy = Network(latency=Exponential(2 * MS), loss=0.05)
+    load = Workload(clients=2, keys=1, rate=100.0, kind="log", functions=Log.mixes["log-windows"])
+    for seed in range(1, 4):
+        trial = Trial(protocol="kafka", nodes=1, duration=2000 * MS, network=lossy, workload=load, params=params)
+        result = run_trial(replace(trial, seed=seed))[0]
+        assert result.coverage["producers_expired"] and result.violations == (), seed

@@ -20,7 +20,7 @@ LEASED = {"way": "leased-writer", "work_s": 0.02}
 @pytest.mark.parametrize("fault", ["crash", "pause", "stall", "suspend"])
 def test_a_successor_takes_over_when_the_lease_has_expired(fault: str) -> None:
     calls = ["c1 update k0 1 at 0s", "c2 update k0 2 at 50ms"]
-    trial = scripted("lockless", calls, [f"{fault} n1 at 15ms for 2s"], 3, LEASED, invariants=True)
+    trial = scripted("lockless", calls, [f"{fault} n1 at 15ms for 2s"], 3, LEASED, invariants=True, liveness=SECOND)
     result, record = run_trial(trial)
     assert (result.operations.ok, result.violations) == (2, ())
     assert 0.5 < times(record, "writer_elected", "n3")[0] < 0.62
@@ -35,7 +35,7 @@ def test_renewals_keep_a_busy_writer_and_an_idle_one_resigns() -> None:
 def late_write(mutant: str | None = None, **params: Any) -> Result:
     """The writer stalls with a write whose client gives up; its successor writes twice before that arrives."""
     calls = ["c1 update k0 1 at 0s", "c2 update k0 2 at 600ms", "c2 update k0 3 at 800ms"]
-    params |= LEASED | {"operation_timeout_s": 0.3}
+    params |= LEASED | {"operation_timeout_s": 0.3, "lease_s": 0.5}
     fields = {"mutant": mutant, "invariants": True, "liveness": 5 * SECOND}
     return run_trial(scripted("lockless", calls, ["stall n1 at 15ms for 2s"], 3, params, **fields))[0]
 
