@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
+from ..literal import escaped_output
 from ..provenance import provenance
 from ..report.results.grid import show
 from ..report.results.store import alone
@@ -19,7 +20,7 @@ from ..units import plural
 from . import advice, granted, search, stability, steps
 from .accepts import to_paste
 from .asking import TuneOptions as TuneOptions
-from .asking import begun, unused
+from .asking import begun, echo_files, unused
 from .asking import check as check
 from .asking import resolve as resolve
 from .estimate import told, warned
@@ -223,11 +224,13 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     print(told(study, total, again, options.jobs))
 
 
+@escaped_output()
 def execute(study: Study, options: TuneOptions, script: str = "") -> int:
     """Run, report, and print the answer; the exit code of DESIGN.md, 4 where nothing keeps the constraints."""
     from .page import render
 
     stop_on_sigterm()
+    echo_files(study, options)
     if options.dry_run:
         dry_run(study, options)
         return EXIT_VALID

@@ -8,6 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Literal
 
+from .. import limits
 from ..errors import UsageError, unknown_name
 from ..report.results.figure import Figure
 from ..report.results.figure import figure_of as figure_of
@@ -17,6 +18,7 @@ from ..sweep.worker import ENTRY, THEN
 from ..trial import Result, Trial
 
 if TYPE_CHECKING:
+    from ..durations import FromFile
     from ..stats.rare import Lengths
     from ..trial.record import RunRecord
     from .accepts import Accepts
@@ -200,6 +202,7 @@ class Study:
         stalls: that were measured.
         cannot: a setting that users look for, such as ``network`` -> why the study has none, as a sentence.
         of_even_network: settings that count only while the setting ``network`` is ``even``.
+        files: settings that take a file of measured durations, and how. ``stall_s`` always takes the longest of one.
     """
 
     name: str
@@ -232,6 +235,7 @@ class Study:
     bounds: Sequence[Bound] = ()
     cannot: Mapping[str, str] = field(default_factory=dict)
     of_even_network: Sequence[str] = ()
+    files: Mapping[str, FromFile] = field(default_factory=dict)
 
     @property
     def runs(self) -> str:
@@ -275,6 +279,11 @@ class Study:
             value = getattr(self, name)
             if value < least:
                 raise UsageError(f"{name} {value} is out of range: at least {least}")
+        for name in ("candidates", "generation", "finalists"):
+            limits.CANDIDATES.check(getattr(self, name), name)
+        trials = self.candidates * looks[-1] + self.confirm * (self.finalists + len(self.defaults))
+        sizes = f"{limits.number(looks[-1])} seeds each and {limits.number(self.confirm)} seeds to confirm the best"
+        limits.TRIALS.check_total(trials, f"{self.candidates:,} candidates with {sizes}")
         if self.sampler not in ("tpe", "nsga2", "random"):
             raise unknown_name("sampler", self.sampler, ("tpe", "nsga2", "random"))
 
