@@ -148,7 +148,9 @@ class _CallGraph:
         inner: list[Any] = []
         if isinstance(value, FunctionType):
             self._function(value)
-            inner = [*(cell.cell_contents for cell in value.__closure__ or ()), *(value.__defaults__ or ())]
+            # super() puts the method's class into a cell. That does not mean that the base class has instances.
+            cells = zip(value.__code__.co_freevars, value.__closure__ or (), strict=True)
+            inner = [*(cell.cell_contents for name, cell in cells if name != "__class__"), *(value.__defaults__ or ())]
         elif isinstance(value, type):
             if _top(value.__module__) in self.packages:
                 self.classes.append(value)
