@@ -13,6 +13,8 @@ from .node import Node
 if TYPE_CHECKING:
     from random import Random
 
+    from .audit import Audit
+
 Reads = Literal["current", "any", "opaque"]
 """What a read says about earlier writes. ``current``: it reaches a copy of every acknowledged write, so a write that it
 misses is gone. ``any``: it may reach a replica that is behind. ``opaque``: it does not return what was written, so no
@@ -197,6 +199,7 @@ class Family:
             seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
+        audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
     """
 
     name: str
@@ -234,6 +237,7 @@ class Family:
     allows: Callable[[Any, Any, int, str], Mapping[str, str]] | None = None
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
+    audits: Callable[[], list[Audit]] = list
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

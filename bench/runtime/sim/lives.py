@@ -109,6 +109,7 @@ class Lives(Wires):
         machine.paused = 0  # a stopped process dies as any other, and the next one runs
         machine.torn = machine.disk.crash(machine.rng.get())
         self.views.pop(machine.name, None)
+        self.nodes.pop(machine.name, None)
         self.note("crash", machine.name, "", "crash")
         if self.on_crash is not None:
             self.on_crash(machine)

@@ -9,6 +9,7 @@ from typing import Any
 import msgspec
 import xxhash
 
+from protocols.audit import Audit
 from protocols.family import Invariant
 
 from ...checkers.verdict import Verdict
@@ -25,6 +26,8 @@ class Observer:
     Attributes:
         now: virtual time, ns.
         violations: of invariants; the run stops at the first.
+        findings: of audits, the first of each. The run goes on, to show what harm follows.
+        nodes: the node of each server that is up, as audits see them.
         trace: every step, if it is asked for.
         views: the last ``inspect`` of each server, as invariants see them.
         stopped: nothing more is handled.
@@ -36,6 +39,9 @@ class Observer:
         self.violations: list[Verdict] = []
         self.trace: list[TraceEvent] | None = [] if tracing else None
         self.views: dict[str, Any] = {}
+        self.audits: list[Audit] = []
+        self.findings: list[Verdict] = []
+        self.nodes: dict[str, Any] = {}
         self.stopped = False
         self.invariants = list(invariants)
         self.observing = bool(self.invariants) or hashing or tracing
@@ -51,6 +57,8 @@ class Observer:
             update(_encode(b) if kind in (MESSAGE, REQUEST) else repr(a).encode())
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
+        if self.audits:
+            self._audit(machine)
         if self.invariants and machine.is_server and machine.engine is not None:
             view = self.views[machine.name] = machine.engine.node.inspect()
             for invariant in self.invariants:
@@ -60,6 +68,22 @@ class Observer:
                     self.note("violation", machine.name, "", invariant.name, detail=problem)
                     self.stopped = True  # what follows a violation proves nothing
                     return
+
+    def add_audits(self, audits: Sequence[Audit]) -> None:
+        """Make these audits after each turn from now on."""
+        self.audits += audits
+        self.observing = self.observing or bool(audits)
+
+    def _audit(self, machine: Machine) -> None:
+        if (engine := machine.engine) is None:
+            return
+        if machine.is_server:
+            self.nodes[machine.name] = engine.node
+        for audit in self.audits:
+            if audit.clients != machine.is_server and (problem := audit.step(engine, engine.node, self.nodes)):
+                self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
+                self.note("violation", machine.name, "", audit.name, detail=problem)
+                self.audits = [each for each in self.audits if each is not audit]
 
     def _trace_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int) -> None:
         if kind == MESSAGE:

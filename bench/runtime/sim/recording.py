@@ -43,6 +43,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
         verdicts.append(Verdict(name="liveness", verdict="unknown", reason="stopped at a violation"))
     else:
         verdicts.append(Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead))
+    verdicts += [_shifted_verdict(finding, start) for finding in world.findings]
     marks = [Mark(mark.at - start, mark.node, mark.name, mark.fields) for mark in world.marks]
     links = [
         link for machine in world.machines.values() for link in machine.links.values() if link.target is not machine

@@ -64,6 +64,7 @@ class Simulation:
             codec=trial.codec,
             on_reply=self._reply,
         )
+        self.world.add_audits(family.audits() if trial.invariants else ())
         clocks = first_clocks(trial.seed, trial.clock_offset, trial.clock_drift_ppm)
 
         def make(node: type[Node], config: Any) -> Callable[[], Node]:
