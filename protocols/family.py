@@ -176,6 +176,8 @@ class Family:
         converged: why servers differ that should not, from their views, in a few words; empty if they do not. None for
             protocols whose servers need not become equal.
         converges: whether servers with these parameters become equal, all up and connected, without another operation.
+        lagging: which server is behind the others, from the views of all, in a few words; empty if none is. After a
+            simulated trial with faults, servers must catch up without further operations. None: that is not promised.
         opinions: for protocols whose servers detect failures of each other.
         lies: what a Byzantine server may do; empty for protocols that nobody has thought about in this way.
         liars: how many of n servers may tell all these lies, the same ones throughout, with every promise kept.
@@ -238,6 +240,7 @@ class Family:
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
     audits: Callable[[], list[Audit]] = list
+    lagging: Callable[[Mapping[str, Any]], str] | None = None
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

@@ -405,6 +405,16 @@ class Load:
         _unpack(rows, builder)
         return builder, self._operation
 
+    def client_died(self, client: int, now: int) -> None:
+        """Let the client's next incarnation start operations from ``now`` on.
+
+        A stalled client's answers are recorded at the end of its stall. If it dies before that, later operations must
+        not be recorded as if they had waited for it, and so they need processes of their own.
+        """
+        if self._ended[client] > now:
+            self._ended[client] = now
+            self._free[client].clear()
+
     def abandon(self, now: int) -> int:
         """The run ends at ``now``: every operation under way may have happened. Returns how many there were."""
         count = len(self._open)

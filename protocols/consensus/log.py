@@ -93,10 +93,6 @@ class Log(Generic[E]):
         """Whether the entry there is of that term, so that all before it is the same, too. What is gone was final."""
         return index <= self.last and (index < self.base or self.term(index) == term)
 
-    def after(self, index: int) -> tuple[E, ...]:
-        """All entries above ``index``, which is at least ``base``."""
-        return tuple(self.entries[index - self.base :])
-
     def page(self, index: int, most: int) -> tuple[E, ...]:
         """The first entries above ``index``, which is at least ``base``: one, or as many as take so many bytes."""
         start = index - self.base

@@ -35,6 +35,8 @@ from .world import World
 
 CONVERGED_GRAIN = 5_000_000
 """Virtual ns between two looks at whether servers have become equal; ten times as many after the first 0.5 s."""
+CATCH_UP = 30_000_000_000
+"""Virtual ns that servers have to catch up after a trial, or the time for liveness if that is longer."""
 
 
 class Simulation:
@@ -117,6 +119,8 @@ class Simulation:
         self.load.abandon(world.now - start)
         record = record_of(self, load_end, dead, equal, time.perf_counter() - began)
         record.rested = rested
+        if not (dead or world.stopped or world.handler_crashes) and (behind := self._lagging()):
+            record.verdicts.append(Verdict(name="catch_up", verdict="invalid", reason=behind))
         return record
 
     # --- phases ------------------------------------------------------------------------------------------------------
@@ -222,6 +226,7 @@ class Simulation:
             if operation in self._probes or (self.trial.workload.closed and not self._probing):
                 self._probes.discard(operation)
                 self.world.at(self.world.now + 1, lambda: self._again(number))
+        self.load.client_died(number, now)
 
     # --- convergence -------------------------------------------------------------------------------------------------
 
@@ -258,6 +263,20 @@ class Simulation:
         reason = f"after {waited / 1e9:g} s without operations and faults, {apart}" if apart else ""
         reason += remedy(self.trial, self.family) if apart else ""
         return Verdict(name="convergence", verdict="invalid" if apart else "valid", reason=reason)
+
+    def _lagging(self) -> str:
+        """Which server never catches up, which no client notices. The record is complete before this wait."""
+        world, trial, lagging = self.world, self.trial, self.family.lagging
+        if lagging is None or not trial.invariants or not (trial.faults or trial.nemesis):
+            return ""
+        self._where.clear()  # the load has abandoned these operations
+        allowed = max(CATCH_UP, self.timing.liveness)
+        limit = world.now + allowed
+        while (behind := lagging(world.views)) and world.now < limit and not world.stopped:
+            world.advance(10 * CONVERGED_GRAIN, limit)
+        if world.violations:
+            return f"while a server was catching up, {world.violations[-1].reason}"
+        return behind and f"after {allowed / 1e9:g} s without operations and faults, {behind}"
 
     def _between_servers(self) -> int:
         return sum(each.sent for each in self.world.servers) + sum(

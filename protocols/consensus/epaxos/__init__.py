@@ -2,6 +2,7 @@
 
 from ...family import Family
 from ...statemachine import REPLICATED
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import invariants
@@ -27,6 +28,16 @@ family = Family(
         {"recovery_s": 0.05, "thrifty": True, "checkpoint_instances": 40},
         {"operation_timeout_s": 0.4, "checkpoint_instances": 1, "trailing_instances": 3, "max_sessions": 2},
     ),
+    audits=audits,
+    knobs={
+        "page_bytes": (300, 1000),
+        "checkpoint_instances": (1, 6),
+        "trailing_instances": (0, 4),
+        "thrifty": (True,),
+        "max_sessions": (1, 4),
+        "retry_s": (0.08,),
+        "operation_timeout_s": (0.6,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

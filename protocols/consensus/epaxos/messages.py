@@ -191,7 +191,7 @@ PAGE = 2**20
 """Bytes that a message should not exceed by much: links carry 16 times as much, and nothing beyond."""
 
 
-def pages(messages: Sequence[Any]) -> Iterator[Sequence[Any]]:
+def pages(messages: Sequence[Any], most: int = PAGE) -> Iterator[Sequence[Any]]:
     """The messages in their order, as many at a time as fill a page.
 
     >>> from protocols.requests import Write
@@ -202,7 +202,7 @@ def pages(messages: Sequence[Any]) -> Iterator[Sequence[Any]]:
     first = size = 0
     for place, message in enumerate(messages):
         takes = weigh(message.known.command if type(message) is PrepareOK else getattr(message, "command", None))
-        if size + takes > PAGE and place > first:
+        if size + takes > most and place > first:
             yield messages[first:place]
             first, size = place, 0
         size += takes

@@ -239,10 +239,8 @@ class Replica(Node):
             self._decided(ctx, message.instance, message.command, message.deps)
 
     def _tell(self, ctx: Context, to: str, instance: Id) -> None:
-        """Whoever asks about an instance that is committed is told how it ended, unless it must know that itself."""
-        known = self._at(instance)
-        if known is FORGOTTEN:
-            return
+        """Whoever asks about an instance that is committed and not forgotten is told how it ended."""
+        known = self.instances[instance]
         self._send(ctx, to, Commit(instance, None if known.noop else known.command, known.deps))
 
     # --- messages ----------------------------------------------------------------------------------------------------
@@ -266,7 +264,7 @@ class Replica(Node):
         """
         outbox, self.outbox = self.outbox, {}
         for to, messages in outbox.items():
-            for page in pages(messages):
+            for page in pages(messages, self.config.page_bytes):
                 ctx.send(to, page[0] if len(page) == 1 else Bundle(tuple(page)))
 
     @on(Bundle)
@@ -302,8 +300,6 @@ class Replica(Node):
     def look(self, ctx: Context, key: Any) -> None:
         """Do something about all instances that have been open for too long."""
         self.looking = False
-        if self.silent:
-            return
         now = ctx.monotonic()
         for instance, opened in list(self.open.items()):
             if opened.due <= now and instance in self.open:

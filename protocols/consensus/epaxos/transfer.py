@@ -15,7 +15,7 @@ import msgspec
 
 from ...node import Context, Durable, on, on_timer
 from .forgetting import Forgetting
-from .messages import PAGE, Deps, GetStates, Gone, Id, Instance, State, States, Status, weigh
+from .messages import Deps, GetStates, Gone, Id, Instance, State, States, Status, weigh
 from .quorum import union
 from .states import Key
 
@@ -64,14 +64,14 @@ class Transfer(Forgetting):
         instances: list[tuple[Id, Instance]] = []
         size, done = 0, True
         for name, state in self._states(message.after):
-            if size > PAGE:
+            if size > self.config.page_bytes:
                 done = False
                 break
             keys.append((name, state))
             size += 100 + len(state.machine)
         if done:
             for instance, known in self._decisions(message.after):
-                if size > PAGE:
+                if size > self.config.page_bytes:
                     done = False
                     break
                 instances.append((instance, known))

@@ -3,6 +3,7 @@
 from ...family import Family
 from ...statemachine import REPLICATED
 from ..clients import ClientConfig
+from .audits import audits, lagging
 from .client import Client
 from .config import PaxosConfig
 from .invariants import invariants
@@ -43,6 +44,17 @@ family = Family(
         {"mode": "basic", "election_timeout_s": (0.03, 0.06), "snapshot_slots": 10, "snapshot_trailing": 0},
         {"snapshot_slots": 5, "snapshot_trailing": 2, "window": 1, "operation_timeout_s": 0.4, "max_sessions": 3},
     ),
+    audits=audits,
+    lagging=lagging,
+    knobs={
+        "page_slots": (1, 3),
+        "window": (1, 2),
+        "snapshot_slots": (2, 40),
+        "snapshot_trailing": (0, 20),
+        "max_sessions": (1, 4),
+        "retry_s": (0.08,),
+        "operation_timeout_s": (0.6,),
+    },
 )
 
 __all__ = ["Client", "PaxosConfig", "Server", "View", "family"]

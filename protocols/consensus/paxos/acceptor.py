@@ -93,7 +93,10 @@ class Acceptor(Learner):
         """Whoever knows what a ballot has chosen has promised that ballot, as if it had voted in it.
 
         Else a proposer of a lower one, whom we say nothing to but that we accept, could count us for another value.
+        A silent server takes nothing from a late answer to its former life: the promise would make it a proposer again.
         """
+        if self.silent:
+            return
         super().told(ctx, source, message)
         self._promise(ctx, self.settled)
 

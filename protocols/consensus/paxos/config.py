@@ -29,6 +29,7 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         snapshot_trailing: slots before a snapshot that are kept for servers that are a little behind.
         max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
+        page_slots: the most chosen slots that one message brings to a server that is behind. At least 1.
     """
 
     mode: Literal["multi", "basic"] = "multi"
@@ -40,6 +41,7 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     snapshot_slots: int = 10_000
     snapshot_trailing: int = 1000
     max_sessions: int = MAX_SESSIONS
+    page_slots: int = 256
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -67,6 +69,8 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         check_max_sessions(self.max_sessions)
         if self.window < 1:
             raise ValueError(f"window {self.window} is out of range: at least 1 slot")
+        if self.page_slots < 1:
+            raise ValueError(f"page_slots {self.page_slots} is out of range: at least 1")
         if self.snapshot_slots < 1:
             raise ValueError(f"snapshot_slots {self.snapshot_slots} is out of range: at least 1")
         if self.snapshot_trailing < 0:

@@ -14,9 +14,6 @@ from ..clients import Done
 from .config import PaxosConfig
 from .messages import NO_BALLOT, Ballot, Chosen, Missing, Snapshot, Vote
 
-PAGE = 256
-"""Slots that one answer to who lacks some holds at most."""
-
 
 class Learner(Node):
     """Knows that all slots up to ``chosen`` are chosen, and has executed them; ``votes`` holds their values.
@@ -104,7 +101,7 @@ class Learner(Node):
             assert self.snapshot is not None, "what is forgotten is in the snapshot"
             ctx.send(source, self.snapshot)
             return
-        end = min(self.chosen + 1, message.first + PAGE)
+        end = min(self.chosen + 1, message.first + self.config.page_slots)
         ctx.send(source, Chosen(message.first, tuple(self.votes[slot] for slot in range(message.first, end))))
 
     @on(Chosen, Snapshot)
@@ -122,7 +119,7 @@ class Learner(Node):
                 if slot == self.chosen + 1:
                     self._keep(ctx, slot, vote)
                     self._execute(ctx)
-            if len(message.votes) < PAGE:  # type: ignore[union-attr]
+            if len(message.votes) < self.config.page_slots:  # type: ignore[union-attr]
                 return
         ctx.send(source, Missing(self.chosen + 1))  # there may be more
 

@@ -1,6 +1,7 @@
 """PBFT: a replicated log among replicas of which some lie (Castro and Liskov, OSDI 1999)."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .core import View, glance, leads
@@ -37,6 +38,15 @@ family = Family(
         {"checkpoint_interval": 5, "window": 40, "max_batch": 1, "view_timeout_s": 0.15, "retransmit_s": 0.05},
         {"view_timeout_s": 0.15, "retransmit_s": 0.03, "operation_timeout_s": 0.6},
     ),
+    audits=audits,
+    knobs={
+        "checkpoint_interval": (2, 7),
+        "window": (16,),
+        "max_early": (1, 4),
+        "repeat_batches": (1, 3),
+        "max_sessions": (1, 4),
+        "retry_s": (0.08,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

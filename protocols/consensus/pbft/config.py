@@ -9,6 +9,8 @@ from ...sessions import check_max_sessions
 
 LONGEST = 3
 """How often a time doubles at most that was waited in vain: the paper sets no limit, and then a storm is remembered."""
+EARLY = 1000
+"""The default of ``max_early``."""
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -25,6 +27,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         max_batch: requests under one sequence number at most.
         max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
+        max_early: the most messages of later views that are kept per replica, so that a liar takes up nobody else's
+            room. The rest are asked for again.
+        repeat_batches: the most batches that are requested or sent again at a time.
     """
 
     view_timeout_s: float = 0.5
@@ -33,13 +38,15 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     window: int = 200
     max_batch: int = 256
     max_sessions: int = MAX_SESSIONS
+    max_early: int = EARLY
+    repeat_batches: int = 16
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         for name in ("view_timeout_s", "retransmit_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
-        for name in ("checkpoint_interval", "window", "max_batch"):
+        for name in ("checkpoint_interval", "window", "max_batch", "max_early", "repeat_batches"):
             if not 1 <= getattr(self, name) <= 1_000_000:
                 raise ValueError(f"{name} {getattr(self, name)} is out of range: 1 to 1000000")
         check_max_sessions(self.max_sessions)

@@ -111,6 +111,23 @@ def _forge(liar: Liar, change: ViewChange) -> ViewChange:
     return msgspec.structs.replace(change, signature=liar.sign(change.payload()))
 
 
+def forged_view(liar: Liar, to: str, message: Any) -> list[Any]:
+    """When it leaves a view, it opens the next one with nothing in it, whether it is the primary of that or not.
+
+    The votes for it are its own vote repeated, and then votes that it has made up for the others.
+    """
+    if type(message) is not ViewChange:
+        return [message]
+    empty = msgspec.structs.replace(message, prepared=(), accepted=())
+    own = msgspec.structs.replace(empty, signature=liar.sign(empty.payload()))
+    servers = liar.node.servers
+    views = [
+        NewView(message.view, (own,) * len(servers)),
+        NewView(message.view, tuple(msgspec.structs.replace(own, replica=name) for name in servers)),
+    ]
+    return [*(msgspec.structs.replace(each, signature=liar.sign(each.payload())) for each in views), message]
+
+
 def forged_state(liar: Liar, to: str, message: Any) -> list[Any]:
     """Whoever lags behind gets the state of an empty store, and empty batches, from it."""
     if type(message) is State:
@@ -164,4 +181,5 @@ LIES: tuple[Lie, ...] = (
     Lie("forged-state", "Who lags behind gets an empty state from it, and empty batches.", _says(forged_state)),
     Lie("forged-request", "As primary it adds writes that no client has asked for.", _says(forged_request)),
     Lie("far-ahead", "It claims a state far ahead of all, and votes for what is still to come.", _says(far_ahead)),
+    Lie("forged-view", "It opens empty views with votes that it has repeated or made up.", _says(forged_view)),
 )

@@ -9,9 +9,6 @@ from ...node import Context, on, on_batch_end, on_durable
 from .core import Core, Slot, Waiting
 from .messages import Batch, Choice, Commit, Prepare, PrePrepare, Reply, Request, digest, encode
 
-EARLY = 1000
-"""Messages of later views that are kept of each replica at most: a liar takes up nobody else's room."""
-
 
 def client_of(request: Request) -> str:
     """Who has to have signed it, and is answered: a session is named after its client."""
@@ -75,7 +72,7 @@ class Ordering(Core):
             return False
         if message.view > self.view or (message.view == self.view and not self.active):
             kept = self.early.setdefault(source, [])
-            if len(kept) < EARLY:
+            if len(kept) < self.config.max_early:
                 kept.append(message)
             return False
         return message.view == self.view

@@ -12,9 +12,6 @@ from .config import LONGEST
 from .core import Core, Slot
 from .messages import Body, Checkpoint, Choice, Commit, Prepare, PrePrepare, Status, Vote, digest
 
-MOST = 16
-"""Batches that are repeated at a time."""
-
 
 class Repeating(Core):
     """A timer that runs while something is unfinished."""
@@ -59,8 +56,6 @@ class Repeating(Core):
     def repeat(self, ctx: Context, key: Any) -> None:
         """Nothing has moved since the last time: say it all again, and ask."""
         self.repeating = False
-        if self.silent:
-            return
         if self.progress != self._progress():
             self.fruitless = 0
         else:
@@ -76,7 +71,7 @@ class Repeating(Core):
     def _hand_on(self, ctx: Context) -> None:
         """The primary may not have heard of the request that waits longest, nor the backups of what it proposed."""
         if self.primary == ctx.id:
-            for number in [each for each in sorted(self.slots) if each > self.executed][:MOST]:
+            for number in [each for each in sorted(self.slots) if each > self.executed][: self.config.repeat_batches]:
                 batch = self.slots[number].batch
                 if batch is not None:
                     ctx.broadcast(PrePrepare(self.view, number, batch))
@@ -87,13 +82,13 @@ class Repeating(Core):
 
     def _lacking(self) -> tuple[Vote, ...]:
         lacking = []
-        for number in sorted(self.slots)[:MOST]:
+        for number in sorted(self.slots):
             slot = self.slots[number]
             if slot.decided and slot.decided_batch is None:
                 lacking.append(Vote(number, self.view, slot.decided))
             elif slot.digest and slot.batch is None:
                 lacking.append(Vote(number, self.view, slot.digest))
-        return tuple(lacking)
+        return tuple(lacking[: self.config.repeat_batches])
 
     # --- answering ---------------------------------------------------------------------------------------------------
 
@@ -102,7 +97,7 @@ class Repeating(Core):
         """Tell it what it has missed."""
         if self.silent or source not in self.vouched:
             return
-        for wanted in message.lacking[:MOST]:
+        for wanted in message.lacking[: self.config.repeat_batches]:
             batch = self._batch_of(wanted.sequence, wanted.digest)
             if batch is not None:
                 ctx.send(source, Body(wanted.sequence, batch))
@@ -123,7 +118,7 @@ class Repeating(Core):
             if number <= executed or slot.batch is None:
                 continue
             (prepared if slot.prepared else accepted).append(Choice(number, slot.digest))
-            if self.primary == ctx.id and len(accepted) + len(prepared) <= MOST:
+            if self.primary == ctx.id and len(accepted) + len(prepared) <= self.config.repeat_batches:
                 ctx.send(to, PrePrepare(self.view, number, slot.batch))
         if accepted and self.primary != ctx.id:
             ctx.send(to, Prepare(self.view, tuple(accepted)))

@@ -13,7 +13,7 @@ import msgspec
 from ...node import Context, on, on_timer
 from .config import LONGEST
 from .core import Core, Slot
-from .messages import Checkpoint, Commit, NewView, Prepare, PrePrepare, Standing, ViewChange, Vote
+from .messages import Checkpoint, NewView, Prepare, PrePrepare, Standing, ViewChange, Vote
 from .quorum import Beginning, choose, primary
 
 
@@ -39,8 +39,6 @@ class Views(Core):
     @on_timer("patience")
     def suspect(self, ctx: Context, key: Any) -> None:
         """The primary does not get this request executed, or the next view does not open."""
-        if self.silent:
-            return
         ctx.mark("suspected", term=self.view)
         self._leave(ctx, self.view + 1)
 
@@ -186,7 +184,7 @@ class Views(Core):
                 self.pre_prepare(ctx, source, message)
             elif type(message) is Prepare:
                 self.prepare(ctx, source, message)
-            elif type(message) is Commit:
+            else:
                 self.commit(ctx, source, message)
         if self.primary == ctx.id:
             self.queue = list(self.waiting)

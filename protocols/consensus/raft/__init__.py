@@ -2,6 +2,7 @@
 
 from ...family import Family
 from ...statemachine import REPLICATED
+from .audits import audits, lagging
 from .client import Client
 from .config import ClientConfig, RaftConfig
 from .core import glance
@@ -47,6 +48,23 @@ family = Family(
         },
         {"pre_vote": False, "membership_change": "single", "election_timeout_s": (0.02, 0.03), "snapshot_entries": 50},
     ),
+    audits=audits,
+    lagging=lagging,
+    knobs={
+        "reads": ("follower", "follower", "lease", "log"),
+        "drift_bound_ppm": (200_000.0,),
+        "heed_disconnects": (True,),
+        "max_batch": (2, 8),
+        "max_entries": (8,),
+        "max_in_flight": (32,),
+        "max_read_batches": (3,),
+        "catch_up_timeouts": (1,),
+        "snapshot_entries": (2, 15),
+        "snapshot_trailing": (0, 3),
+        "snapshot_chunk": (200,),
+        "retry_s": (0.08,),
+    },
+    drift_ppm=lambda server, client: server.lease_drift_ppm,
 )
 
 __all__ = ["Client", "ClientConfig", "RaftConfig", "Server", "View", "family"]

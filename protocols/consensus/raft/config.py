@@ -36,6 +36,10 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
         initial_servers: how many of the servers are members at first, in order of name; 0: all.
         max_sessions: sessions remembered at most; the one that was not used for longest expires (section 6.3), and its
             commands are refused. 0: all are remembered for ever, and a session need not be opened.
+        max_read_batches: with ``reads=follower``, the most batches of reads that a follower keeps while it waits for
+            the leader's index. Older ones are dropped, and their clients retry. At least 2.
+        catch_up_timeouts: how many maximum election timeouts a new server has to catch up before the membership change
+            is given up (section 4.2.1). At least 1.
     """
 
     election_timeout_s: tuple[float, float] = (0.15, 0.3)
@@ -54,6 +58,8 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     membership_change: Literal["single", "joint"] = "joint"
     initial_servers: int = 0
     max_sessions: int = 0
+    max_read_batches: int = 1000
+    catch_up_timeouts: int = 10
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -90,6 +96,10 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
             raise ValueError(f"snapshot_chunk {self.snapshot_chunk} is out of range: at least 1 byte")
         if self.max_sessions < 0:
             raise ValueError(f"max_sessions {self.max_sessions} is out of range: at least 1, or 0 (no bound)")
+        if self.max_read_batches < 2:
+            raise ValueError(f"max_read_batches {self.max_read_batches} is out of range: at least 2")
+        if not 1 <= self.catch_up_timeouts <= 10_000:
+            raise ValueError(f"catch_up_timeouts {self.catch_up_timeouts} is out of range: 1 to 10000")
         if not 0 <= self.initial_servers <= nodes:
             raise ValueError(f"initial_servers {self.initial_servers} is out of range: 0 (all) to {nodes}, the servers")
 
@@ -97,6 +107,11 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     def bound(self) -> bool:
         """Whether a server that has heard from a leader votes for nobody for a while."""
         return self.sticky or self.reads == "lease"
+
+    @property
+    def lease_drift_ppm(self) -> float:
+        """The clock drift that leases tolerate; 0 if reads use no lease, since then nothing rests on a bound."""
+        return self.drift_bound_ppm if self.reads == "lease" else 0.0
 
     @property
     def heartbeat(self) -> int:

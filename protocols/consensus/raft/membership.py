@@ -13,9 +13,6 @@ from ...statemachine import NOOP
 from .core import LEADER, Core, Progress
 from .messages import Members, TimeoutNow
 
-ROUNDS = 10
-"""A newcomer that has not caught up after so many longest election timeouts is given up (section 4.2.1)."""
-
 
 class Membership(Core):
     """How the set of servers changes."""
@@ -31,7 +28,7 @@ class Membership(Core):
         if not wanted:
             return  # somebody must be left to decide
         self.target = tuple(sorted(wanted))
-        ctx.set_timer("learners", ROUNDS * self.high)
+        ctx.set_timer("learners", self.config.catch_up_timeouts * self.high)
         ctx.at_batch_end()  # what the operator asks for together is one target
 
     def _pursue(self, ctx: Context) -> None:

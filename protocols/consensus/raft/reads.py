@@ -91,7 +91,7 @@ class Reads(Core):
             for source, message in self.asking.pop(self.batch):
                 ctx.send(source, Refused(message.operation, self.leader))
         self.batch += 1
-        self.asking.pop(self.batch - KEPT, None)  # never answered: its clients have long asked elsewhere
+        self.asking.pop(self.batch - self.config.max_read_batches, None)  # never answered: its clients ask again
 
     @on(ReadIndex)
     def read_index(self, ctx: Context, source: str, message: ReadIndex) -> None:
@@ -118,7 +118,3 @@ class Reads(Core):
             else:
                 rest.append(each)
         self.parked = rest
-
-
-KEPT = 1000
-"""Batches of reads that a follower keeps while it waits for the leader's word."""

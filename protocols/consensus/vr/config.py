@@ -26,6 +26,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         page_bytes: bytes of a log or a checkpoint that travel in one message.
         max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
+        max_early: the most Prepare messages that are kept because they overtook earlier ones. The rest are sent again.
+        offer_entries: how many requests from the end of its log a replica sends to a new primary that has not said what
+            it has. A primary that lacks more passes the view on.
     """
 
     view_timeout_s: tuple[float, float] = (0.15, 0.3)
@@ -35,6 +38,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     snapshot_trailing: int = 1000
     page_bytes: int = 2**20
     max_sessions: int = MAX_SESSIONS
+    max_early: int = 256
+    offer_entries: int = 1000
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -48,6 +53,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
                 f"heartbeat_s {self.heartbeat_s:g} is out of range: at least 0.0005 and below the minimum timeout "
                 f"{low:g}, or backups miss a primary that is alive"
             )
+        for name in ("max_early", "offer_entries"):
+            if getattr(self, name) < 0:
+                raise ValueError(f"{name} {getattr(self, name)} is out of range: at least 0")
         check_max_sessions(self.max_sessions)
         check_compaction(self)
 

@@ -10,9 +10,6 @@ from ..raft.quorum import quorum_index
 from .core import NORMAL, RECOVERING, VIEW_CHANGE, Core
 from .messages import Commit, Entry, Prepare, PrepareOk
 
-MOST_EARLY = 256
-"""Prepares kept that overtook others. What is not kept is asked for again."""
-
 
 class NormalOperation(Core):
     """How requests become final while the primary is alive."""
@@ -129,7 +126,7 @@ class NormalOperation(Core):
     def _extend(self, ctx: Context, after: int, entries: tuple[Entry, ...]) -> None:
         """Take what comes in turn, keep what came too early. Within a view logs only grow: what we have is the same."""
         log = self.log
-        if after <= log.last or len(self.early) < MOST_EARLY:
+        if after <= log.last or len(self.early) < self.config.max_early:
             self.early[after] = entries
         for place in sorted(self.early):
             if place > log.last:

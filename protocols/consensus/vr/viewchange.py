@@ -9,9 +9,6 @@ from ..raft.quorum import quorum_index
 from .core import NORMAL, RECOVERING, VIEW_CHANGE, Core
 from .messages import DoViewChange, PrepareOk, StartView, StartViewChange
 
-MARGIN = 1000
-"""Requests at the end of our log that a new primary gets if it has not said what it has."""
-
 
 class ViewChanges(Core):
     """How a view ends and the next one begins."""
@@ -111,7 +108,7 @@ class ViewChanges(Core):
         self.rests_on = ctx.turn
         if self.primary != ctx.id:
             told = self.known.get(self.primary)
-            known = self.log.shared(told.commit, (told.last,)) if told else self.log.last - MARGIN
+            known = self.log.shared(told.commit, (told.last,)) if told else self.log.last - self.config.offer_entries
             ctx.send(self.primary, self._offer(known))
         elif not self.config.durable:
             self._offer_ourselves(ctx)

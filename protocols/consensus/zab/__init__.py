@@ -3,6 +3,7 @@
 from ...family import Family
 from ...statemachine import REPLICATED
 from ..clients import ClientConfig
+from .audits import audits, lagging
 from .client import Client
 from .config import ServerConfig
 from .core import View, glance, leads
@@ -32,6 +33,18 @@ family = Family(
         {"snapshot_entries": 20, "snapshot_trailing": 5, "page_bytes": 1000, "max_sessions": 3},
         {"snapshot_entries": 1, "snapshot_trailing": 0, "page_bytes": 2000, "timeout_s": (0.05, 0.06)},
     ),
+    audits=audits,
+    lagging=lagging,
+    knobs={
+        "snapshot_entries": (3, 30),
+        "snapshot_trailing": (0, 4),
+        "page_bytes": (200, 500),
+        "max_early": (0, 1),
+        "setup": (1.0,),
+        "max_sessions": (1, 4),
+        "retry_s": (0.08,),
+        "operation_timeout_s": (0.6,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

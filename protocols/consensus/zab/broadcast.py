@@ -10,9 +10,6 @@ from ..raft.quorum import quorum_index
 from .core import AMNESIAC, BROADCAST, DISCOVERY, FOLLOWING, LEADING, LOOKING, SYNCHRONIZATION, Core
 from .messages import Ack, AckEpoch, CEpoch, Commit, Ping, Pong, Propose, Transaction
 
-MOST_EARLY = 256
-"""Proposals kept that overtook others. What is not kept is sent again."""
-
 
 class Broadcast(Core):
     """How transactions are delivered while a quorum follows the leader."""
@@ -150,7 +147,7 @@ class Broadcast(Core):
     def _extend(self, ctx: Context, after: int, transactions: tuple[Transaction, ...]) -> None:
         """Take what comes in turn, and keep what came too early. Within an epoch histories only grow."""
         history = self.history
-        if after <= history.last or len(self.early) < MOST_EARLY:
+        if after <= history.last or len(self.early) < self.config.max_early:
             self.early[after] = transactions
         for place in sorted(self.early):
             if place > history.last:

@@ -22,6 +22,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         page_bytes: bytes of a history or a snapshot that travel in one message.
         max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
+        max_early: the most proposals that are kept because they overtook earlier ones. The rest are sent again.
     """
 
     timeout_s: tuple[float, float] = (0.15, 0.3)
@@ -31,6 +32,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     snapshot_trailing: int = 1000
     page_bytes: int = 2**20
     max_sessions: int = MAX_SESSIONS
+    max_early: int = 256
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -46,6 +48,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             )
         if not 1 <= self.setup <= 100:
             raise ValueError(f"setup {self.setup:g} is out of range: 1 to 100 times the maximum timeout")
+        if self.max_early < 0:
+            raise ValueError(f"max_early {self.max_early} is out of range: at least 0")
         check_max_sessions(self.max_sessions)
         check_compaction(self)
 

@@ -1,9 +1,10 @@
 """A key-value store in partitions, each replicated by a Raft group of its own (multi-Raft)."""
 
 from ...family import Family
+from ...statemachine import REPLICATED
 from .client import Client
 from .config import ClientConfig, ServerConfig
-from .invariants import invariants
+from .invariants import invariants, lagging
 from .mutants import MUTANTS
 from .server import Server, View
 
@@ -26,6 +27,18 @@ family = Family(
         {"groups": 4, "settle_s": 0.1, "election_timeout_s": (0.05, 0.1), "reads": "lease"},
         {"groups": 3, "snapshot_entries": 20, "pre_vote": False, "reads": "follower"},
     ),
+    kinds={"queue": REPLICATED["queue"]},
+    lagging=lagging,
+    knobs={
+        "hash_function": ("murmur3", "md5", "blake2b"),
+        "reads": ("log", "lease"),
+        "drift_bound_ppm": (200_000.0,),
+        "max_sessions": (3, 8),
+        "max_batch": (2, 8),
+        "snapshot_entries": (3,),
+        "retry_s": (0.08,),
+    },
+    drift_ppm=lambda server, client: server.raft.lease_drift_ppm,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ...consensus.raft import Client as RaftClient
 from ...node import Context, Durable, Node, on_request
-from ...requests import Cas, Read, Write
+from ...requests import EXECUTABLE, Executable
 from .config import ClientConfig
 from .placing import group_of, members_of, name_of
 
@@ -18,10 +18,10 @@ class Client(Node):
         """Nobody has been asked yet."""
         self.groups: dict[int, tuple[Context, RaftClient]] = {}
 
-    @on_request(Read, Write, Cas)
-    def request(self, ctx: Context, operation: int, request: Read | Write | Cas) -> None:
+    @on_request(*EXECUTABLE)
+    def request(self, ctx: Context, operation: int, request: Executable) -> None:
         """Of the group that has the key."""
-        group = group_of(request.key, self.config.groups)
+        group = group_of(request.key, self.config.groups, self.config.hash_function)
         if group not in self.groups:
             client = RaftClient(self.config.raft)
             members = members_of(group, ctx.bootstrap, self.config.replicas)

@@ -10,6 +10,7 @@ from ...consensus.raft import ClientConfig as RaftClientConfig
 from ...consensus.raft import RaftConfig
 
 ReadMode = Literal["index", "lease", "follower", "log"]
+HashFunction = Literal["xxhash", "murmur3", "md5", "blake2b"]
 
 REPLICAS = 3
 """Servers a group, if nobody says otherwise."""
@@ -24,6 +25,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         settle_s: seconds between two looks at whether a group that is led here has another first server, which is then
             handed the lead, so that leads are spread as evenly as groups; 0: leads stay where elections leave them.
         election_timeout_s, heartbeat_s, pre_vote, reads, snapshot_entries: of every group, as Raft's.
+        drift_bound_ppm: with ``reads=lease``, by how many parts per million a clock may run fast or slow.
+        max_sessions: the most client sessions that each group remembers. The least recently used one expires, and its
+            commands are refused. 0 remembers all of them.
     """
 
     groups: int = 8
@@ -34,6 +38,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     pre_vote: bool = True
     reads: ReadMode = "index"
     snapshot_entries: int = 10_000
+    drift_bound_ppm: float = 1000.0
+    max_sessions: int = 0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -55,6 +61,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             reads=self.reads,
             snapshot_entries=self.snapshot_entries,
             snapshot_trailing=min(1000, self.snapshot_entries),
+            drift_bound_ppm=self.drift_bound_ppm,
+            max_sessions=self.max_sessions,
         )
 
 
@@ -62,8 +70,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        groups, replicas, reads: as the servers'.
-        operation_timeout_s, retry_s, backoff_s: as of Raft's client.
+        groups, replicas, reads, max_sessions: as the servers'.
+        operation_timeout_s, retry_s, backoff_s, max_batch: as of Raft's client.
+        hash_function: the hash of a key that selects its group.
     """
 
     groups: int = 8
@@ -72,6 +81,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     operation_timeout_s: float = 5.0
     retry_s: float = 0.2
     backoff_s: float = 0.01
+    max_sessions: int = 0
+    max_batch: int = 1
+    hash_function: HashFunction = "xxhash"
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -85,4 +97,6 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             retry_s=self.retry_s,
             backoff_s=self.backoff_s,
             reads=self.reads,
+            max_sessions=self.max_sessions,
+            max_batch=self.max_batch,
         )

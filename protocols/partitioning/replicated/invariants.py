@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
+from ...consensus.raft.audits import lagging as raft_lagging
 from ...consensus.raft.invariants import invariants as raft_invariants
 from ...family import Invariant
 from .server import View
@@ -50,6 +51,14 @@ class _OfGroups:
             if found := self.sets[group][self.number].step(node, mine, theirs):
                 return f"group {group}: {found}"
         return None
+
+
+def lagging(views: Mapping[str, View]) -> str:
+    """Which member of a group is behind the others, if any is."""
+    for group in sorted({group for view in views.values() for group in view.groups}):
+        if found := raft_lagging({name: view.groups[group] for name, view in views.items() if group in view.groups}):
+            return f"in group {group}, {found}"
+    return ""
 
 
 def invariants() -> list[Invariant]:

@@ -11,8 +11,8 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(
             (
-                "        group = group_of(request.key, self.config.groups)\n",
-                "        group = group_of(request.key + ctx.id, self.config.groups)\n",
+                "        group = group_of(request.key, self.config.groups, self.config.hash_function)\n",
+                "        group = group_of(request.key + ctx.id, self.config.groups, self.config.hash_function)\n",
             ),
         ),
         caught_by=("linearizable",),

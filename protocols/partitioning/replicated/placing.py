@@ -8,9 +8,9 @@ from ..hashing import hash_key
 from ..ring import natural
 
 
-def group_of(key: str, groups: int) -> int:
+def group_of(key: str, groups: int, function: str = "xxhash") -> int:
     """Hash mod the number of groups."""
-    return hash_key(key) % groups
+    return hash_key(key, function) % groups
 
 
 def members_of(group: int, servers: Sequence[str], replicas: int) -> tuple[str, ...]:

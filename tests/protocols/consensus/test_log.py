@@ -75,11 +75,11 @@ def test_what_is_behind_a_snapshot_is_known_by_its_last_view() -> None:
 def test_pages_hold_as_much_as_fits_and_at_least_one_entry() -> None:
     log, _ = log_of(*range(16))
     assert len(log.page(0, 10**6)) == 16
-    assert log.page(3, 1) == log.after(3)[:1]
+    assert log.page(3, 1) == (log.entries[3],)
     few = log.page(0, 60)
-    assert 1 < len(few) < 16 and few == log.after(0)[: len(few)]
+    assert 1 < len(few) < 16 and few == tuple(log.entries[: len(few)])
     after, newest = log.newest(0, 60)
-    assert 1 < len(newest) < 16 and newest == log.after(after)
+    assert 1 < len(newest) < 16 and newest == tuple(log.entries[after:])
     assert log.newest(16, 1) == (16, ())
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from protocols.consensus.pbft.config import EARLY
 from protocols.consensus.pbft.messages import (
     Checkpoint,
     Commit,
@@ -14,7 +15,6 @@ from protocols.consensus.pbft.messages import (
     State,
     Status,
 )
-from protocols.consensus.pbft.ordering import EARLY
 from tests.protocols.consensus.mistakes import make_mistake
 from tests.protocols.consensus.pbft.hand import Cluster, commit, of, prepare, propose, write
 

@@ -1,0 +1,50 @@
+"""What the simulator checks of Paxos besides its invariants: disks, silence, and that learners catch up."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ...audit import Audit, Servers, persisted
+from ...node import Context
+from ..audits import behind, on_change, stays_silent, supporters
+from .messages import NO_BALLOT
+from .proposer import LEADER, SILENT, Proposer
+from .server import View
+
+
+def _stored(ctx: Context, node: Proposer) -> dict[str, Any]:
+    # After a boot, the snapshot may know more to be chosen than the note does.
+    noted = node.noted > (node.snapshot.slot if node.snapshot else 0)
+    return {
+        "promised": None if node.promised == NO_BALLOT else node.promised,
+        "snapshot": node.snapshot,
+        "chosen": node.noted if noted else ctx.read("chosen"),
+        "silent": node.silent or None,
+    }
+
+
+def _promised(ctx: Context, node: Proposer, servers: Servers) -> str | None:
+    if node.role != LEADER:
+        return None
+    config, n = node.config, len(ctx.bootstrap)
+    needed = config.phase1_quorum or (n - config.phase2_quorum + 1 if config.phase2_quorum else n // 2 + 1)
+    count = supporters(ctx, servers, lambda each: each.silent or each.promised >= node.ballot)
+    return f"{ctx.id} proposes with the promises of {count} acceptors, not {needed}" if count < needed else None
+
+
+def audits() -> list[Audit]:
+    """A fresh set, for one run."""
+    return [
+        persisted(_stored),
+        persisted(lambda ctx, node: {f"vote:{slot}": vote for slot, vote in node.votes.items()}),
+        stays_silent(lambda node: node.role == SILENT, lambda node: (node.promised, node.last)),
+        on_change("quorum_reached", lambda node: (node.role, node.ballot), _promised),
+    ]
+
+
+def lagging(views: Mapping[str, View]) -> str:
+    """A leader's heartbeats bring every learner up to date. In basic Paxos only further commands do."""
+    if not any(view.role == LEADER and view.config.mode == "multi" for view in views.values()):
+        return ""
+    return behind({name: view.chosen for name, view in views.items() if view.role != SILENT})

@@ -1,0 +1,43 @@
+"""What the simulator checks of VR besides its invariants: disks, quorums, and that backups catch up."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ...audit import Audit, Servers, persisted
+from ...node import Context
+from ..audits import behind, compaction, lacks_majority, on_change
+from .core import RECOVERING, Core, View
+from .messages import Promise
+
+
+def _stored(ctx: Context, node: Core) -> dict[str, Any]:
+    if not node.config.durable or node.status == RECOVERING:  # it counts its own crash before it stores that
+        return {"promise": ctx.read("promise"), "snapshot": ctx.read("snapshot"), "base": ctx.read("base")}
+    return {"promise": Promise(node.view, node.normal, node.crashes, False), **compaction(node.log)}
+
+
+def _supported(ctx: Context, node: Core, servers: Servers) -> str | None:
+    if not node.leads:
+        return None
+    if lacks_majority(ctx, servers, lambda each: each.status == RECOVERING or each.log.last >= node.commit):
+        return f"{ctx.id} executed request {node.commit}, which no majority has"
+    # A replica that has lost its memory may have returned to an earlier view.
+    left = not lacks_majority(ctx, servers, lambda each: _forgot(each) or each.view >= node.view)
+    return None if left else f"{ctx.id} leads view {node.view}, although no majority has left the earlier ones"
+
+
+def _forgot(node: Core) -> bool:
+    return node.status == RECOVERING or any(node.crashes)
+
+
+def audits() -> list[Audit]:
+    """A fresh set, for one run."""
+    decided = on_change("quorum_reached", lambda node: (node.leads, node.view, node.commit), _supported)
+    return [persisted(_stored), decided]
+
+
+def lagging(views: Mapping[str, View]) -> str:
+    """A primary brings every replica up to date, also one that has lost its memory."""
+    return behind({name: view.commit for name, view in views.items()}) if any(v.leads for v in views.values()) else ""
