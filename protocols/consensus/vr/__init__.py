@@ -37,13 +37,12 @@ family = Family(
     audits=audits,
     lagging=lagging,
     knobs={
-        "snapshot_entries": (3, 30),
+        "snapshot_entries": (5, 30),
         "snapshot_trailing": (0, 4),
-        "page_bytes": (200, 500),
-        "max_early": (0, 1),
+        "page_bytes": (600, 1500),
+        "max_early": (1, 3),
         "offer_entries": (0, 2),
         "max_sessions": (1, 4),
-        "retry_s": (0.08,),
         "operation_timeout_s": (0.6,),
     },
 )
