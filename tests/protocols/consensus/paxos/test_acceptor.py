@@ -147,3 +147,12 @@ def test_a_state_that_was_saved_is_executed_from_there() -> None:
         expected.apply(value(name)[0])
     assert rig.node.chosen == 3
     assert (rig.node.machine.data, rig.node.machine.sessions) == (expected.data, expected.sessions)
+
+
+def test_a_late_answer_does_not_wake_a_server_that_lost_its_disk() -> None:
+    rig = server()
+    rig.receive("n2", accept(5, 1, "x"))
+    rig.disk.lose()
+    rig.boot()
+    rig.receive("n2", Chosen(1, (vote(5, "x"),)))
+    assert (rig.node.role, rig.timers) == ("silent", {})

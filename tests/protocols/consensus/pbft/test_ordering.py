@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from protocols.consensus.pbft.config import EARLY
+from protocols.consensus.pbft.config import EARLY, ServerConfig
 from protocols.consensus.pbft.messages import (
     Checkpoint,
     Commit,
@@ -228,3 +228,12 @@ def test_a_replica_that_has_lost_its_disk_is_silent() -> None:
     assert backup.receive("n1", propose(1, X)) == []
     backup.crash()
     assert backup.receive("n1", propose(1, X)) == []
+
+
+def test_a_missing_batch_is_asked_for_however_many_numbers_come_before_it() -> None:
+    cluster = Cluster(config=ServerConfig())
+    for sequence in range(1, 21):
+        cluster["n1"].receive("c1", write("x", sequence))
+        cluster.exchange(lambda source, to, message, n=sequence: (n, to, type(message)) != (20, "n4", PrePrepare))
+    assert cluster.executed()["n4"] == 19
+    assert [each.sequence for each in cluster["n4"].node._lacking()] == [20]
