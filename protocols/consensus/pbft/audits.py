@@ -31,14 +31,18 @@ def _tables(ctx: Context, node: Core) -> dict[str, Any]:
     return {f"{name}:{number}": value for name, table in tables.items() for number, value in table.items() if number}
 
 
-def _voted(node: Core, certificate: Certificate) -> bool:
-    """Whether the replica may have cast the vote that the certificate counts."""
+def _voted(node: Core, certificate: Certificate, opener: str) -> bool:
+    """Whether the replica may have cast the vote that the certificate counts.
+
+    ``opener`` is the primary if the view began with this number. Its new-view message is its prepare, also if it lacks
+    the batch.
+    """
     number = certificate.sequence
     if node.silent or node.stable >= number:
         return True
     if certificate.committed:
         return number in node.prepared and node.prepared[number].view >= certificate.view
-    return any(
+    return node.id == opener or any(
         each.digest == certificate.digest and each.view >= certificate.view for each in node.accepted.get(number, ())
     )
 
@@ -52,7 +56,8 @@ def _certified() -> Audit:
         n = len(ctx.bootstrap)
         liars = (n - 1) // 3
         for certificate in islice(reversed(node.certificates), max(0, fresh)):
-            count = supporters(ctx, servers, partial(_voted, certificate=certificate))
+            opener = node.primary if certificate.sequence <= node.inherited else ""
+            count = supporters(ctx, servers, partial(_voted, certificate=certificate, opener=opener))
             if 2 * (count + liars) - n <= liars:
                 return f"{ctx.id} has a certificate for number {certificate.sequence} that {count} replicas voted for"
         return None
