@@ -317,9 +317,7 @@ class Load:
                 request = Cas(self._names[key], believed, value)
         return self._open_row(code, key, argument, expected, client, intended, now), request
 
-    def _open_row(
-        self, code: int, key: int, argument: int, expected: int, client: int, intended: int, now: int
-    ) -> int:
+    def _open_row(self, code: int, key: int, argument: int, expected: int, client: int, intended: int, now: int) -> int:
         """The operation begins; its id."""
         ended = self._ended[client]
         if now <= ended:
