@@ -202,6 +202,8 @@ class Family:
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
         audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
+        stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
+            ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
     """
 
     name: str
@@ -241,6 +243,7 @@ class Family:
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
     audits: Callable[[], list[Audit]] = list
     lagging: Callable[[Mapping[str, Any]], str] | None = None
+    stops_without_disk: bool = False
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

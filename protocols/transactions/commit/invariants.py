@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import combinations
 
 from ...family import Invariant
 from .core import View
@@ -40,13 +41,35 @@ class OneDecision:
                 break
             commit = view.outcomes[name]
             before, who = self.decided.setdefault(name, (commit, {}))
-            if before is not commit:
+            if before is not commit and not self.excused(name):
                 verbs = ("aborted", "committed")
                 return f"{node} {verbs[commit]} {name}, which {next(iter(who))} {verbs[before]}"
             who[node] = None
         return None
 
+    def excused(self, name: str) -> bool:
+        """Whether servers may disagree about this transaction."""
+        return False
+
+
+class LocksExclude:
+    """Of the transactions that are prepared on a server, none writes a key that another uses."""
+
+    name = "locks_exclude"
+
+    def restarted(self, node: str) -> None:
+        """It keeps no state."""
+
+    def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
+        """Compare each pair."""
+        for one, other in combinations(view.prepared, 2):
+            for writer, user in ((one, other), (other, one)):
+                for key in view.held[writer].writes or ():
+                    if key in view.prepared[user]:
+                        return f"{writer} and {user} are both prepared on {node}, and both use {key}, which is written"
+        return None
+
 
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
-    return [OneDecision()]
+    return [OneDecision(), LocksExclude()]

@@ -24,6 +24,7 @@ family = Family(
     allows=allows,
     kinds={"transactions": ("shop",)},
     tolerates=lambda n: 0,  # one copy of each account
+    stops_without_disk=True,
     lives_partitioned=lambda config: False,
     timescale=lambda config: config.retry_s,
     converged=unsettled,
@@ -33,6 +34,16 @@ family = Family(
         {"refusals": 0.1, "patience_s": 0.2},
         {"expiry_s": 0.05, "patience_s": 0.1},
     ),
+    knobs={
+        "basket": (True,),
+        "think_s": (0.0, 0.05),
+        "refusals": (0.2,),
+        "expiry_s": (0.03, 0.3),
+        "patience_s": (0.02, 0.1),
+        "retry_s": (0.02,),
+        "ask_again_s": (0.05,),
+        "operation_timeout_s": (1.5,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]
