@@ -7,6 +7,7 @@ when it is whole: who took part in that term with half of it would speak for wha
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any, Generic, TypeVar
 
 import msgspec
@@ -18,6 +19,16 @@ E = TypeVar("E")
 
 LONGEST = 3
 """So often the wait for an answer doubles."""
+KNOBS: Mapping[str, tuple[Any, ...]] = {
+    "snapshot_entries": (5, 30),
+    "snapshot_trailing": (0, 4),
+    "page_bytes": (600, 1500),
+    "max_early": (1, 3),
+    "max_sessions": (1, 4),
+    "operation_timeout_s": (0.6,),
+}
+"""Extreme values for the torture of protocols that transfer logs this way. Every retry is an entry, and smaller pages
+would take too long over a backlog of them."""
 
 
 class GetState(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

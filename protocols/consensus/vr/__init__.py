@@ -3,6 +3,7 @@
 from ...family import Family
 from ...statemachine import REPLICATED
 from ..clients import ClientConfig
+from ..transfer import KNOBS
 from .audits import audits, lagging
 from .client import Client
 from .config import ServerConfig
@@ -36,15 +37,7 @@ family = Family(
     ),
     audits=audits,
     lagging=lagging,
-    knobs={
-        "snapshot_entries": (5, 30),
-        "snapshot_trailing": (0, 4),
-        "page_bytes": (600, 1500),
-        "max_early": (1, 3),
-        "offer_entries": (0, 2),
-        "max_sessions": (1, 4),
-        "operation_timeout_s": (0.6,),
-    },
+    knobs={**KNOBS, "offer_entries": (0, 2)},
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, persisted
+from ...audit import Audit, Servers, is_majority, persisted
 from ...node import Context
 from ..audits import behind, compaction, lacks_majority, on_change
 from .core import RECOVERING, Core, View
@@ -21,6 +21,8 @@ def _stored(ctx: Context, node: Core) -> dict[str, Any]:
 def _supported(ctx: Context, node: Core, servers: Servers) -> str | None:
     if not node.leads:
         return None
+    if node.confirmed and not is_majority(ctx, node.acked):
+        return f"{ctx.id} reports that view {node.view} serves, although no majority has answered in it"
     if lacks_majority(ctx, servers, lambda each: each.status == RECOVERING or each.log.last >= node.commit):
         return f"{ctx.id} executed request {node.commit}, which no majority has"
     # A replica that has lost its memory may have returned to an earlier view.
@@ -34,7 +36,7 @@ def _forgot(node: Core) -> bool:
 
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
-    decided = on_change("quorum_reached", lambda node: (node.leads, node.view, node.commit), _supported)
+    decided = on_change("quorum_reached", lambda node: (node.leads, node.view, node.commit, node.confirmed), _supported)
     return [persisted(_stored), decided]
 
 

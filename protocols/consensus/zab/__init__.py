@@ -3,6 +3,7 @@
 from ...family import Family
 from ...statemachine import REPLICATED
 from ..clients import ClientConfig
+from ..transfer import KNOBS
 from .audits import audits, lagging
 from .client import Client
 from .config import ServerConfig
@@ -35,15 +36,7 @@ family = Family(
     ),
     audits=audits,
     lagging=lagging,
-    knobs={
-        "snapshot_entries": (5, 30),
-        "snapshot_trailing": (0, 4),
-        "page_bytes": (600, 1500),
-        "max_early": (1, 3),
-        "setup": (1.0,),
-        "max_sessions": (1, 4),
-        "operation_timeout_s": (0.6,),
-    },
+    knobs={**KNOBS, "setup": (1.0,)},
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]
