@@ -317,9 +317,7 @@ class Load:
                 request = Cas(self._names[key], believed, value)
         return self._open_row(code, key, argument, expected, client, intended, now), request
 
-    def _open_row(
-        self, code: int, key: int, argument: int, expected: int, client: int, intended: int, now: int
-    ) -> int:
+    def _open_row(self, code: int, key: int, argument: int, expected: int, client: int, intended: int, now: int) -> int:
         """The operation begins; its id."""
         ended = self._ended[client]
         if now <= ended:
@@ -404,6 +402,16 @@ class Load:
         builder = HistoryBuilder()
         _unpack(rows, builder)
         return builder, self._operation
+
+    def client_died(self, client: int, now: int) -> None:
+        """Let the client's next incarnation start operations from ``now`` on.
+
+        A stalled client's answers are recorded at the end of its stall. If it dies before that, later operations must
+        not be recorded as if they had waited for it, and so they need processes of their own.
+        """
+        if self._ended[client] > now:
+            self._ended[client] = now
+            self._free[client].clear()
 
     def abandon(self, now: int) -> int:
         """The run ends at ``now``: every operation under way may have happened. Returns how many there were."""

@@ -3,6 +3,8 @@
 from ...family import Family
 from ...statemachine import REPLICATED
 from ..clients import ClientConfig
+from ..transfer import KNOBS
+from .audits import audits, lagging
 from .client import Client
 from .config import ServerConfig
 from .core import View, glance, leads
@@ -32,6 +34,9 @@ family = Family(
         {"snapshot_entries": 20, "snapshot_trailing": 5, "page_bytes": 1000, "max_sessions": 3},
         {"snapshot_entries": 1, "snapshot_trailing": 0, "page_bytes": 2000, "timeout_s": (0.05, 0.06)},
     ),
+    audits=audits,
+    lagging=lagging,
+    knobs={**KNOBS, "setup": (1.0,)},
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]
