@@ -8,7 +8,7 @@ A new checker goes into the folder of what it reads::
     transactions/  transactions: isolation levels
     logs/          events that nodes emit: deliveries, decisions, fencing tokens, views
 
-Its name is entered in :mod:`.table`; :mod:`.registry` only looks names up. :mod:`.judging` runs the checker of a name.
+Its model is one row of :mod:`.table`; :mod:`.registry` only looks names up. :mod:`.judging` runs the checker of a name.
 An invariant of the nodes' inner state belongs to its protocol, in the ``invariants.py`` of that folder.
 """
 

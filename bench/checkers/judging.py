@@ -5,15 +5,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
-from time import perf_counter
 from typing import Any
 
 import msgspec
-import numpy as np
 
 from ..errors import UsageError
 from ..history.emitted import Events
-from ..history.history import OK, History
+from ..history.history import History
 from ..history.operations import Operation
 from ..history.readers import Read
 from ..history.readers.columns import columns_of, operations_of
@@ -24,7 +22,8 @@ from .columns import column_checks
 from .doubts import doubted, nil_was_read, nothing_told
 from .guessing import model_of
 from .options import DEFAULT, Options, flag, refuse_idle
-from .shapes import SESSIONS, refuse_misshapen
+from .preparing import by_key
+from .shapes import REGISTER, SESSIONS, refuse_misshapen
 from .sources import begun, sources_of, with_values, without_strangers
 from .swaps import happened, repeats, silent
 from .table import Model, model_named
@@ -32,9 +31,6 @@ from .truth import apart, told_apart
 from .verdict import Verdict
 
 __all__ = ["DEFAULT", "Options", "judge", "model_of", "shaped"]
-
-_MANY = 1000
-"""Operations on registers from which on it pays to turn them into columns first."""
 
 
 def judge(
@@ -127,8 +123,7 @@ def _single(history: Sequence[Operation]) -> bool:
 
 def _linear(history: Sequence[Operation], budget_s: float, options: Options, path: Path | str) -> bool:
     registers = shaped([_as_register(each) for each in history], "cas-register", path)
-    assert not isinstance(registers, (History, Transactions))
-    return _linearizable(registers, "cas-register", budget_s, options).verdict == "valid"
+    return _run(registers, model_named("cas-register"), budget_s, options)[0].verdict == "valid"
 
 
 def _as_register(operation: Operation) -> Operation:
@@ -177,8 +172,8 @@ def shaped(history: Read | Events, model: str, path: Path | str = "history") -> 
     if not isinstance(history, Transactions):
         history = told_apart(history)
     if chosen.kind == "plug-in" and not isinstance(history, Transactions):
-        history = _by_key(history)
-        refuse_misshapen(history, "register", path)
+        history = by_key(history)
+        refuse_misshapen(history, "register", path, REGISTER)
         return columns_of(history, None, nil_read_is_unknown=False, fail_is_unequal=True)
     if isinstance(history, Transactions):
         if chosen.takes == "operations":
@@ -187,45 +182,14 @@ def shaped(history: Read | Events, model: str, path: Path | str = "history") -> 
     if chosen.kind in ("session", "level"):
         if history and all(are_micro_operations(each.argument) for each in history):
             return transactions_of(history, path)
-        history = _by_key(history)
+        history = by_key(history)
         refuse_misshapen(history, model, path, SESSIONS)
         return history if chosen.kind == "session" else transactions_of_registers(happened(history)[0])
     if chosen.takes == "transactions":
         return transactions_of(history, path)
-    if chosen.name in ("register", "cas-register", "kv"):
-        history = _by_key(history)
-    if chosen.name in ("set", "set-full", "set-final"):  # as Maelstrom has it
-        history = [
-            msgspec.structs.replace(each, function="add") if each.function == "broadcast" else each for each in history
-        ]
-    if chosen.name == "multi-register":  # some are named after what they do: read [["read", "x", nil]]
-        history = [
-            msgspec.structs.replace(each, function="txn") if are_micro_operations(each.argument) else each
-            for each in history
-        ]
-    refuse_misshapen(history, model, path)
+    history = chosen.prepare(history)
+    refuse_misshapen(history, model, path, chosen.functions)
     return history
-
-
-def _by_key(operations: Sequence[Operation]) -> Sequence[Operation]:
-    """Operations whose values are all ``[key, value]``, as in Jepsen's independent tests, with their keys apart."""
-    if not operations:
-        return operations
-    for operation in operations:
-        argument = operation.argument
-        inner = operation.function == "cas"
-        if operation.key is not None or not isinstance(argument, tuple) or len(argument) != 2:
-            return operations
-        if inner and not (isinstance(argument[1], tuple) and len(argument[1]) == 2):
-            return operations
-    found = []
-    for operation in operations:
-        key, argument = operation.argument
-        result = operation.result
-        if isinstance(result, tuple) and len(result) == 2 and result[0] == key:
-            result = result[1]
-        found.append(msgspec.structs.replace(operation, key=key, argument=argument, result=result))
-    return found
 
 
 _MEANINGS = ("initial", "nil_reads", "failed_cas")
@@ -233,11 +197,9 @@ _MEANINGS = ("initial", "nil_reads", "failed_cas")
 
 
 def _run(history: Any, model: Model, budget_s: float, options: Options) -> list[Verdict]:
+    if model.check is not None:
+        return [model.check(history, budget_s, **{name: getattr(options, name) for name in model.options})]
     match model.kind:
-        case "object":
-            return [_linearizable(history, model.name, budget_s, options)]
-        case "workload":
-            return [_workload(history, model.name, budget_s, options)]
         case "isolation":
             return [_isolated(history, model.name, budget_s, options.level, options)]
         case "level":
@@ -324,86 +286,3 @@ def _isolated(transactions: Transactions, kind: str, budget_s: float, level: str
 def _kind(transactions: Transactions) -> str:
     lists = bool((transactions.kind == APPEND).any() or (transactions.value == LIST).any())
     return "list-append" if lists else "rw-register"
-
-
-def _numbers_lost(operations: Sequence[Operation]) -> Verdict | None:
-    """Why a counter is not valid from whose reads no number came; None if all told one."""
-    nil = (each for each in operations if (each.function, each.outcome, each.result) == ("read", OK, None))
-    lost = next(nil, None)
-    if lost is None:
-        return None
-    reason = f"process {lost.process}'s read (line {lost.line}) saw nil, which is no number: is the counter gone?"
-    return Verdict(name="linearizable", verdict="unknown", reason=reason)
-
-
-def _linearizable(operations: Sequence[Operation], name: str, budget_s: float, options: Options) -> Verdict:
-    from .object import jepsen, models, sequential
-    from .register import zones
-
-    unequal, unknown = options.failed_cas == "unequal", options.nil_reads == "unknown"
-    match name:
-        case "register" | "cas-register":
-            model = sequential.cas_register(options.initial, nil_read_is_unknown=unknown, fail_is_unequal=unequal)
-        case "multi-register":
-            model = sequential.multi_register(options.initial, nil_read_is_unknown=unknown)
-        case "kv":
-            appends = any(each.function == "append" for each in operations)
-            if appends and not isinstance(options.initial, str | None):
-                raise UsageError(f"--initial {options.initial} cannot be appended to: it must be a string")
-            model = sequential.kv(options.initial, fail_is_unequal=unequal)
-        case "counter":
-            if options.initial is not None and type(options.initial) is not int:
-                raise UsageError(f"--initial {options.initial} is not where a counter can begin: a whole number")
-            model = sequential.counter(options.initial or 0)
-        case "set" if (twice := jepsen.read_twice(operations)) is not None:
-            return twice
-        case "mutex":
-            model = sequential.mutex(options.lease)
-        case _:
-            model = models.model(name)
-    if name not in ("register", "cas-register") or len(operations) < _MANY:
-        verdict = models.check(operations, model, budget_s)
-        lost = _numbers_lost(operations) if name == "counter" and verdict.verdict == "valid" else None
-        return lost or verdict
-    # Keys whose values all differ are decided all at once, the others by the model, in the words of the source.
-    began = perf_counter()
-    columns = columns_of(operations, options.initial, nil_read_is_unknown=unknown, fail_is_unequal=unequal)
-    try:
-        rows = np.flatnonzero(np.isin(columns.key, zones.undecided(columns))).tolist()
-    except ValueError:  # an operation ended before it began: the model says which
-        rows = list(range(len(operations)))
-    verdict = models.check([operations[row] for row in rows], model, budget_s)
-    shown_by = tuple(rows[row] for row in verdict.rows if row >= 0)
-    return msgspec.structs.replace(verdict, rows=shown_by, took_s=perf_counter() - began)
-
-
-def _workload(history: Any, name: str, budget_s: float, options: Options) -> Verdict:
-    from .harm import promised
-    from .object import bags, jepsen, offsets, query
-    from .transactions import bank, longfork, shop
-
-    match name:
-        case "query":
-            return query.check(history, budget_s)
-        case "query-complete":
-            return query.check_complete(history, budget_s)
-        case "log" | "log-at-least-once":
-            return offsets.check(history, name)
-        case "set-full":
-            return jepsen.check_set_full(history, budget_s)
-        case "set-final":
-            return jepsen.check_set(history, budget_s)
-        case "counter-bounds":
-            return jepsen.check_counter(history, budget_s)
-        case "unordered-queue":
-            return bags.check(history, budget_s)
-        case "unique-ids":
-            return jepsen.check_unique_ids(history, budget_s)
-        case "shop":
-            return shop.check(history, budget_s)
-        case "no-lost-updates":
-            return promised.check(history)
-        case "bank":
-            return bank.check(history, budget_s, total=options.total)
-        case _:
-            return longfork.check(history, budget_s, group_size=options.group_size)

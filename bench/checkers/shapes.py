@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
@@ -57,10 +57,10 @@ KEYED: Final[Test] = (lambda value: value is None or _balances(value), "a value 
 VERSIONED: Final[Test] = (lambda value: isinstance(value, tuple) and len(value) == 2, "a pair: [version value]")
 MICRO: Final[Test] = (are_micro_operations, "a list of [function, key, value]")
 
-Shapes = Mapping[str, tuple[Test, Test]]
+Shapes = dict[str, tuple[Test, Test]]
 """Function -> what its argument, and what the result of one that ended ok, must be."""
 
-_QUERY: Final[dict[str, tuple[Test, Test]]] = {
+QUERY: Final[Shapes] = {
     "put": (NUMBER, ANY),
     "amend": (NUMBER, ANY),
     "scan": ((lambda value: _numbers(value, 2), "the first and the last key"), (_pairs, "[key, value] of each record")),
@@ -83,7 +83,7 @@ def _fetched(width: int) -> Test:
     return lambda value: _are(int, int, int, tuple)(value) and _rows(value[3], width), words
 
 
-_LOG: Final[dict[str, tuple[Test, Test]]] = {
+LOG: Final[Shapes] = {
     "produce": (NUMBER, NUMBER),
     "transact": (
         (
@@ -96,72 +96,39 @@ _LOG: Final[dict[str, tuple[Test, Test]]] = {
     "process": (ANY, (lambda value: _rows(value, 4), "rows of 4 numbers")),
     "counts": (ANY, _fetched(4)),
 }
-_SHOP: Final[dict[str, tuple[Test, Test]]] = {
+SHOP: Final[Shapes] = {
     "order": (
         (_are(int, str, str, int, object), "number, buyer, article, pieces, taken"),
         (lambda value: value in ("sent", "returned", "refused"), "sent, returned or refused"),
     ),
     "supply": ((_are(int, str, int), "number, article, pieces"), ANY),
 }
-_ACCOUNTS: Final[Test] = (
+ACCOUNTS: Final[Test] = (
     lambda value: isinstance(value, tuple) and all(map(_are(str, int), value)),
     "[account, balance] of each account",
 )
-_TRANSFER: Final[Test] = (_are(str, str, int), "source, target, amount")
-_UPDATED: Final[Test] = (_are(object, int, int), "token, value read, value replaced")
-_REGISTER: Final[dict[str, tuple[Test, Test]]] = {"read": (ANY, ANY), "write": (THING, ANY)}
-_SWAPS: Final[dict[str, tuple[Test, Test]]] = {"cas": (PAIR, ANY)}
-
-SHAPES: Final[dict[str, Shapes]] = {
-    "register": _REGISTER | _SWAPS,
-    "cas-register": _REGISTER | _SWAPS,
-    "versioned-register": dict.fromkeys(("read", "write", "cas"), (VERSIONED, VERSIONED)),
-    "multi-register": {"read": (ANY, ANY), "write": (ANY, ANY), "txn": (MICRO, MICRO)},
-    "kv": _REGISTER | _SWAPS | {"get": (ANY, ANY), "put": (ANY, ANY), "append": (TEXT, ANY), "delete": (ANY, ANY)},
-    "set": {"add": (THING, ANY), "remove": (THING, ANY), "contains": (THING, TRUTH), "read": (ANY, LIST)},
-    "set-full": {"add": (THING, ANY), "read": (ANY, LIST)},
-    "set-final": {"add": (THING, ANY), "read": (ANY, LIST)},
-    "counter": {"add": (NUMBER_OR_NIL, ANY), "fetch-add": (NUMBER_OR_NIL, NUMBER), "read": (ANY, NUMBER_OR_NIL)},
-    "counter-bounds": {"add": (NUMBER, ANY), "read": (ANY, NUMBER_OR_NIL)},
-    "queue": {"enqueue": (THING, ANY), "dequeue": (ANY, ANY)},
-    "unordered-queue": {"enqueue": (THING, ANY), "dequeue": (ANY, ANY), "drain": (ANY, LIST)},
-    "unique-ids": {"generate": (ANY, THING)},
-    "stack": {"push": (THING, ANY), "pop": (ANY, ANY)},
-    "mutex": {"acquire": (ANY, ANY), "release": (ANY, ANY)},
-    "log": _LOG,
-    "log-at-least-once": _LOG,
-    "query": _QUERY,
-    "query-complete": _QUERY,
-    "bank": {"read": (ANY, BALANCES), "transfer": (ANY, ANY), "txn": (MICRO, MICRO)} | _SHOP,
-    "shop": {"read": (ANY, BALANCES)} | _SHOP,
-    "no-lost-updates": {"read": (ANY, _ACCOUNTS), "transfer": (_TRANSFER, ANY)}
-    | dict.fromkeys(("update", "inspect"), (ANY, _UPDATED))
-    | _SHOP,
-    "long-fork": {"read": (ANY, KEYED), "write": (ANY, ANY), "txn": (MICRO, MICRO)},
-}
-SESSIONS: Final[Shapes] = _REGISTER | _SWAPS | {"get": (ANY, ANY), "put": (THING, ANY)}
+TRANSFER: Final[Test] = (_are(str, str, int), "source, target, amount")
+UPDATED: Final[Test] = (_are(object, int, int), "token, value read, value replaced")
+REGISTER: Final[Shapes] = {"read": (ANY, ANY), "write": (THING, ANY), "cas": (PAIR, ANY)}
+SESSIONS: Final[Shapes] = REGISTER | {"get": (ANY, ANY), "put": (THING, ANY)}
 """For models of sessions, which are about registers."""
 _STRINGS: Final[Shapes] = {"get": (ANY, TEXT_OR_NIL), "read": (ANY, TEXT_OR_NIL), "put": (TEXT_OR_NIL, ANY),
                            "write": (TEXT_OR_NIL, ANY), "append": (TEXT, ANY), "delete": (ANY, ANY)}  # fmt: skip
 
 
-def refuse_misshapen(
-    operations: Sequence[Operation], model: str, path: Path | str = "history", shapes: Shapes | None = None
-) -> None:
+def refuse_misshapen(operations: Sequence[Operation], model: str, path: Path | str, shapes: Shapes) -> None:
     """Refuse operations that are none of this model, or are not written down as it has them.
 
     Args:
         operations: all of them.
         model: its name.
         path: of the source, for the message.
-        shapes: of the model, where it has no entry in :data:`SHAPES`.
+        shapes: of the model's functions; empty: anything is allowed.
 
     Raises:
         UsageError: with the line of the first, and what is allowed.
     """
-    if shapes is None:
-        shapes = SHAPES.get(model)
-    if shapes is None:
+    if not shapes:
         return
     if model == "kv" and any(operation.function == "append" for operation in operations):
         shapes = {name: _STRINGS.get(name, tests) for name, tests in shapes.items()}

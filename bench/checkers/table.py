@@ -1,12 +1,22 @@
-"""The table of models that a history can be held to (``Family.model``, ``bench check --model``)."""
+"""The table of models that a history can be held to (``Family.model``, ``bench check --model``).
+
+A model is one row: its name, its options, its functions, the check that judges it, and how it is detected.
+"""
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
-from typing import Final, Literal
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field, replace
+from importlib import import_module
+from typing import Any, Final, Literal
 
 from .. import plugins
 from ..errors import unknown_name
+from ..history.operations import Operation
+from . import preparing, shapes, signs
+from .shapes import ANY, BALANCES, LIST, MICRO, NUMBER, NUMBER_OR_NIL, THING, Shapes
+from .signs import Sign, emits, only, steps
+from .verdict import Verdict
 
 Takes = Literal["operations", "transactions", "either", "events"]
 Kind = Literal["object", "session", "workload", "isolation", "level", "events", "plug-in", ""]
@@ -25,6 +35,10 @@ class Model:
         takes: what its checks work on.
         options: those of :class:`.judging.Options` that say something to it.
         asked: (events) the properties that are checked; empty: those that the model has by default.
+        functions: what the argument and the result of each function must be; other functions are refused.
+        check: (objects and workloads) called with the history, the budget in seconds, and each option by its name.
+        signs: by which it is detected; without any, it has to be named.
+        prepare: rewrites the operations before they are held to ``functions``.
     """
 
     name: str
@@ -33,46 +47,104 @@ class Model:
     takes: Takes
     options: tuple[str, ...] = ()
     asked: tuple[str, ...] = ()
+    functions: Shapes = field(default_factory=dict, compare=False)
+    check: Callable[..., Verdict] | None = None
+    signs: tuple[Sign, ...] = ()
+    prepare: Callable[[Sequence[Operation]], Sequence[Operation]] = preparing.unchanged
+
+
+def _check(place: str, **fixed: Any) -> Callable[..., Verdict]:
+    """The function ``module:name`` of this package, imported when called: every command loads this table."""
+    module, _, name = place.partition(":")
+
+    def check(history: Any, budget_s: float, **options: Any) -> Verdict:
+        function: Callable[..., Verdict] = getattr(import_module(f"{__package__}.{module}"), name)
+        return function(history, budget_s, **fixed, **options)
+
+    return check
 
 
 _REGISTER = ("initial", "nil_reads", "failed_cas")
 _WRITTEN = ("initial", "nil_reads", "closed")
 _SESSION = (*_REGISTER, "closed")
+_QUEUE: Final[Shapes] = {"enqueue": (THING, ANY), "dequeue": (ANY, ANY)}
+_GROWING: Final[Shapes] = {"add": (THING, ANY), "read": (ANY, LIST)}
 
 _MODELS = (
-    Model("register", "linearizable: read, write (and cas) of each key", "object", "operations", _REGISTER),
-    Model("cas-register", "linearizable: read, write, cas [expected, new]", "object", "operations", _REGISTER),
-    Model("versioned-register", "linearizable: the same, every value being [version value]", "object", "operations"),
+    Model("register", "linearizable: read, write (and cas) of each key", "object", "operations", _REGISTER,
+          functions=shapes.REGISTER, check=_check("object.checks:registers"), prepare=preparing.by_key,
+          signs=(only("read", "write"),)),
+    Model("cas-register", "linearizable: read, write, cas [expected, new]", "object", "operations", _REGISTER,
+          functions=shapes.REGISTER, check=_check("object.checks:registers"), prepare=preparing.by_key,
+          signs=(only("read", "write", "cas"),)),
+    Model("versioned-register", "linearizable: the same, every value being [version value]", "object", "operations",
+          functions=dict.fromkeys(("read", "write", "cas"), (shapes.VERSIONED, shapes.VERSIONED)),
+          check=_check("object.checks:plain", model="versioned_register"), signs=(Sign(signs.versions),)),
     Model("multi-register", "linearizable: txn of reads and writes over several registers", "object", "operations",
-          ("initial", "nil_reads")),
+          ("initial", "nil_reads"), functions={"read": (ANY, ANY), "write": (ANY, ANY), "txn": (MICRO, MICRO)},
+          check=_check("object.checks:multi_register"), prepare=preparing.as_transactions,
+          signs=(steps("read", "write"),)),
     Model("kv", "linearizable: get, put, append, cas, delete of each key", "object", "operations",
-          ("initial", "failed_cas")),
-    Model("set", "linearizable: add, remove, contains, read of all", "object", "operations"),
-    Model("counter", "linearizable: add, fetch-add, read", "object", "operations", ("initial",)),
-    Model("queue", "linearizable: enqueue, dequeue, first in first out", "object", "operations"),
-    Model("stack", "linearizable: push, pop", "object", "operations"),
-    Model("mutex", "linearizable: acquire, release, by one owner at a time", "object", "operations", ("lease",)),
-    Model("set-full", "Jepsen's: no element that was there is lost", "workload", "operations"),
-    Model("set-final", "Jepsen's: the last read has every element added", "workload", "operations"),
-    Model("counter-bounds", "Jepsen's: reads are within what additions allow", "workload", "operations"),
+          ("initial", "failed_cas"),
+          functions=shapes.REGISTER | {"get": (ANY, ANY), "put": (ANY, ANY), "append": (shapes.TEXT, ANY),
+                                       "delete": (ANY, ANY)},
+          check=_check("object.checks:kv"), prepare=preparing.by_key,
+          signs=(only("read", "write", "put", "get", "append", "delete", "cas"),)),
+    Model("set", "linearizable: add, remove, contains, read of all", "object", "operations",
+          functions={"add": (THING, ANY), "remove": (THING, ANY), "contains": (THING, shapes.TRUTH),
+                     "read": (ANY, LIST)},
+          check=_check("object.checks:set_"), prepare=preparing.broadcasts_as_adds,
+          signs=(Sign(signs.elements), only("add", "remove", "contains"))),
+    Model("counter", "linearizable: add, fetch-add, read", "object", "operations", ("initial",),
+          functions={"add": (NUMBER_OR_NIL, ANY), "fetch-add": (NUMBER_OR_NIL, NUMBER), "read": (ANY, NUMBER_OR_NIL)},
+          check=_check("object.checks:counter"), signs=(Sign(signs.amounts), only("add", "fetch-add"))),
+    Model("queue", "linearizable: enqueue, dequeue, first in first out", "object", "operations",
+          functions=_QUEUE, check=_check("object.checks:plain", model="queue"), signs=(only(*_QUEUE),)),
+    Model("stack", "linearizable: push, pop", "object", "operations",
+          functions={"push": (THING, ANY), "pop": (ANY, ANY)}, check=_check("object.checks:plain", model="stack"),
+          signs=(only("push", "pop"),)),
+    Model("mutex", "linearizable: acquire, release, by one owner at a time", "object", "operations", ("lease",),
+          functions={"acquire": (ANY, ANY), "release": (ANY, ANY)}, check=_check("object.checks:mutex"),
+          signs=(only("acquire", "release"),)),
+    Model("set-full", "Jepsen's: no element that was there is lost", "workload", "operations",
+          functions=_GROWING, check=_check("object.jepsen:check_set_full"), prepare=preparing.broadcasts_as_adds,
+          signs=(only("broadcast", "read"),)),
+    Model("set-final", "Jepsen's: the last read has every element added", "workload", "operations",
+          functions=_GROWING, check=_check("object.jepsen:check_set"), prepare=preparing.broadcasts_as_adds),
+    Model("counter-bounds", "Jepsen's: reads are within what additions allow", "workload", "operations",
+          functions={"add": (NUMBER, ANY), "read": (ANY, NUMBER_OR_NIL)}, check=_check("object.jepsen:check_counter")),
     Model("unordered-queue", "enqueue, dequeue, drain: what went in came out once, all of it by the drain", "workload",
-          "operations"),
-    Model("unique-ids", "generate: no id is given out twice", "workload", "operations"),
-    Model("query", "scan, find, join: each row is a read of its record, all pairs are there", "workload", "operations"),
-    Model("query-complete", "put, find: no look-up misses a record", "workload", "operations"),
+          "operations", functions=_QUEUE | {"drain": (ANY, LIST)}, check=_check("object.bags:check"),
+          signs=(only(*_QUEUE, "drain"),)),
+    Model("unique-ids", "generate: no id is given out twice", "workload", "operations",
+          functions={"generate": (ANY, THING)}, check=_check("object.jepsen:check_unique_ids"),
+          signs=(only("generate"),)),
+    Model("query", "scan, find, join: each row is a read of its record, all pairs are there", "workload", "operations",
+          functions=shapes.QUERY, check=_check("object.query:check"), signs=(only(*shapes.QUERY),)),
+    Model("query-complete", "put, find: no look-up misses a record", "workload", "operations",
+          functions=shapes.QUERY, check=_check("object.query:check_complete")),
     Model("log", "produce, consume: each committed record at one offset, in order, and counted once", "workload",
-          "operations"),
-    Model("log-at-least-once", "the same, but records may be appended or counted twice", "workload", "operations"),
-    Model("bank", "transfers keep the total; no balance below 0", "workload", "either", ("total",)),
+          "operations", functions=shapes.LOG, check=_check("object.checks:log", name="log"),
+          signs=(only(*shapes.LOG),)),
+    Model("log-at-least-once", "the same, but records may be appended or counted twice", "workload", "operations",
+          functions=shapes.LOG, check=_check("object.checks:log", name="log-at-least-once")),
+    Model("bank", "transfers keep the total; no balance below 0", "workload", "either", ("total",),
+          functions={"read": (ANY, BALANCES), "transfer": (ANY, ANY), "txn": (MICRO, MICRO)} | shapes.SHOP,
+          check=_check("transactions.bank:check"), signs=(Sign(signs.accounts),)),
     Model("shop", "orders took effect wholly or not at all, once, as soon as nothing is under way", "workload",
-          "operations"),
+          "operations", functions={"read": (ANY, BALANCES)} | shapes.SHOP, check=_check("transactions.shop:check"),
+          signs=(only("order", "supply", "read"),)),
     Model("no-lost-updates", "every acknowledged update under a lock, or transfer, is in the final value", "workload",
-          "operations"),
-    Model("long-fork", "no two reads see two writes in opposite orders", "workload", "either", ("group_size",)),
+          "operations", check=_check("harm.promised:check"),
+          functions={"read": (ANY, shapes.ACCOUNTS), "transfer": (shapes.TRANSFER, ANY)}
+          | dict.fromkeys(("update", "inspect"), (ANY, shapes.UPDATED)) | shapes.SHOP),
+    Model("long-fork", "no two reads see two writes in opposite orders", "workload", "either", ("group_size",),
+          functions={"read": (ANY, shapes.KEYED), "write": (ANY, ANY), "txn": (MICRO, MICRO)},
+          check=_check("transactions.longfork:check"), signs=(Sign(signs.named_transactions),)),
     Model("list-append", "transactions that append to lists and read them; see --level", "isolation", "transactions",
-          ("level", "closed")),
+          ("level", "closed"), signs=(steps("append"),)),
     Model("rw-register", "transactions that write registers and read them; see --level", "isolation", "transactions",
-          ("level", *_WRITTEN)),
+          ("level", *_WRITTEN), signs=(steps("w"),)),
     *(
         Model(name, about, "level", "transactions", (*_WRITTEN, "failed_cas"))
         for name, about in (
@@ -109,15 +181,22 @@ _MODELS = (
           (*_SESSION, "quiescence")),
     Model("models", "sessions: which of these models hold, the strongest", "session", "either", _SESSION),
     *(
-        Model(name, about, "events", "events")
-        for name, about in (
-            ("broadcast", "events: all deliver the same in one order; or broadcast:fifo-order,causal-order ..."),
-            ("virtual-synchrony", "events: agreed views, in each the same messages; or :primary-component ..."),
-            ("atomic-commitment", "events: one decision, by the votes, in the end; also :nonblocking"),
-            ("mutual-exclusion", "events: no two nodes hold a lock at a time, and its tokens grow"),
-            ("coordination", "events: one leader or writer, barriers hold, watches in order; or :exclusion ..."),
-            ("fencing", "events: no resource accepts an older token after a newer one"),
-            ("effects", "events: each request took effect exactly once; or :at-least-once, :order, :within=60s ..."),
+        Model(name, about, "events", "events", signs=(sign,))
+        for name, about, sign in (
+            ("broadcast", "events: all deliver the same in one order; or broadcast:fifo-order,causal-order ...",
+             emits("Broadcast", "Delivered", rank=signs.BY_NAMES)),
+            ("virtual-synchrony", "events: agreed views, in each the same messages; or :primary-component ...",
+             emits("Installed")),
+            ("atomic-commitment", "events: one decision, by the votes, in the end; also :nonblocking",
+             emits("Begun", "Voted", "Decided")),
+            ("mutual-exclusion", "events: no two nodes hold a lock at a time, and its tokens grow",
+             emits("Granted")),
+            ("coordination", "events: one leader or writer, barriers hold, watches in order; or :exclusion ...",
+             emits("GrantedShared", "Observed", "AtBarrier", "Notified", rank=signs.STATED)),
+            ("fencing", "events: no resource accepts an older token after a newer one",
+             emits("Accessed")),
+            ("effects", "events: each request took effect exactly once; or :at-least-once, :order, :within=60s ...",
+             emits("Attempted", "Applied")),
         )
     ),
     Model("none", "nothing is asked", "", "either"),

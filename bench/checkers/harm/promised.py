@@ -12,8 +12,9 @@ from . import accounts, done, told, updates
 NAME = "no-lost-updates"
 
 
-def check(history: Sequence[Operation]) -> Verdict:
+def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
     """Whether each acknowledged update is in the final value, once: of what a lock guards, or of a bank's accounts."""
+    del budget_s
     rows: tuple[int, ...]
     if reads := accounts.reads_of(history):
         harm, rows = {"lost_writes": accounts.lost(history, unexplained(history), reads[-1])}, (reads[-1],)

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 
 from bench.checkers.judging import judge, model_of
 from bench.checkers.registry import MODELS
-from bench.checkers.shapes import SESSIONS, SHAPES
+from bench.checkers.shapes import SESSIONS
 from bench.errors import UsageError
 from bench.history import readers
 
@@ -124,7 +124,7 @@ def test_wrong_types(
 ) -> None:
     """Values of every shape at every place, by every model."""
     if known:  # else it is mostly refused for its functions
-        names = sorted(SHAPES.get(model, SESSIONS if MODELS[model].kind == "session" else {"txn": None}))
+        names = sorted(MODELS[model].functions or (SESSIONS if MODELS[model].kind == "session" else ["txn"]))
         events = [(process, names[len(function) % len(names)], *rest) for process, function, *rest in events]
     lines = []
     for process, function, value, told, kind in events:

@@ -1,0 +1,105 @@
+"""The checks that rows of :mod:`bench.checkers.table` name: each makes a sequential model from its options."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from time import perf_counter
+from typing import Any
+
+import msgspec
+import numpy as np
+
+from ...errors import UsageError
+from ...history.history import OK
+from ...history.operations import Operation
+from ...history.readers.columns import columns_of
+from ..register import zones
+from ..verdict import Verdict
+from . import jepsen, models, offsets, sequential
+
+_MANY = 1000
+"""Operations on registers from which on it pays to turn them into columns first."""
+
+
+def plain(operations: Sequence[Operation], budget_s: float, *, model: str) -> Verdict:
+    """Linearizability by a model without options; ``model`` is the name of its function in :mod:`.sequential`."""
+    return models.check(operations, getattr(sequential, model)(), budget_s)
+
+
+def registers(
+    operations: Sequence[Operation], budget_s: float, *, initial: Any, nil_reads: str, failed_cas: str
+) -> Verdict:
+    """Linearizability of reads, writes and compare-and-sets."""
+    unequal, unknown = failed_cas == "unequal", nil_reads == "unknown"
+    model = sequential.cas_register(initial, nil_read_is_unknown=unknown, fail_is_unequal=unequal)
+    if len(operations) < _MANY:
+        return models.check(operations, model, budget_s)
+    # Keys whose values all differ are decided all at once, the others by the model, in the words of the source.
+    began = perf_counter()
+    columns = columns_of(operations, initial, nil_read_is_unknown=unknown, fail_is_unequal=unequal)
+    try:
+        rows = np.flatnonzero(np.isin(columns.key, zones.undecided(columns))).tolist()
+    except ValueError:  # an operation ended before it began: the model says which
+        rows = list(range(len(operations)))
+    verdict = models.check([operations[row] for row in rows], model, budget_s)
+    shown_by = tuple(rows[row] for row in verdict.rows if row >= 0)
+    return msgspec.structs.replace(verdict, rows=shown_by, took_s=perf_counter() - began)
+
+
+def multi_register(operations: Sequence[Operation], budget_s: float, *, initial: Any, nil_reads: str) -> Verdict:
+    """Linearizability of transactions over several registers."""
+    model = sequential.multi_register(initial, nil_read_is_unknown=nil_reads == "unknown")
+    return models.check(operations, model, budget_s)
+
+
+def kv(operations: Sequence[Operation], budget_s: float, *, initial: Any, failed_cas: str) -> Verdict:
+    """Linearizability of a key-value store.
+
+    Raises:
+        UsageError: the initial value cannot be appended to.
+    """
+    if any(each.function == "append" for each in operations) and not isinstance(initial, str | None):
+        raise UsageError(f"--initial {initial} cannot be appended to: it must be a string")
+    return models.check(operations, sequential.kv(initial, fail_is_unequal=failed_cas == "unequal"), budget_s)
+
+
+def set_(operations: Sequence[Operation], budget_s: float) -> Verdict:
+    """Linearizability of a set."""
+    return jepsen.read_twice(operations) or models.check(operations, sequential.set_(), budget_s)
+
+
+def counter(operations: Sequence[Operation], budget_s: float, *, initial: Any) -> Verdict:
+    """Linearizability of a counter; ``unknown`` if a read returned no number.
+
+    Raises:
+        UsageError: the initial value is no whole number.
+    """
+    verdict = models.check(operations, sequential.counter(start_of_counter(initial)), budget_s)
+    nil = (each for each in operations if (each.function, each.outcome, each.result) == ("read", OK, None))
+    lost = next(nil, None) if verdict.verdict == "valid" else None
+    if lost is None:
+        return verdict
+    reason = f"process {lost.process}'s read (line {lost.line}) saw nil, which is no number: is the counter gone?"
+    return Verdict(name="linearizable", verdict="unknown", reason=reason)
+
+
+def start_of_counter(initial: Any) -> int:
+    """The value of a counter before the first addition.
+
+    Raises:
+        UsageError: it is no whole number.
+    """
+    if initial is not None and type(initial) is not int:
+        raise UsageError(f"--initial {initial} is not where a counter can begin: a whole number")
+    return initial or 0
+
+
+def mutex(operations: Sequence[Operation], budget_s: float, *, lease: float | None) -> Verdict:
+    """Mutual exclusion."""
+    return models.check(operations, sequential.mutex(lease), budget_s)
+
+
+def log(operations: Sequence[Operation], budget_s: float, *, name: str) -> Verdict:
+    """The model ``log`` or ``log-at-least-once``, which needs no budget."""
+    del budget_s
+    return offsets.check(operations, name)
