@@ -329,18 +329,39 @@ def history_frame(history: History) -> pd.DataFrame:
     return frame
 
 
-def check_history(history: History | str | Path, model: str = "register", budget_s: float = 20.0) -> list[Verdict]:
-    """Judge a history: one of ours, in memory or stored.
+def check_history(
+    history: History | str | Path, model: str = "register", budget_s: float = 20.0, *, format: str | None = None,
+    encoding: str | None = None, time_unit: str | None = None, **options: Any
+) -> list[Verdict]:  # fmt: skip
+    """Judge a history: one in memory, or any file or folder that ``bench check`` reads.
+
+    Notes on how a file was read are logged as warnings of the logger ``bench``.
 
     Args:
-        history: in columns, or where it is (as :func:`load_history`).
-        model: what it must look like; see ``bench check --help``.
+        history: in columns, or where it is.
+        model: what it must look like; see ``bench check --help``. ``"auto"`` detects it from the content, and judges a
+            stored run by what its protocol promises.
         budget_s: seconds for each checker, past which it says ``unknown``.
+        format: of the file; None: detected from its content.
+        encoding: of its text; None: UTF-8, or what its first bytes say.
+        time_unit: of its times: ns, us, ms or s.
+        options: of the model, named as for ``bench check``: ``lease=30``, ``reentrant=True``, ``initial=0``.
 
     Raises:
-        UsageError: no such model, or no such history.
+        UsageError: no such model, option or history.
     """
-    from .checkers.judging import judge
+    import logging
 
-    found = history if isinstance(history, History) else load_history(history)
-    return judge(found, model, budget_s)
+    from .checkers.judging import judge, model_of
+    from .checkers.options import options_from
+    from .checkers.recorded import AUTO
+    from .checkers.verdict import Verdict
+    from .cli.checking import Request, check
+
+    told = options_from(options)
+    if isinstance(history, History):
+        return judge(history, model_of(history) if model == AUTO else model, budget_s, told)
+    request = Request(None if model == AUTO else model, told, budget_s, format, encoding, time_unit, with_harm=False)
+    found = check(str(history), request, lambda note: logging.getLogger("bench").warning("%s: %s", history, note)).found
+    void = [Verdict(name="trial", verdict="unknown", reason=found.unproven)] if found.unproven else []
+    return [*found.verdicts, *found.recorded, *void]

@@ -15,8 +15,8 @@ from .signs import Content
 from .table import MODELS
 
 
-def model_of(history: Read | Events, path: Path | str = "history") -> str:
-    """The model that a history is plainly one of.
+def model_of(history: Read | Events, path: Path | str = "history", *, test: str = "") -> str:
+    """The model that a history is plainly one of; ``test`` is the name of the Jepsen test that recorded it.
 
     Raises:
         UsageError: it could be of several, or of none.
@@ -31,7 +31,7 @@ def model_of(history: Read | Events, path: Path | str = "history") -> str:
             return found[0]
         what = f"it could be any of {', '.join(sorted(found))}" if found else "no model reads any of its events"
         raise UsageError(f"{path}: {what}: give --model")
-    content = Content({operation.function for operation in history}, history)
+    content = Content({operation.function for operation in history}, history, test)
     found = _best(content, events=False)
     if content.steps and (not found or found[0] in _REGISTERS):
         raise UsageError(f"{path}: transactions that only read do not tell their model: give --model")

@@ -2,17 +2,19 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any, Literal
 
 import msgspec
 
-from ..errors import UsageError
+from ..errors import UsageError, unknown_name
 from .table import MODELS, model_named
 
 DEFAULT: Any = msgspec.UNSET
 """Chosen by the format the history was read from."""
+_WORDS = {"nil_reads": ("value", "unknown"), "failed_cas": ("unequal", "unknown")}
+_POSITIVE = ("total", "group_size", "lease", "stale_s", "stale_k", "quiescence")
 
 
 @dataclass(frozen=True)
@@ -36,6 +38,7 @@ class Options:
             is a violation, not only an anomaly. Default: not in JSON and EDN, which are often excerpts.
         unwritten: what such an anomaly leaves of a valid verdict: all of it (``ignored``, as in Elle), or nothing
             (``unknown``, as ``bench check`` has it).
+        reentrant: whether the owner of a lock may acquire it again.
     """
 
     initial: Any = DEFAULT
@@ -50,6 +53,11 @@ class Options:
     quiescence: float | None = None
     closed: bool | None = None
     unwritten: Literal["ignored", "unknown"] = "ignored"
+    reentrant: bool | None = None
+
+    def __post_init__(self) -> None:
+        if self.reentrant is False:  # the default, which is no option to refuse
+            object.__setattr__(self, "reentrant", None)
 
     def of_format(self, format: str) -> Options:
         """With the defaults of a format of :data:`bench.history.readers.FORMATS`."""
@@ -69,6 +77,28 @@ class Options:
         plain = Options(initial=None)
         names = [each.name for each in fields(self) if each.name != "unwritten"]
         return [name for name in names if getattr(self, name) not in (DEFAULT, getattr(plain, name))]
+
+
+def options_from(given: Mapping[str, Any]) -> Options:
+    """The options that a user gave by name, with the defaults of ``bench check``.
+
+    Raises:
+        UsageError: one does not exist, or has a value that it cannot have.
+    """
+    told = {"closed" if name == "complete" else name: value for name, value in given.items()}
+    known = [each.name for each in fields(Options) if each.name != "unwritten"]
+    for name, value in told.items():
+        if name not in known:
+            raise unknown_name("option", name, known)
+        if value is None:
+            continue
+        if name in _WORDS and value not in _WORDS[name]:
+            raise unknown_name(flag(name), str(value), _WORDS[name])
+        if name in _POSITIVE and not isinstance(value, int | float):
+            raise UsageError(f"{flag(name)} {value!r} is not a number")
+        if name in _POSITIVE and value <= 0:
+            raise UsageError(f"{flag(name)} {value:g} is out of range: above 0")
+    return Options(unwritten="unknown", **told)
 
 
 def flag(name: str) -> str:

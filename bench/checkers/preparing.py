@@ -6,8 +6,11 @@ from collections.abc import Sequence
 
 import msgspec
 
-from ..history.operations import Operation
+from ..history.operations import MISSING, Operation
+from ..history.readers import etcd
 from ..history.readers.micro import are_micro_operations
+from ..history.readers.names import extra
+from .shapes import are_log_steps
 
 
 def unchanged(operations: Sequence[Operation]) -> Sequence[Operation]:
@@ -49,3 +52,41 @@ def as_transactions(operations: Sequence[Operation]) -> Sequence[Operation]:
         msgspec.structs.replace(each, function="txn") if are_micro_operations(each.argument) else each
         for each in operations
     ]
+
+
+def of_store(operations: Sequence[Operation]) -> Sequence[Operation]:
+    """Operations on single keys, also where they were requests of etcd."""
+    if any(isinstance(each.argument, etcd.Request) for each in operations[:1]):
+        return etcd.by_key(operations)
+    return by_key(operations)
+
+
+def as_log_steps(operations: Sequence[Operation]) -> Sequence[Operation]:
+    """Records with a key, a value and an offset, as tables have them, in the form of Jepsen's Kafka workload."""
+    return [_as_log_step(each) if _is_flat(each) else each for each in operations]
+
+
+def _is_flat(operation: Operation) -> bool:
+    if operation.function not in ("send", "poll"):
+        return operation.key is not None
+    if operation.argument and are_log_steps(operation.argument):
+        return False
+    bare = not isinstance(operation.argument, tuple | None)
+    return bare or operation.key is not None or extra(operation, "offset") is not None
+
+
+def _as_log_step(operation: Operation) -> Operation:
+    partition, offset = extra(operation, "partition"), extra(operation, "offset")
+    key = "-".join(str(each) for each in (operation.key, partition) if each is not None) or "0"
+    argument, told = operation.argument, None if operation.result is MISSING else operation.result
+    result: object = MISSING
+    if operation.function == "send":
+        offset = told if offset is None and type(told) is int else offset
+        argument, result = (("send", key, (None, argument)),), (("send", key, (offset, argument)),)
+    elif operation.function == "poll":
+        value = argument if told is None else told
+        pairs = value if value is None or (offset is None and type(value) is tuple) else ((offset, value),)
+        argument, result = (("poll",),), (("poll", ((key, pairs),)),)
+    elif argument is None:
+        argument = (key,)
+    return msgspec.structs.replace(operation, argument=argument, result=result)

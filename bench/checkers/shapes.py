@@ -9,6 +9,7 @@ from typing import Any, Final, NoReturn
 from ..errors import UsageError
 from ..history.history import OK
 from ..history.operations import MISSING, Operation
+from ..history.readers import etcd
 from ..history.readers.events import refuse, shown
 from ..history.readers.micro import are_micro_operations
 
@@ -69,9 +70,23 @@ QUERY: Final[Shapes] = {
 }
 
 
-def _are(*kinds: type) -> Callable[[Any], bool]:
+def _are(*kinds: Any) -> Callable[[Any], bool]:
     """Whether a value is a list of as many, of these types."""
     return lambda value: isinstance(value, tuple) and len(value) == len(kinds) and all(map(isinstance, value, kinds))
+
+
+def are_log_steps(value: Any) -> bool:
+    """Whether a value is a list of ``[send key value]``, ``[poll]`` and ``[poll {key [[offset value] ...]}]``."""
+
+    def polled(entry: Any) -> bool:
+        return _are(object, tuple | None)(entry) and all(map(_are(int | None, object), entry[1] or ()))
+
+    def step(each: Any) -> bool:
+        if not isinstance(each, tuple) or each[:1] != ("poll",):
+            return _are(str, object, object)(each) and each[0] == "send"
+        return len(each) == 1 or (_are(str, tuple | None)(each) and all(map(polled, each[1] or ())))
+
+    return isinstance(value, tuple) and all(map(step, value))
 
 
 def _rows(value: Any, width: int) -> bool:
@@ -95,6 +110,21 @@ LOG: Final[Shapes] = {
     "consume": (ANY, _fetched(2)),
     "process": (ANY, (lambda value: _rows(value, 4), "rows of 4 numbers")),
     "counts": (ANY, _fetched(4)),
+}
+_STEPS: Final[Test] = (
+    lambda value: value is None or are_log_steps(value),
+    "a list of [send key value] and [poll {key [[offset value] ...]}]",
+)
+KAFKA: Final[Shapes] = (
+    dict.fromkeys(("send", "poll", "txn"), (_STEPS, _STEPS))
+    | dict.fromkeys(("assign", "subscribe"), (LIST, ANY))
+    | dict.fromkeys(("crash", "debug-topic-partitions"), (ANY, ANY))
+)
+ETCD: Final[Shapes] = {
+    etcd.FUNCTION: (
+        (lambda value: isinstance(value, etcd.Request), "a request of etcd's robustness tests"),
+        (lambda value: isinstance(value, etcd.Response), "a response of etcd"),
+    )
 }
 SHOP: Final[Shapes] = {
     "order": (

@@ -9,7 +9,10 @@ from typing import Any, Final
 
 from ..history.history import OK
 from ..history.operations import Operation
+from ..history.readers import etcd
 from ..history.readers.micro import KINDS, are_micro_operations
+from ..history.readers.names import is_marked
+from .shapes import are_log_steps
 
 STATED, BY_VALUES, BY_NAMES = range(3)
 """Ranks of signs, the strongest first: the source says so, the values show it, only the names suggest it."""
@@ -23,9 +26,11 @@ class Content:
     Attributes:
         names: of its functions, or of the events that its nodes emitted.
         operations: empty for events.
+        test: the name of the Jepsen test or Maelstrom workload that recorded it; empty if that is not known.
     """
 
-    def __init__(self, names: set[str], operations: Sequence[Operation] = ()) -> None:
+    def __init__(self, names: set[str], operations: Sequence[Operation] = (), test: str = "") -> None:
+        self.test = test
         self.names = names
         self.operations = operations
 
@@ -119,6 +124,35 @@ def amounts(content: Content) -> bool:
     added = [each.argument for each in content.operations if each.function == "add"]
     numbers = any(isinstance(each, int) for each in content.reads)
     return "fetch-add" in content.names or numbers or len(set(added)) < len(added)
+
+
+def final_sums(content: Content) -> bool:
+    """Reads of a counter are marked as final."""
+    return content.names == {"add", "read"} and amounts(content) and _has_final_reads(content)
+
+
+def growing(content: Content) -> bool:
+    """It is Maelstrom's grow-only set, or another whose reads are marked as final."""
+    if content.names != {"add", "read"} or not elements(content):
+        return False
+    return content.test == "g-set" or _has_final_reads(content)
+
+
+def _has_final_reads(content: Content) -> bool:
+    return any(is_marked(each, "final") for each in content.operations)
+
+
+def log_steps(content: Content) -> bool:
+    """Its transactions send and poll, whatever else it has."""
+    return "txn" in content.names and any(
+        each.function == "txn" and each.argument and are_log_steps(each.argument) for each in content.operations[:100]
+    )
+
+
+def revisions(content: Content) -> bool:
+    """They are requests of etcd, and every response has a revision."""
+    answers = (each.result for each in content.operations if each.outcome == OK)
+    return content.names == {etcd.FUNCTION} and all(getattr(each, "revision", 0) > 0 for each in answers)
 
 
 def _is_balance(result: Any) -> bool:

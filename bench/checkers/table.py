@@ -39,6 +39,10 @@ class Model:
         check: (objects and workloads) called with the history, the budget in seconds, and each option by its name.
         signs: by which it is detected; without any, it has to be named.
         prepare: rewrites the operations before they are held to ``functions``.
+        reads: the extra fields of operations that it uses, of :data:`bench.history.readers.names.MARKS`.
+        keyed: whether it uses the key of an operation.
+        by_client: whether it needs to know which client did what.
+        weaker: the model for the same operations where they only have to be eventually consistent.
     """
 
     name: str
@@ -51,6 +55,10 @@ class Model:
     check: Callable[..., Verdict] | None = None
     signs: tuple[Sign, ...] = ()
     prepare: Callable[[Sequence[Operation]], Sequence[Operation]] = preparing.unchanged
+    reads: tuple[str, ...] = ()
+    keyed: bool = True
+    by_client: bool = False
+    weaker: str = ""
 
 
 def _check(place: str, **fixed: Any) -> Callable[..., Verdict]:
@@ -64,10 +72,16 @@ def _check(place: str, **fixed: Any) -> Callable[..., Verdict]:
     return check
 
 
+def _per_key(place: str) -> Callable[..., Verdict]:
+    """The same for a check of one object, applied to each key."""
+    return _check("object.checks:per_key", check=_check(place))
+
+
 _REGISTER = ("initial", "nil_reads", "failed_cas")
 _WRITTEN = ("initial", "nil_reads", "closed")
 _SESSION = (*_REGISTER, "closed")
 _QUEUE: Final[Shapes] = {"enqueue": (THING, ANY), "dequeue": (ANY, ANY)}
+_COUNTER: Final[Shapes] = {"add": (NUMBER, ANY), "read": (ANY, NUMBER_OR_NIL)}
 _GROWING: Final[Shapes] = {"add": (THING, ANY), "read": (ANY, LIST)}
 
 _MODELS = (
@@ -88,31 +102,41 @@ _MODELS = (
           ("initial", "failed_cas"),
           functions=shapes.REGISTER | {"get": (ANY, ANY), "put": (ANY, ANY), "append": (shapes.TEXT, ANY),
                                        "delete": (ANY, ANY)},
-          check=_check("object.checks:kv"), prepare=preparing.by_key,
-          signs=(only("read", "write", "put", "get", "append", "delete", "cas"),)),
+          check=_check("object.checks:kv"), prepare=preparing.of_store,
+          signs=(only("read", "write", "put", "get", "append", "delete", "cas"), only("etcd"))),
+    Model("etcd", "linearizable: ranges and transactions of etcd's robustness tests, by their revisions", "object",
+          "operations", functions=shapes.ETCD, check=_check("object.revisions:check"), signs=(Sign(signs.revisions),)),
     Model("set", "linearizable: add, remove, contains, read of all", "object", "operations",
           functions={"add": (THING, ANY), "remove": (THING, ANY), "contains": (THING, shapes.TRUTH),
                      "read": (ANY, LIST)},
           check=_check("object.checks:set_"), prepare=preparing.broadcasts_as_adds,
-          signs=(Sign(signs.elements), only("add", "remove", "contains"))),
+          signs=(Sign(signs.elements), only("add", "remove", "contains")), weaker="set-full"),
     Model("counter", "linearizable: add, fetch-add, read", "object", "operations", ("initial",),
           functions={"add": (NUMBER_OR_NIL, ANY), "fetch-add": (NUMBER_OR_NIL, NUMBER), "read": (ANY, NUMBER_OR_NIL)},
-          check=_check("object.checks:counter"), signs=(Sign(signs.amounts), only("add", "fetch-add"))),
+          check=_check("object.checks:counter"), signs=(Sign(signs.amounts), only("add", "fetch-add")),
+          weaker="counter-eventual"),
     Model("queue", "linearizable: enqueue, dequeue, first in first out", "object", "operations",
           functions=_QUEUE, check=_check("object.checks:plain", model="queue"), signs=(only(*_QUEUE),)),
     Model("stack", "linearizable: push, pop", "object", "operations",
           functions={"push": (THING, ANY), "pop": (ANY, ANY)}, check=_check("object.checks:plain", model="stack"),
           signs=(only("push", "pop"),)),
-    Model("mutex", "linearizable: acquire, release, by one owner at a time", "object", "operations", ("lease",),
-          functions={"acquire": (ANY, ANY), "release": (ANY, ANY)}, check=_check("object.checks:mutex"),
-          signs=(only("acquire", "release"),)),
+    Model("mutex", "linearizable: acquire, release, by one owner at a time; fencing tokens increase", "object",
+          "operations", ("lease", "reentrant"), functions={"acquire": (ANY, ANY), "release": (ANY, ANY)},
+          check=_check("object.mutex:check"), signs=(only("acquire", "release"),), reads=("token",)),
     Model("set-full", "Jepsen's: no element that was there is lost", "workload", "operations",
-          functions=_GROWING, check=_check("object.jepsen:check_set_full"), prepare=preparing.broadcasts_as_adds,
-          signs=(only("broadcast", "read"),)),
+          functions=_GROWING, check=_per_key("object.jepsen:check_set_full"), prepare=preparing.broadcasts_as_adds,
+          signs=(only("broadcast", "read"), Sign(signs.growing, signs.STATED)), reads=("final",)),
     Model("set-final", "Jepsen's: the last read has every element added", "workload", "operations",
-          functions=_GROWING, check=_check("object.jepsen:check_set"), prepare=preparing.broadcasts_as_adds),
+          functions=_GROWING, check=_per_key("object.jepsen:check_set"), prepare=preparing.broadcasts_as_adds),
     Model("counter-bounds", "Jepsen's: reads are within what additions allow", "workload", "operations",
-          functions={"add": (NUMBER, ANY), "read": (ANY, NUMBER_OR_NIL)}, check=_check("object.jepsen:check_counter")),
+          functions=_COUNTER, check=_per_key("object.jepsen:check_counter")),
+    Model("counter-eventual", "Maelstrom's g-counter and pn-counter: final reads return the sum", "workload",
+          "operations", ("initial", "quiescence"), functions=_COUNTER, check=_per_key("object.eventual:check"),
+          signs=(Sign(signs.final_sums, signs.STATED),), reads=("final",)),
+    Model("kafka", "Jepsen's and Maelstrom's: send, poll; no message is lost, duplicated, skipped or reordered",
+          "workload", "operations", ("closed",), functions=shapes.KAFKA, check=_check("object.kafka:check"),
+          prepare=preparing.as_log_steps, signs=(only(*shapes.KAFKA.keys() - {"txn"}), Sign(signs.log_steps)),
+          reads=("offset", "partition", "seektobeginning", "rebalancelog"), by_client=True),
     Model("unordered-queue", "enqueue, dequeue, drain: what went in came out once, all of it by the drain", "workload",
           "operations", functions=_QUEUE | {"drain": (ANY, LIST)}, check=_check("object.bags:check"),
           signs=(only(*_QUEUE, "drain"),)),
@@ -130,7 +154,7 @@ _MODELS = (
           functions=shapes.LOG, check=_check("object.checks:log", name="log-at-least-once")),
     Model("bank", "transfers keep the total; no balance below 0", "workload", "either", ("total",),
           functions={"read": (ANY, BALANCES), "transfer": (ANY, ANY), "txn": (MICRO, MICRO)} | shapes.SHOP,
-          check=_check("transactions.bank:check"), signs=(Sign(signs.accounts),)),
+          check=_check("transactions.bank:check"), signs=(Sign(signs.accounts),), keyed=False),
     Model("shop", "orders took effect wholly or not at all, once, as soon as nothing is under way", "workload",
           "operations", functions={"read": (ANY, BALANCES)} | shapes.SHOP, check=_check("transactions.shop:check"),
           signs=(only("order", "supply", "read"),)),
@@ -140,7 +164,7 @@ _MODELS = (
           | dict.fromkeys(("update", "inspect"), (ANY, shapes.UPDATED)) | shapes.SHOP),
     Model("long-fork", "no two reads see two writes in opposite orders", "workload", "either", ("group_size",),
           functions={"read": (ANY, shapes.KEYED), "write": (ANY, ANY), "txn": (MICRO, MICRO)},
-          check=_check("transactions.longfork:check"), signs=(Sign(signs.named_transactions),)),
+          check=_check("transactions.longfork:check"), signs=(Sign(signs.named_transactions),), keyed=False),
     Model("list-append", "transactions that append to lists and read them; see --level", "isolation", "transactions",
           ("level", "closed"), signs=(steps("append"),)),
     Model("rw-register", "transactions that write registers and read them; see --level", "isolation", "transactions",

@@ -3,25 +3,39 @@
 from __future__ import annotations
 
 import sys
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+from pathlib import Path
+from typing import Any
 
 import click
 import msgspec
 
 from ..checkers.harm import Harms, lines
+from ..checkers.judging import shaped
+from ..checkers.table import model_named
 from ..checkers.verdict import Verdict
-from ..history.readers import Recorded
+from ..errors import EXIT_USAGE, EXIT_VIOLATION, UsageError, worst_exit
+from ..history.readers import Recorded, read
 from ..trial.promises import caveat
 from ..units import plural
-from .rechecking import Rechecked, StoredRun
+from . import store
+from .checking import Outcome, Request, check
+from .rechecking import Rechecked
 
 
-def note_what_is_missing(run: StoredRun) -> None:
-    """Say what a second look at this run cannot know."""
-    if run.family is None:
-        words = f"{run.trial.protocol} is not installed, so its promises and its harm are not known"
-        click.echo(f"note: {words}; the model is told by the content", err=True)
-    if run.observed is None:
-        click.echo("note: the folder holds no result, so invariants and liveness are not known", err=True)
+def draw(page: Path, outcome: Outcome, budget_s: float) -> None:
+    """Write the page of ``--html``."""
+    from ..report.checked import write_page
+
+    name, verdicts = drawn(outcome.found)
+    shown = outcome.recorded
+    if outcome.as_run and model_named(name).kind == "events":
+        shown = read(store.find_events(outcome.name))
+    seen = replace(shown, history=shaped(shown.history, name, shown.path))
+    write_page(page, seen, name, verdicts, outcome.options, budget_s, harm=outcome.harm, harm_reason=outcome.reason)
 
 
 def drawn(found: Rechecked) -> tuple[str, list[Verdict]]:
@@ -35,9 +49,10 @@ def drawn(found: Rechecked) -> tuple[str, list[Verdict]]:
     return name, [*own, *(msgspec.structs.replace(each, rows=()) for each in others)]
 
 
-def print_json(recorded: Recorded, found: Rechecked, harm: Harms, reason: str) -> None:
-    """Print the report of ``--json``."""
-    report = {
+def report(outcome: Outcome) -> dict[str, Any]:
+    """What ``--json`` says of one history."""
+    recorded, found = outcome.recorded, outcome.found
+    return {
         "operations": len(recorded.history),
         "model": next(iter(found.by_model), "none"),
         "models": list(found.by_model),
@@ -46,10 +61,64 @@ def print_json(recorded: Recorded, found: Rechecked, harm: Harms, reason: str) -
         "checks": found.verdicts,
         "recorded": found.recorded,
         "void_reason": found.unproven or None,
-        "harm": harm,
-        "harm_reason": reason,
+        "harm": outcome.harm,
+        "harm_reason": outcome.reason,
     }
-    sys.stdout.buffer.write(msgspec.json.format(msgspec.json.encode(report), indent=2) + b"\n")
+
+
+def print_json(reports: object) -> None:
+    """Print one report, or a list of them."""
+    sys.stdout.buffer.write(msgspec.json.format(msgspec.json.encode(reports), indent=2) + b"\n")
+
+
+def print_several(names: Sequence[str], request: Request, *, as_json: bool) -> int:
+    """Check each history, print a row or a report for it, and return the exit code of all.
+
+    A history that cannot be read does not stop the others. Only its report is kept of each, so memory does not add up.
+    """
+    reports, codes = [], set()
+    for name in names:
+        try:
+            outcome = check(name, request, partial(_note, name))
+        except UsageError as error:
+            reports.append({"history": name, "verdict": "error", "reason": str(error)})
+            codes.add(EXIT_USAGE)
+            continue
+        found = outcome.found
+        first = next((each for each in (*found.verdicts, *found.recorded) if each.verdict == found.word), None)
+        why = found.unproven if first is None else f"{first.name}: {first.reason}"
+        if found.word == "valid":
+            why = "" if (last := last_line(outcome)) == "VALID" else last
+        reports.append({"history": name, **report(outcome), "reason": why})
+        codes.add(outcome.exit_code(request.fail_on_harm))
+    if as_json:
+        print_json(reports)
+    else:
+        _print_table(reports)
+    return EXIT_USAGE if EXIT_USAGE in codes and EXIT_VIOLATION not in codes else worst_exit(codes)
+
+
+def _note(name: str, note: str) -> None:
+    click.echo(f"note: {name}: {note}", err=True)
+
+
+def _print_table(reports: Sequence[dict[str, Any]]) -> None:
+    rows = [("history", "operations", "model", "verdict")]
+    for each in reports:
+        count = f"{each['operations']:,}" if "operations" in each else "-"
+        rows.append((each["history"], count, " and ".join(each.get("models", ())) or "-", each["verdict"]))
+    name, count_, model = (max(len(row[column]) for row in rows) for column in range(3))
+    for row in rows:
+        click.echo(f"{row[0]:<{name}}  {row[1]:>{count_}}  {row[2]:<{model}}  {row[3]}")
+    click.echo()
+    for each in reports:
+        if each["reason"]:
+            named = each["reason"].startswith(each["history"].rstrip("/"))
+            click.echo(each["reason"] if named else f"{each['history']}: {each['reason']}")
+    counts = Counter(each["verdict"] for each in reports)
+    words = {"invalid": "invalid", "error": "not checked", "unknown": "unknown", "valid": "valid"}
+    told = ", ".join(f"{counts[word]} {said}" for word, said in words.items() if counts[word])
+    click.echo(f"{next(word for word in words if counts[word]).upper()}: {told}")
 
 
 def print_all(recorded: Recorded, found: Rechecked, harm: Harms, *, guessed: bool) -> None:
@@ -71,8 +140,9 @@ def print_all(recorded: Recorded, found: Rechecked, harm: Harms, *, guessed: boo
             click.echo(f"  {line}")
 
 
-def last_line(found: Rechecked, harm: Harms, reason: str, *, of_run: bool) -> str:
-    """The verdict of the whole; ``of_run``: by the promises of a run, not by one model."""
+def last_line(outcome: Outcome) -> str:
+    """The verdict of the whole."""
+    found, harm, reason, of_run = outcome.found, outcome.harm, outcome.reason, outcome.as_run
     if found.word == "unknown" and found.unproven:
         return f"UNKNOWN: {found.unproven}"
     if found.word != "valid":

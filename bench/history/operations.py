@@ -38,6 +38,9 @@ class Operation(msgspec.Struct, frozen=True, gc=False, kw_only=True):
             source has no clock, the positions of its lines.
         outcome: ok, fail (definitely did not happen), info (may happen at any time after its call, or never).
         line: of its invocation in the source, from 1; 0 where there is none.
+        client: the number of its process in the source, where it was given another after an ``info`` or because the
+            client had several operations open; else None.
+        extra: (name, value) of the fields of the source that have no place above, such as ``final?``.
     """
 
     process: int
@@ -49,3 +52,5 @@ class Operation(msgspec.Struct, frozen=True, gc=False, kw_only=True):
     completed: int = NEVER
     outcome: int = OK
     line: int = 0
+    client: int | None = None
+    extra: tuple[tuple[str, Any], ...] = ()

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Hashable, Sequence
 from time import perf_counter
 from typing import Any
 
@@ -14,8 +14,9 @@ from ...history.history import OK
 from ...history.operations import Operation
 from ...history.readers.columns import columns_of
 from ..register import zones
-from ..verdict import Verdict
+from ..verdict import Verdict, merge
 from . import jepsen, models, offsets, sequential
+from .cells import where
 
 _MANY = 1000
 """Operations on registers from which on it pays to turn them into columns first."""
@@ -24,6 +25,32 @@ _MANY = 1000
 def plain(operations: Sequence[Operation], budget_s: float, *, model: str) -> Verdict:
     """Linearizability by a model without options; ``model`` is the name of its function in :mod:`.sequential`."""
     return models.check(operations, getattr(sequential, model)(), budget_s)
+
+
+def per_key(
+    operations: Sequence[Operation], budget_s: float, *, check: Callable[..., Verdict], **options: Any
+) -> Verdict:
+    """A check of one object, applied to each key: the worst verdict, with the metrics of all keys together."""
+    keys: dict[Hashable, list[int]] = {}
+    for row, each in enumerate(operations):
+        keys.setdefault(each.key, []).append(row)
+    if len(keys) < 2 or None in keys:  # an operation without a key is about all of them
+        return check(operations, budget_s, **options)
+    began = perf_counter()
+    verdicts = {
+        key: check([operations[row] for row in rows], max(0.0, budget_s - (perf_counter() - began)), **options)
+        for key, rows in keys.items()
+    }
+    word = merge(each.verdict for each in verdicts.values())
+    key, worst = next(each for each in verdicts.items() if each[1].verdict == word)
+    figures = {
+        name: (max if name.endswith("_ms") else sum)([each.figures.get(name, 0.0) for each in verdicts.values()])
+        for name in worst.figures
+    }
+    return msgspec.structs.replace(
+        worst, reason=f"on each of {len(keys):,} keys" if word == "valid" else f"{where(key)}: {worst.reason}",
+        rows=tuple(keys[key][row] for row in worst.rows), took_s=perf_counter() - began, figures=figures,
+    )  # fmt: skip
 
 
 def registers(
@@ -92,11 +119,6 @@ def start_of_counter(initial: Any) -> int:
     if initial is not None and type(initial) is not int:
         raise UsageError(f"--initial {initial} is not where a counter can begin: a whole number")
     return initial or 0
-
-
-def mutex(operations: Sequence[Operation], budget_s: float, *, lease: float | None) -> Verdict:
-    """Mutual exclusion."""
-    return models.check(operations, sequential.mutex(lease), budget_s)
 
 
 def log(operations: Sequence[Operation], budget_s: float, *, name: str) -> Verdict:

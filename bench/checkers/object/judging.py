@@ -101,7 +101,8 @@ class _Judge:
             case "stack":
                 return stacks.decide(self.operations, rows, self.describe, self.deadline)
             case "mutex":
-                return locks.decide(self.operations, rows, self.describe, owner, self.model.lease_ns)
+                lease_ns, reentrant = self.model.lease_ns, self.model.reentrant
+                return locks.decide(self.operations, rows, self.describe, owner, lease_ns, reentrant=reentrant)
             case "set":
                 return self._set(rows)
         return None

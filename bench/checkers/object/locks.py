@@ -15,6 +15,9 @@ are beyond this.
 **Leases.** Where a lock expires, the hold surely lasts only to min(release called, acquire called + lease): the lease
 may have begun to run that early. Then this is a necessary condition (each owner could choose when its lease began, and
 they cannot all have chosen the worst), and nothing is demanded of the order in which one owner acts.
+
+**Reentrant locks.** A hold lasts from the outermost acquire to its release. An inner acquire is not taken to renew a
+lease; once the lease may have run out, an acquire begins a new hold.
 """
 
 from __future__ import annotations
@@ -37,6 +40,8 @@ def decide(
     describe: Callable[[int], str],
     owner: Callable[[Operation], Hashable],
     lease_ns: int | None = None,
+    *,
+    reentrant: bool = False,
 ) -> Decision | None:
     """Whether the operations in these rows are those of one lock, free in the beginning; None if this cannot tell.
 
@@ -46,6 +51,7 @@ def decide(
         describe: row -> the operation in words.
         owner: who acquires or releases.
         lease_ns: how long a hold lasts at most; None: until it is released.
+        reentrant: the owner may acquire it while it holds it.
     """
     by_owner: dict[Hashable, list[int]] = {}
     for row in sorted(rows, key=lambda row: (operations[row].invoked, operations[row].completed)):
@@ -58,7 +64,7 @@ def decide(
                 return None
             touching |= operations[before].completed == operations[after].invoked
     for own in by_owner.values():
-        wrong = _turns(operations, own, describe, lease_ns, holds)
+        wrong = _turns(operations, own, describe, lease_ns, holds, reentrant)
         if wrong is not None:
             return None if touching else wrong
     holds.sort(key=itemgetter(0, 1))
@@ -84,9 +90,10 @@ def _turns(
     describe: Callable[[int], str],
     lease_ns: int | None,
     holds: list[Hold],
+    reentrant: bool,
 ) -> Decision | None:
     """The minimal holds of one owner go into ``holds``; what is returned is wrong with the turns it takes."""
-    held = -1
+    held, inner = -1, 0
     before: tuple[int, ...] = ()  # the last turn
 
     def note(release: int) -> None:
@@ -103,20 +110,22 @@ def _turns(
             if operation.outcome == INFO:
                 continue
             if held >= 0:
+                if reentrant and (lease_ns is None or operation.completed < operations[held].invoked + lease_ns):
+                    inner += 1
+                    continue
                 if lease_ns is None:
                     return Decision(
                         "invalid", f"{describe(row)} was granted what {describe(held)} held already", (held, row)
                     )
                 note(-1)
-            held = row
-        else:
-            if held >= 0:
-                note(row)
-                held, before = -1, (held, row)
-            elif lease_ns is None and operation.outcome != INFO:
-                return Decision(
-                    "invalid", f"{describe(row)} released a lock that its owner did not hold", (*before, row)
-                )
+            held, inner = row, 0
+        elif inner:
+            inner -= 1
+        elif held >= 0:
+            note(row)
+            held, before = -1, (held, row)
+        elif lease_ns is None and operation.outcome != INFO:
+            return Decision("invalid", f"{describe(row)} released a lock that its owner did not hold", (*before, row))
     if held >= 0:
         note(-1)
     return None

@@ -75,6 +75,7 @@ class Model:
         start: the initial value, where the shortcut must know it.
         nil_read_is_unknown: for registers: a read of None says nothing.
         lease_ns: for locks: how long a hold lasts at most; None: until it is released.
+        reentrant: for locks: the owner may acquire one that it holds.
     """
 
     name: str
@@ -90,6 +91,7 @@ class Model:
     start: Any = None
     nil_read_is_unknown: bool = False
     lease_ns: int | None = None
+    reentrant: bool = False
 
 
 # --- what each operation does ---------------------------------------------------------------------------------------
@@ -430,16 +432,29 @@ def _mutex_step(state: tuple[Hashable, ...], operation: Operation) -> tuple[Hash
     return () if state == (owner(operation),) else None
 
 
-def mutex(lease_s: float | None = None) -> Model:
-    """A lock that one owner holds, and only the owner can release, or that expires ``lease_s`` after it was granted."""
+def _reentrant_step(state: tuple[Hashable, ...], operation: Operation) -> tuple[Hashable, ...] | None:
+    """The state names the owner once for each hold."""
+    if state and state[0] != owner(operation):
+        return None
+    if operation.function == "acquire":
+        return (*state, owner(operation))
+    return state[1:] if state else None
+
+
+def mutex(lease_s: float | None = None, *, reentrant: bool = False) -> Model:
+    """A lock that one owner holds, and only the owner can release, or that expires ``lease_s`` after it was granted.
+
+    The owner of a ``reentrant`` one may acquire it again, and holds it until it has released it as often.
+    """
     return Model(
         name="mutex",
         initial=(),
-        step=_mutex_step,
+        step=_reentrant_step if reentrant else _mutex_step,
         functions=frozenset({"acquire", "release"}),
         kind=lambda operation: (operation.function, owner(operation)),
         shortcut="mutex",
         lease_ns=None if lease_s is None else round(lease_s * 1e9),
+        reentrant=reentrant,
     )
 
 

@@ -31,6 +31,7 @@ FORMATS: Final[dict[str, str]] = {
     "porcupine-kv": 'Porcupine\'s key-value histories: {:process 0, :type :ok, :f :get, :key "0", :value "x"}',
     "awdit": "AWDIT's transactions: 'r|w KEY VALUE', ----- between transactions, ===== between sessions",
     "operations": "one record an operation, as CSV or JSON: client, op, key, value, start_ms, end_ms, status",
+    "etcd-report": "a report of etcd's robustness tests: its folder with client-N/operations.json, or these joined",
     "node-events": 'what nodes emitted: {"at": 5, "node": "n1", "name": "Delivered", "fields": {...}} a line',
     "polysi": "PolySI's transactions: 'r|w(KEY,VALUE,SESSION,TRANSACTION)', or DBCop's history.bincode",
 }
@@ -46,7 +47,6 @@ _BEYOND_STORE: Final = re.compile(
 )
 """What Jepsen's histories of a store have, and Porcupine's have not."""
 _SUFFIXES: Final = {".jsonl": "jsonl", ".json": "jsonl", ".edn": "edn", ".log": "jepsen-log", ".bincode": "polysi"}
-_PACKED: Final = (".gz", ".bz2", ".xz", ".zst", ".lz4", ".zip")
 
 
 @dataclass(frozen=True)
@@ -62,6 +62,8 @@ class Recorded:
         names_clients: whether it says who did what; if not, it has no sessions.
         may_be_keys: columns that were left out, and may say which object something was done to; then what looks stale
             may be right.
+        test: the name of the Jepsen test in whose folder it lies, which in Maelstrom is the workload; else empty.
+        level: the consistency model that this test was asked to check; else empty.
     """
 
     history: Read | Events
@@ -71,6 +73,8 @@ class Recorded:
     notes: tuple[str, ...] = ()
     names_clients: bool = True
     may_be_keys: tuple[str, ...] = ()
+    test: str = ""
+    level: str = ""
 
     def transactions(self) -> Recorded:
         """The same with its operations as transactions.
@@ -95,7 +99,7 @@ def read(
     """Read a history.
 
     Args:
-        path: a file; it may be compressed.
+        path: a file, which may be compressed; or the folder of a Jepsen or Maelstrom run, or of an etcd report.
         format: one of :data:`FORMATS`; None: guessed from the content.
         encoding: of its text; None: UTF-8, or what its first bytes say.
         time_unit: of its times: ns, us, ms or s; None: ns, or as the names of its columns say.
@@ -107,12 +111,24 @@ def read(
     if format is not None and format not in FORMATS:
         raise unknown_name("format", format, FORMATS)
     from ..storage import read_history
+    from . import folders
 
-    source = Source(found, encoding, time_unit)
+    notes: list[str] = []
     try:
-        if not found.is_file():
+        if format in (None, "etcd-report") and (report := folders.report_of(found)):
+            notes.append(f"{found} is one client of several, and the whole report is read")
+            found = report
+        elif found.is_dir() and (inside := folders.locate(found)):
+            notes += [] if inside == found else [f"read from {inside}"]
+            found = inside
+        source = Source(found, encoding, time_unit)
+        if found.is_dir() and folders.clients(found):
+            if format not in (None, "etcd-report", "operations"):
+                raise UsageError(f"{found} is a report of etcd's robustness tests, and not in the format {format}")
+            format = "etcd-report"
+        elif not found.is_file():
             read_history(found)  # which says what is missing
-        if not found.stat().st_size:
+        elif not found.stat().st_size:
             raise UsageError(f"{found}, line 1: the file is empty")
         chosen = format or _guess(source)
         if chosen == "parquet":
@@ -137,7 +153,13 @@ def read(
         history, clock = history
     if time_unit is not None and not clock:
         raise UsageError(f"{found} has no times: --time-unit says nothing to it")
-    return Recorded(history, chosen, found, clock, tuple(source.notes), source.names_clients, source.may_be_keys)
+    run = folders.run_of(found)
+    notes += source.notes
+    if run.verdict:
+        notes.append(f"the test's own verdict in results.edn, of all its checkers together, is {run.verdict}")
+    return Recorded(
+        history, chosen, found, clock, tuple(notes), source.names_clients, source.may_be_keys, run.test, run.level
+    )
 
 
 def guess(path: Path) -> str:
@@ -150,7 +172,7 @@ def guess(path: Path) -> str:
 
 
 def _guess(source: Source) -> str:
-    from . import jepsen_log, node_events, operations, polysi, table
+    from . import folders, jepsen_log, node_events, operations, polysi, table
     from .objects import first_object
 
     path = source.path
@@ -179,7 +201,7 @@ def _guess(source: Source) -> str:
         return "operations"
     if jepsen_log.is_log(text):
         return "jepsen-log"
-    suffix = next((each for each in reversed(path.suffixes) if each not in _PACKED), "")
+    suffix = next((each for each in reversed(path.suffixes) if each not in folders.PACKED), "")
     if suffix in _SUFFIXES:
         return _SUFFIXES[suffix]
     if lacking := table.lacking(text):

@@ -16,7 +16,7 @@ import msgspec
 
 from ..operations import Operation
 from .events import OUTCOME, shown
-from .names import object_in
+from .names import object_in, unplaced
 from .recording import Line, Recording
 from .text import Source
 
@@ -218,6 +218,9 @@ def read(source: Source) -> tuple[list[Operation], bool]:
         return _read(source, by_line=False)
 
 
+_USUAL: Final = frozenset(f":{name}" for name in Line.__struct_fields__)
+
+
 class _SharedLine(Exception):
     """Lines do not tell the operations apart."""
 
@@ -236,10 +239,16 @@ def _read(source: Source, *, by_line: bool) -> tuple[list[Operation], bool]:
             before = number
             if not isinstance(found, dict):
                 source.refuse(number, f"this is not a map: {shown(found)!r}")
-            recording.note(number, Line(**_fields(source, number, found)))
+            line = Line(**_fields(source, number, found))
+            recording.note(number, line, None if _USUAL.issuperset(found) else _extra(found))
     except Malformed as error:
         source.refuse(text.count("\n", 0, error.place) + 1, f"this is not EDN: {error}")
     return recording.finish()
+
+
+def _extra(found: dict[Any, Any]) -> dict[str, Any]:
+    record = {str(name).removeprefix(":"): value for name, value in found.items()}
+    return {name: plain(value) for name, value in unplaced(record, Line.__struct_fields__).items()}
 
 
 def _fields(source: Source, number: int, found: dict[Any, Any]) -> dict[str, Any]:
@@ -257,7 +266,7 @@ def _fields(source: Source, number: int, found: dict[Any, Any]) -> dict[str, Any
     try:
         if ":value" in found:
             fields["value"] = plain(readable(found[":value"]))
-        fields["key"] = plain(readable(object_in({name[1:]: value for name, value in found.items()})))
+        fields["key"] = plain(readable(object_in({str(name)[1:]: value for name, value in found.items()})))
     except Malformed as error:
         source.refuse(number, f"the value cannot be read: {error}")
     return fields

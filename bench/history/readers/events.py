@@ -38,6 +38,16 @@ def shown(value: object, limit: int = 40) -> str:
     return words if len(words) <= limit else f"{words[: limit - 3]}..."
 
 
+def _differ(one: Any, two: Any) -> bool:
+    """Whether values that Python calls equal are a truth value and a number: lock 0 may be answered false."""
+    return (type(one) is bool) != (type(two) is bool)
+
+
+def _is_of_log(value: Any) -> bool:
+    """Whether it is a list of sends and polls. Their offsets count even if the transaction did not end ok."""
+    return type(value) is tuple and bool(value) and type(value[0]) is tuple and value[0][:1] in (("send",), ("poll",))
+
+
 class Paired:
     """Builds operations from invocations and answers in the order in which they are told.
 
@@ -56,6 +66,8 @@ class Paired:
         self._last: dict[int, tuple[int, int]] = {}
         self._times: list[int] = []
         self._events = 0
+        self._extra: dict[int, dict[str, Any]] = {}
+        """Line of an invocation -> further fields of its operation."""
 
     def _event(self, line: int, process: int, time: int | None) -> int:
         if time is not None:
@@ -93,6 +105,11 @@ class Paired:
         self._open[process] = row
         self._rows.append(row)
 
+    def describe(self, process: int, extra: dict[str, Any]) -> None:
+        """Add further fields to the operation that a process has open, if it has one."""
+        if process in self._open:
+            self._extra.setdefault(self._open[process][9], {}).update(extra)
+
     def end(
         self, line: int, process: int, kind: str, function: str | None, result: Any, time: int | None = None
     ) -> None:
@@ -119,8 +136,10 @@ class Paired:
             refuse(self.path, line, words)
         outcome = OUTCOME[kind]
         row[7], row[8] = self._event(line, process, time), outcome
+        if outcome != OK and result != row[4] and _is_of_log(result):
+            self._extra.setdefault(row[9], {})["unconfirmed"] = result
         if outcome == OK:
-            if function in OBSERVING or (result is not None and result != row[4]):
+            if function in OBSERVING or (result is not None and (result != row[4] or _differ(result, row[4]))):
                 row[5] = result
         elif outcome == FAIL:
             # What a failed compare-and-set saw, if it says so: it is not the pair it was given, nor why it failed.
@@ -166,6 +185,8 @@ class Paired:
                 completed=NEVER if outcome == INFO else instants[end],
                 outcome=outcome,
                 line=line,
+                client=process if life and process >= 0 else None,
+                extra=tuple(self._extra[line].items()) if line in self._extra else (),
             )
             for process, life, function, key, argument, result, begin, end, outcome, line in self._rows
         ]

@@ -19,10 +19,12 @@ Fields = dict[str, Any]
 def fields_of(source: Source, line: int, record: Mapping[str, Any], roles: Roles) -> Fields:
     """What the record holds; ``others`` are the columns without a role, ``exact`` the times whose unit is known.
 
+    ``numeric`` is a status of 0 or 1 with the name of its column, and ``roles`` is the argument.
+
     Raises:
-        UsageError: a time is none, or a status may mean either.
+        UsageError: a time is none.
     """
-    found: Fields = {}
+    found: Fields = {"roles": roles}
     for name, value in record.items():
         role, unit = roles[name]
         if names.plain(name) == "timeout" and not isinstance(value, bool):
@@ -31,8 +33,7 @@ def fields_of(source: Source, line: int, record: Mapping[str, Any], roles: Roles
             found[role] = (*found.get(role, ()), value)
             continue
         if role == "status" and str(value) in ("0", "1") and names.plain(name) in ("status", "outcome"):
-            words = f"its {name} is {value}: is 0 success, as of programs, or false?"
-            source.refuse(line, f"{words} Write ok, fail or info, or call the column success")
+            found["numeric"] = name, value
         if role in ("status", "error") and _says_more(role, found.get(role), value):
             found[role] = value
             continue

@@ -7,12 +7,14 @@ message of several lines are passed over.
 
 The order of the lines counts, as threads may take the time in one order and be written in another. But where the dates
 run backwards and no process is on both sides, logs of several clients were joined, and their dates order them.
+Either way, the times on the lines are the times of the events.
 """
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from datetime import date
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -31,6 +33,8 @@ _CUT = re.compile(rf"(?:{_LOGGER})?\d{{1,18}}\s+:?\w*|(?:.*\s)?(?:TRACE|DEBUG|IN
 """The begin of such a line, or of one of the log, and nothing more."""
 _LOGGED = re.compile(r"(?:.*\s)?(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)\s", re.DOTALL)
 _COLOUR = re.compile(r"\x1b\[[\d;]*[A-Za-z]")
+_TIME = re.compile(r"(?<![\d:])(?:(\d{4})[-/](\d\d)[-/](\d\d)[ T])?(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?")
+_DAY = 86_400 * 10**9
 _DATE = re.compile(r"\d{4}-\d\d-\d\d[ T]\d\d:\d\d:\d\d[.,]\d+")
 
 
@@ -50,7 +54,7 @@ def is_log(head: str) -> bool:
 
 
 def read(source: Source) -> tuple[list[Operation], bool]:
-    """The operations; they have times only where these order them.
+    """The operations; they have times if all their lines have.
 
     Raises:
         UsageError: none of its lines is an event, or one cannot follow those before it.
@@ -78,8 +82,13 @@ def read(source: Source) -> tuple[list[Operation], bool]:
         source.refuse(max(number, 1), words)
     times = _times_if_joined(source, found)
     log = _Log(source, by_time=bool(times))
-    for event in sorted(found, key=lambda each: times[each.number]) if times else found:
-        log.note(event, times.get(event.number))
+    if times:
+        found.sort(key=lambda each: times[each.number])
+    else:
+        times = _times(source, found)
+    first = min(times.values(), default=0)
+    for event in found:
+        log.note(event, times[event.number] - first if times else None)
     return log.finish()
 
 
@@ -94,6 +103,38 @@ def _times_if_joined(source: Source, events: list[_Event]) -> dict[int, int]:
             return {each.number: nanoseconds(source, each.number, _date(each)) for each in events}
         reach = max(reach, last[event.process])
     return {}
+
+
+def _times(source: Source, events: list[_Event]) -> dict[int, int]:
+    """Line -> its time in ns; empty unless every line has one, and the clock was never set back."""
+    times: dict[int, int] = {}
+    last: dict[int, int] = {}
+    before = days = 0
+    for event in events:
+        told = _TIME.findall(event.before)
+        if not told:
+            if any(_TIME.search(each.before) for each in events):
+                source.notes.append(f"line {event.number} has no time, so only the order of the lines is used")
+            return {}
+        year, month, day, hours, minutes, seconds, fraction = told[-1]
+        time = ((int(hours) * 60 + int(minutes)) * 60 + int(seconds)) * 10**9 + int(fraction[:9].ljust(9, "0"))
+        if year:
+            time += _midnight(source, event.number, f"{year}-{month}-{day}")
+        else:
+            days += time < before - _DAY // 2  # past midnight
+            before, time = time, time + days * _DAY
+        if time < last.get(event.process, 0):
+            source.notes.append(f"the clock goes back in line {event.number}, so only the order of the lines is used")
+            return {}
+        times[event.number] = last[event.process] = time
+    return times
+
+
+def _midnight(source: Source, number: int, day: str) -> int:
+    try:
+        return date.fromisoformat(day).toordinal() * _DAY
+    except ValueError:
+        source.refuse(number, f"{day} is no date")
 
 
 def _date(event: _Event) -> str:
@@ -126,7 +167,7 @@ class _Log:
         if not unknown:
             value = edn.plain(value)
         if kind == "invoke":
-            if function == "cas" and not (isinstance(value, tuple) and len(value) == 2):
+            if function == "cas" and not (isinstance(value, tuple) and len(value) in (2, 3)):
                 source.refuse(number, f"a compare-and-set needs [expected new], not {shown(told)}")
             if function == "write" and (value is None or unknown):
                 source.refuse(number, f"a write needs a value, not {shown(told)}")
@@ -161,9 +202,10 @@ class _Log:
         that did not happen.
         """
         operations, clock = self.paired.finish()
+        operations = finished(self.source, operations)
         if self._refused:
             operations = [
-                replace(each, function="write", argument=each.argument[1]) if each.line in self._refused else each
+                replace(each, function="write", argument=each.argument[-1]) if each.line in self._refused else each
                 for each in operations
             ]
-        return finished(self.source, operations), clock
+        return operations, clock

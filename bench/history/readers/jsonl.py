@@ -7,7 +7,6 @@ info; ``time`` (ns), ``index`` and ``key`` may be missing, ``f`` too where value
 
 from __future__ import annotations
 
-import re
 from typing import Any
 
 import msgspec
@@ -18,6 +17,10 @@ from . import names
 from .objects import objects, why
 from .recording import Line, Recording
 from .text import Source
+
+
+class _Usual(Line, forbid_unknown_fields=True):
+    """A line without further fields, which is decoded only once."""
 
 
 def frozen(value: Any) -> Any:
@@ -38,25 +41,23 @@ def read(source: Source) -> tuple[list[Operation], bool]:
     """
     recording = Recording(source)
     decode = msgspec.json.Decoder(Line).decode
-    named = _names_object(source)
+    usual = msgspec.json.Decoder(_Usual).decode
     for number, text in objects(source):
         try:
-            line = decode(text)
+            extra = None
+            try:
+                line: Line = usual(text)
+            except msgspec.ValidationError:
+                line, record = decode(text), msgspec.json.decode(text)
+                line.key = names.object_in(record)
+                extra = {name: frozen(each) for name, each in names.unplaced(record, Line.__struct_fields__).items()}
             if not isinstance(line.value, UnsetType):
                 line.value = frozen(line.value)
-            if named:
-                line.key = names.object_in(msgspec.json.decode(text))
             if line.key is not None:
                 line.key = frozen(line.key)
         except RecursionError:
             source.refuse(number, "it is nested too deeply")
         except msgspec.DecodeError as error:
             source.refuse(number, why(error, text))
-        recording.note(number, line)
+        recording.note(number, line, extra)
     return recording.finish()
-
-
-def _names_object(source: Source) -> bool:
-    """Whether fields other than ``key`` may say which object it was done to."""
-    found = set(re.findall(r'"([^"\\]{1,40})"\s*:', source.head(1 << 16))) - {"key"}
-    return any(names.role(name)[0] in ("key", "space") for name in found)

@@ -1,4 +1,7 @@
-"""Operations on many objects at once, as Jepsen's ``independent`` writes them: every value is ``[key value]``."""
+"""Operations on many objects at once, as Jepsen's ``independent`` writes them: every value is ``[key value]``.
+
+A compare-and-set is then ``[key [expected new]]``, or ``[key expected new]``.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +13,8 @@ from ..history import OK
 from ..operations import MISSING, Operation
 from .micro import are_micro_operations
 
+_ONLY_KEY = ("read", "get", "delete")
+
 
 def lifted(operations: list[Operation]) -> list[Operation]:
     """The same with their keys apart, if all their values are such pairs; whatever the model is.
@@ -18,6 +23,8 @@ def lifted(operations: list[Operation]) -> list[Operation]:
     Only an operation that asks, ``[key nil]``, and is answered ``[key value]``, tells them apart; and of
     micro-operations, that the second of a pair is a list of them.
     """
+    if _swaps_name_keys(operations):
+        return [_lift_beside_swaps(operation) for operation in operations]
     asks = False
     for operation in operations:
         argument = operation.argument
@@ -37,6 +44,32 @@ def lifted(operations: list[Operation]) -> list[Operation]:
     if not asks:
         return operations
     return [_lift(operation) for operation in operations]
+
+
+def _swaps_name_keys(operations: list[Operation]) -> bool:
+    """Whether compare-and-sets are ``[key expected new]``, and the other operations name their keys too."""
+    swaps = [each.argument for each in operations if each.function == "cas"]
+    if not swaps or not all(type(each) is tuple and len(each) == 3 for each in swaps):
+        return False
+    return all(
+        each.key is None and (each.function in (*_ONLY_KEY, "cas") or _is_pair(each.argument)) for each in operations
+    )
+
+
+def _is_pair(value: Any) -> bool:
+    return type(value) is tuple and len(value) == 2
+
+
+def _lift_beside_swaps(operation: Operation) -> Operation:
+    """A read may be called with ``[key nil]``, ``[key]``, ``key``, or nil if it is answered ``[key value]``."""
+    argument, result = operation.argument, operation.result
+    if operation.function == "cas":
+        told = MISSING if type(result) is tuple else result
+        return msgspec.structs.replace(operation, key=argument[0], argument=argument[1:], result=told)
+    if not _is_pair(argument):
+        named = argument if argument is not None else result if _is_pair(result) else None
+        argument = (named[0] if type(named) is tuple and named else named, None)
+    return _lift(msgspec.structs.replace(operation, argument=argument))
 
 
 def _told_version(inner: Any, result: Any) -> bool:

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 import errno
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping
 from functools import lru_cache
 from typing import Any, Final, Literal
 
+from ..operations import Operation
 from .text import UNITS
 
 _ROLES: Final[dict[str, str]] = {
@@ -52,9 +53,19 @@ FUNCTIONS: Final[dict[str, str]] = {
     "w": "write", "store": "write", "set": "write", "insert": "write", "update": "write", "upsert": "write",
     "save": "write", "del": "delete", "compareandset": "cas", "compareandswap": "cas", "compareexchange": "cas",
     "inc": "add", "incr": "add", "increment": "add", "fetchadd": "fetch-add", "fetchandadd": "fetch-add",
-    "incrby": "add", "lock": "acquire", "unlock": "release", "offer": "enqueue", "poll": "dequeue",
+    "incrby": "add", "offer": "enqueue", "poll": "dequeue",
 }  # fmt: skip
 """What people call functions that the models know by another name."""
+_LOCKS: Final = re.compile(
+    r"(?:pg)?(?:try)?(?:advisory)?(?:(lock|acquire|acquirelock|getlock|obtain|obtainlock|lockacquire|locktry)"
+    r"|unlock|release|releaselock|lockrelease)"
+)
+MARKS: Final = frozenset({"final", "token", "offset", "partition", "seektobeginning", "rebalancelog"})
+"""Extra fields that some model reads; its row in the checkers' table says which."""
+OWN: Final = frozenset({"unconfirmed", "file"})
+"""Extra fields that the readers add."""
+EXPLAINING: Final = frozenset({"error", "exception"})
+"""Fields of Jepsen's events that say why an operation did not end ok."""
 
 
 def _words(text: str) -> frozenset[str]:
@@ -90,6 +101,7 @@ EVENTS: Final[dict[str, Literal["invoke", "ok", "fail", "info"]]] = {
 }  # fmt: skip
 
 
+@lru_cache(4096)
 def plain(name: str) -> str:
     """Small letters and digits only."""
     return re.sub(r"[\W_]+", "", name.lower())
@@ -131,7 +143,37 @@ def roles(columns: Iterable[str]) -> dict[str, tuple[str | None, int | None]]:
     return found
 
 
+def extra(operation: Operation, name: str) -> Any:
+    """The extra field whose :func:`plain` name is this; None if there is none."""
+    return next((value for told, value in operation.extra if plain(told) == name), None)
+
+
+def is_marked(operation: Operation, name: str) -> bool:
+    """Whether that extra field is true."""
+    return bool(operation.extra) and str(extra(operation, name)).lower() in ("true", "t", "yes", "y", "1", "1.0", name)
+
+
+def unplaced(record: Mapping[str, Any], placed: Collection[str]) -> dict[str, Any]:
+    """The fields of an event that hold something, and are neither ``placed`` nor taken by :func:`object_in`."""
+    told = {name: value for name, value in record.items() if value is not None}
+    key = "key" if "key" in record else next((name for name in told if role(name)[0] == "key"), None)
+    return {
+        name: value
+        for name, value in told.items()
+        if name not in placed and name not in EXPLAINING and name != key and role(name)[0] != "space"
+    }
+
+
+@lru_cache(4096)
+def lock_function(name: str) -> str | None:
+    """``acquire`` or ``release``, if that is what a function such as ``tryLock`` or ``pg_advisory_unlock`` does."""
+    found = _LOCKS.fullmatch(plain(name))
+    return None if found is None else "acquire" if found[1] else "release"
+
+
 def function(name: str) -> str:
     """The function as the models name it."""
     short = plain(name)
+    if lock := lock_function(name):
+        return lock
     return FUNCTIONS.get(short, short if short in ("read", "write", "cas") else name.strip().lower())

@@ -15,21 +15,21 @@ import msgspec
 
 from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
-from . import etcd, names, table
+from . import answers, etcd, names, table
 from .events import shown
 from .fields import Fields, Roles, fields_of
 from .jsonl import frozen
 from .objects import objects
 from .recording import Line, Recording, finished, note_short, numbered
 from .text import Source
+from .unread import ASKS, check_unread, set_aside
 
-_ASKS: Final = frozenset({"read", "get", "dequeue", "pop", "drain", "generate"})
-"""Functions that are given nothing: a value beside them is what they saw."""
-_ANSWERED: Final = frozenset({"contains", "fetch-add", "cas", "acquire", "release"})
+_ANSWERED: Final = frozenset({"contains", "fetch-add", "cas", "acquire", "release", etcd.FUNCTION})
 """Functions that are given something, and answer with something else."""
 _COUNTED: Final = frozenset({"incr", "incrby"})
 """Additions that are answered with the sum, as by Redis and memcached."""
 _FROM_START: Final = "its one time is taken as the start of each operation, which lasts as long as it says"
+_BY_KEY: Final = "etcd's requests are judged key by key; --format etcd-report also checks revisions and transactions"
 _PORCUPINE: Final = ("get", "put", "append")
 _BY_NUMBER: Final = "functions are taken as Porcupine's key-value model numbers them: 0 get, 1 put, 2 append"
 
@@ -47,7 +47,28 @@ def read(source: Source) -> tuple[list[Operation], bool]:
         if not _is_call({role for role, _ in roles.values()}):
             return _events(source, roles, rows)
         return _finish(source, [(line, fields_of(source, line, row, roles)) for line, row in rows])
-    records: list[tuple[int, dict[str, Any]]] = []
+    records = _objects(source)
+    if records and _is_event(records[0][1]):
+        roles = names.roles(dict.fromkeys(name for _, record in records for name in record))
+        return _events(source, roles, ((line, frozen_values(record)) for line, record in records))
+    return _finish(source, _flattened(source, records))
+
+
+def json_records(source: Source) -> list[tuple[int, Fields]]:
+    """(line, fields) of each call in a file of JSON.
+
+    Raises:
+        UsageError: it holds something else.
+    """
+    return _flattened(source, _objects(source))
+
+
+def _flattened(source: Source, records: list[tuple[int, dict[str, Any]]]) -> list[tuple[int, Fields]]:
+    return [(line, found) for line, record in records if (found := _flat(source, line, record)) is not None]
+
+
+def _objects(source: Source) -> list[tuple[int, dict[str, Any]]]:
+    records = []
     for line, text in objects(source):
         try:
             record = msgspec.json.decode(text)
@@ -56,11 +77,7 @@ def read(source: Source) -> tuple[list[Operation], bool]:
         if not isinstance(record, dict):
             source.refuse(line, f"this is not an object: {shown(record)}")
         records.append((line, record))
-    if records and _is_event(records[0][1]):
-        roles = names.roles(dict.fromkeys(name for _, record in records for name in record))
-        return _events(source, roles, ((line, frozen_values(record)) for line, record in records))
-    flat = ((line, _flat(source, line, record)) for line, record in records)
-    return _finish(source, etcd.by_key(source, [(line, found) for line, found in flat if found is not None]))
+    return records
 
 
 def is_first(record: Mapping[str, Any]) -> bool:
@@ -94,7 +111,7 @@ def _flat(source: Source, line: int, record: dict[str, Any]) -> Fields | None:
     if isinstance(asked, dict):
         if etcd.is_request(asked):
             inner = etcd.fields(source, line, asked, told if isinstance(told, dict) else {})
-            return None if inner is None else found | inner
+            return None if inner is None else found | inner | {"others": {}}  # Metadata repeats the output
         del found["value"]
         inner = fields_of(source, line, frozen_values(asked), names.roles(asked))
         _name_function(source, inner)
@@ -111,7 +128,7 @@ def _flat(source: Source, line: int, record: dict[str, Any]) -> Fields | None:
 def _name_function(source: Source, asked: Fields) -> None:
     """Name the function of an input like Porcupine's ``kvInput``, if its value fits: others count in other ways."""
     number, value = asked.get("function"), asked.get("value")
-    if asked.keys() != {"function", "key", "value"} or type(number) is not int or not isinstance(value, str):
+    if asked.keys() != {"function", "key", "value", "roles"} or type(number) is not int or not isinstance(value, str):
         return
     if number in ((1, 2) if value else (0,)):
         asked["function"] = _PORCUPINE[number]
@@ -127,7 +144,26 @@ def frozen_values(record: Mapping[str, Any]) -> dict[str, Any]:
 def _finish(source: Source, records: list[tuple[int, Fields]]) -> tuple[list[Operation], bool]:
     if not records:
         source.refuse(1, "it holds no operation")
+    operations = calls(source, records)
+    if any(each.function == etcd.FUNCTION for each in operations):
+        operations = etcd.by_key(operations)
+        source.notes.append(_BY_KEY)
+    source.names_clients = any(fields.get("process") is not None for _, fields in records)
+    operations = finished(source, one_at_a_time(operations))
+    check_unread(source, operations)
+    return operations, True
+
+
+def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
+    """An operation for each record, in their order.
+
+    Raises:
+        UsageError: one is none.
+    """
     _name_status(records)
+    answers.gather(source, records, calls=True)
+    of_log = _is_log(records)
+    set_aside(records)
     has_result = any("result" in fields for _, fields in records)
     numbers = numbered(source, [fields.get("process") for _, fields in records])
     operations, times = [], []
@@ -149,7 +185,7 @@ def _finish(source: Source, records: list[tuple[int, Fields]]) -> tuple[list[Ope
             source.refuse(line, f"it ended at {end} ns, before it began at {start} ns")
         times += [start] if end is None else [start, end]
         _read_error(fields)
-        function, argument, result = _asked(source, line, fields, has_result)
+        function, argument, result = _asked(source, line, fields, has_result, of_log)
         outcome = INFO if end is None else _outcome(source, line, function, fields)
         if function == "cas" and not isinstance(result, bool):
             if result in (None, ""):
@@ -161,16 +197,22 @@ def _finish(source: Source, records: list[tuple[int, Fields]]) -> tuple[list[Ope
                 process=numbers[fields.get("process")], function=function, key=_key(fields), argument=argument,
                 result=result if outcome == OK else MISSING, invoked=start,
                 completed=NEVER if end is None or outcome == INFO else end,
-                outcome=outcome, line=line,
+                outcome=outcome, line=line, extra=tuple(fields.get("others", {}).items()),
             )
         )  # fmt: skip
     _refuse_steps(source, records)
-    _name_others(source, records, operations)
     if not any(fields.get("exact") for _, fields in records):
         note_short(source, times)
-    operations.sort(key=lambda each: each.invoked)
-    source.names_clients = any(fields.get("process") is not None for _, fields in records)
-    return finished(source, _one_at_a_time(operations)), True
+    return operations
+
+
+def _is_log(records: list[tuple[int, Fields]]) -> bool:
+    """Whether messages are sent: then ``poll`` reads a log, and does not take from a queue."""
+    return any(str(fields.get("function", fields.get("type"))).lower() == "send" for _, fields in records)
+
+
+def _function(name: str, of_log: bool) -> str:
+    return "poll" if of_log and names.plain(name) == "poll" else names.function(name)
 
 
 def _refuse_other_units(source: Source, line: int, fields: Fields, first: str, last: str) -> None:
@@ -208,24 +250,24 @@ def _name_status(records: list[tuple[int, Fields]]) -> None:
             fields["status"] = fields.pop("result", None)
 
 
-def _asked(source: Source, line: int, fields: Fields, has_result: bool) -> tuple[str, Any, Any]:
+def _asked(source: Source, line: int, fields: Fields, has_result: bool, of_log: bool) -> tuple[str, Any, Any]:
     """The function, what it was given, and what it saw."""
     name = fields.get("function", fields.get("type"))
     if not isinstance(name, str) or not name:
         what = "it does not say what was done" if name is None else f"its function is {shown(name)}"
         source.refuse(line, f"{what}: write its name, such as read, write, cas, get or put")
-    function = names.function(name)
+    function = _function(name, of_log)
     value, result = fields.get("value"), fields.get("result", MISSING)
-    if function in _ASKS:
+    if function in ASKS:
         return function, None, result if has_result else value
     if function == "cas":
         if "expected" in fields:
             value = (fields["expected"], fields.get("new", value))
-        if not isinstance(value, tuple) or len(value) != 2:
+        if not isinstance(value, tuple) or len(value) not in ((2, 3) if _key(fields) is None else (2,)):
             source.refuse(line, f"a compare-and-set needs the expected and the new value, not {shown(value)}")
     elif value is None and "new" in fields:
         value = fields["new"]
-    if function == "txn":
+    if function in ("txn", "poll") or (function == "send" and (has_result or type(value) is tuple)):
         return function, value, result if has_result else value
     if function == "add" and names.plain(name) in _COUNTED and type(result) is int:
         by = 1 if value is None else value
@@ -240,7 +282,7 @@ def _outcome(source: Source, line: int, function: str, fields: Fields) -> int:
         return INFO if fields.get("error") else OK
     told = str(told).lower() if isinstance(told, bool) else str(told)
     word = names.plain(told)
-    if word in names.OK_WORDS or (word in names.NO_KEY and function in (*_ASKS, "delete")):
+    if word in names.OK_WORDS or (word in names.NO_KEY and function in (*ASKS, "delete")):
         return OK
     if word in names.FAIL_WORDS:
         return FAIL
@@ -263,55 +305,12 @@ def _refuse_steps(source: Source, records: list[tuple[int, Fields]]) -> None:
             source.refuse(line, f'{words}, such as {{"op": "txn", "value": [["w", "x", 1], ["r", "y", null]], ...}}')
 
 
-def _name_others(source: Source, records: list[tuple[int, Fields]], operations: list[Operation]) -> None:
-    """Columns that were not understood: a note, unless what the reads saw must be in one of them.
-
-    Raises:
-        UsageError: it must.
-    """
-    others = {name: None for _, fields in records for name in fields.get("others", ())}
-    if not others:
-        return
-    reads = [row for row, each in enumerate(operations) if each.function in _ASKS and each.outcome == OK]
-    if reads and all(operations[row].result in (None, MISSING) for row in reads):
-        line, fields = records[reads[0]]
-        if not names.PLACES.issuperset(map(names.plain, fields.get("others", ()))):
-            named = ", ".join(map(repr, fields["others"]))
-            source.refuse(line, f"no read says what it saw; if that is in {named}, name the column result")
-    marks = {name: [fields.get("others", {}).get(name) for _, fields in records] for name in others}
-    source.may_be_keys = tuple(
-        name for name in others if names.plain(name) not in names.NO_KEYS and _may_be_key(marks[name], operations)
-    )
-    source.notes.append(f"not understood, and left out: {', '.join(map(repr, others))}")
-
-
-def _may_be_key(marks: list[Any], operations: list[Operation]) -> bool:
-    """Whether one object under two marks behaves like two: what looks stale may be right."""
-    written: dict[Any, dict[Any, set[Any]]] = {}  # key -> mark -> values
-    for mark, each in zip(marks, operations, strict=True):
-        if each.function in ("write", "put"):
-            written.setdefault(each.key, {}).setdefault(mark, set()).add(each.argument)
-    if all(len(found) < 2 for found in written.values()):
-        return False
-    values = [each for found in written.values() for each in found.values()]
-    if len(values) > 3 and all(len(each) == 1 for each in values):
-        return False  # it follows from the value, such as a checksum
-    reads = [
-        (each.key, mark, each.result)
-        for mark, each in zip(marks, operations, strict=True)
-        if each.function in ("read", "get") and each.result not in (None, MISSING)
-    ]
-    return bool(reads) and all(
-        value in written.get(key, {}).get(mark, ()) for key, mark, value in reads
-    )
-
-
-def _one_at_a_time(operations: list[Operation]) -> list[Operation]:
-    """The same with processes that have one operation open at a time: a client that has several becomes several."""
+def one_at_a_time(operations: list[Operation]) -> list[Operation]:
+    """The same by their begins, each process with one operation open: a client that has several becomes several."""
     fresh = max((each.process for each in operations), default=0) + 1
     lanes: dict[int, list[list[int]]] = {}  # of a client: (process, end of its last operation)
     found = []
-    for operation in operations:
+    for operation in sorted(operations, key=lambda each: each.invoked):
         own = lanes.setdefault(operation.process, [])
         lane = next((each for each in own if each[1] <= operation.invoked), None)
         if lane is None:
@@ -319,8 +318,9 @@ def _one_at_a_time(operations: list[Operation]) -> list[Operation]:
             fresh += bool(own)
             own.append(lane)
         lane[1] = operation.completed
-        same = lane[0] == operation.process
-        found.append(operation if same else msgspec.structs.replace(operation, process=lane[0]))
+        if lane[0] != operation.process:
+            operation = msgspec.structs.replace(operation, process=lane[0], client=operation.process)
+        found.append(operation)
     return found
 
 
@@ -331,8 +331,9 @@ def _events(
     records = [(number, fields_of(source, number, row, roles)) for number, row in rows]
     recording = Recording(source, in_ns=source.in_seconds or any(fields.get("exact") for _, fields in records))
     _name_status(records)
-    begun: dict[Any, Fields] = {}
-    answers = any("result" in fields for _, fields in records)
+    answers.gather(source, records, calls=False)
+    of_log = _is_log(records)
+    has_result = any("result" in fields for _, fields in records)
     clients = [fields.get("process") for _, fields in records if fields.get("process") != "nemesis"]
     processes = numbered(source, clients)
     for number, fields in records:
@@ -342,27 +343,22 @@ def _events(
             words = f"its type is {shown(fields.get('type'))!r} (allowed: invoke, ok, fail, info)"
             source.refuse(number, f"{words}; or give each operation a row with its start and its end")
         name, process, index = fields.get("function"), fields.get("process"), fields.get("index")
-        function = None if name is None else names.function(str(name))
+        function = None if name is None else _function(str(name), of_log)
         if function == "cas" and fields.get("expected") is not None:
             fields["value"] = (fields["expected"], fields.get("new", fields.get("value")))
-        if kind == "invoke":
-            begun[process] = fields
-        elif "others" in fields and process in begun:
-            begun[process]["others"] = fields["others"] | begun[process].get("others", {})
         if kind == "ok" and word != "ok":  # a call that returns may return an error
             _read_error(fields)
             ended = fields if "type" in fields else {"error": fields.get("error")}
             outcome = _outcome(source, number, function or "", ended)
             kind = "ok" if outcome == OK else "fail" if outcome == FAIL else "info"
-        told = "result" if answers and kind != "invoke" and "result" in fields else "value"
+        told = "result" if has_result and kind != "invoke" and "result" in fields else "value"
         line = Line(
             type=kind, f=function, key=_key(fields),
             process=None if process is None else processes.get(process, "nemesis"),
             value=fields.get(told, msgspec.UNSET), time=fields.get("time"),
             index=index if isinstance(index, int) else None,
         )  # fmt: skip
-        recording.note(number, line)
+        recording.note(number, line, fields.get("others"))
     operations, clock = recording.finish()
-    by_line = dict(records)
-    _name_others(source, [(each.line, by_line[each.line]) for each in operations], operations)
+    check_unread(source, operations)
     return operations, clock

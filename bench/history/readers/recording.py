@@ -24,8 +24,10 @@ from msgspec import UNSET
 
 from ..history import FAIL, OK
 from ..operations import MISSING, Operation
+from . import names
 from .events import LARGEST, Paired, shown
 from .lifted import lifted
+from .locks import as_locks
 from .names import UNIT_WORDS
 from .text import UNITS, InSeconds, Source
 from .types import refuse_other_types
@@ -61,9 +63,10 @@ class Recording:
         self.source = source
         self._events: list[Event] = []
         self._has_names = False
+        self._extra: dict[int, dict[str, Any]] = {}
 
-    def note(self, number: int, line: Line) -> None:
-        """Take note of that line; one of the nemesis says nothing about the clients.
+    def note(self, number: int, line: Line, extra: dict[str, Any] | None = None) -> None:
+        """Take note of that line and its further fields; one of the nemesis says nothing about the clients.
 
         Raises:
             UsageError: its process or its time cannot be one.
@@ -86,6 +89,8 @@ class Recording:
         if line.time is not None and not self._in_ns:
             line.time = nanoseconds(self.source, number, line.time)
         line.process = process
+        if extra:
+            self._extra[number] = extra
         self._events.append((number, process if isinstance(process, int) else 0, line))
 
     def finish(self) -> tuple[list[Operation], bool]:
@@ -106,7 +111,9 @@ class Recording:
             assert time is None or isinstance(time, int)
             if line.type == "invoke":
                 paired.invoke(number, process, function or "txn", line.key, None if value is UNSET else value, time)
-            else:
+            if number in self._extra:
+                paired.describe(process, self._extra[number])
+            if line.type != "invoke":
                 paired.end(number, process, line.type, function, MISSING if value is UNSET else value, time)
         operations, clock = paired.finish()
         if clock and not self._in_ns:
@@ -170,17 +177,20 @@ def finished(source: Source, operations: list[Operation]) -> list[Operation]:
     Raises:
         UsageError: a number was read as text, or text as a number.
     """
-    operations = lifted([_declined(each) for each in operations])
+    operations = as_locks(source, [_declined(each) for each in lifted(operations)])
     refuse_other_types(source, operations)
+    unread = dict.fromkeys(name for each in operations for name, _ in each.extra)
+    if left := [repr(shown(name)) for name in unread if names.plain(name) not in names.MARKS | names.OWN]:
+        source.notes.append(f"not understood, and left out: {', '.join(left[:20])}{', ...' if left[20:] else ''}")
     return operations
 
 
 def _declined(operation: Operation) -> Operation:
-    """The operation; as one that failed, if it was answered with false: a lock not taken, a value not swapped."""
-    name, told = operation.function, operation.result
-    if operation.outcome != OK or not isinstance(told, bool) or name not in ("acquire", "release", "cas"):
+    """The operation; as one that failed, if it was answered with false: a value that was not swapped."""
+    told = operation.result
+    if operation.outcome != OK or not isinstance(told, bool) or operation.function != "cas":
         return operation
-    if name == "cas" and type(operation.argument) is tuple and bool in map(type, operation.argument):
+    if type(operation.argument) is tuple and bool in map(type, operation.argument):
         return operation  # it may be the value that was found
     return msgspec.structs.replace(operation, outcome=OK if told else FAIL, result=MISSING)
 
