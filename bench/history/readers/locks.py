@@ -291,11 +291,18 @@ def _operations(calls: list[_Call]) -> list[Operation]:
     """A client gets a new process after a timeout, but what it holds stays with the process that acquired it."""
     depth: Counter[Hashable] = Counter()
     process: dict[Hashable, int] = {}
+    owed: Counter[Hashable] = Counter()
+    inside = set()  # acquires after which more is released than acquired: an earlier call in doubt holds the lock too
+    for call in reversed(calls):
+        if call.outcome == OK:
+            own = call.name, call.client
+            owed[own] = max(0, owed[own] + (-1 if call.acquires else 1))
+            inside |= {id(call)} if owed[own] else set()
     found = []
     for call in calls:
         operation, own = call.operation, (call.name, call.client)
         if call.outcome != FAIL:
-            if call.acquires and not depth[own]:
+            if call.acquires and (own not in process or not (depth[own] or id(call) in inside)):
                 process[own] = operation.process
             depth[own] = depth[own] + (call.outcome == OK) if call.acquires else max(0, depth[own] - 1)
         # Hazelcast answers 0 where it gives no token.

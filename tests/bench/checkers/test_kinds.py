@@ -149,7 +149,10 @@ NOTHING = """
 def test_nothing_that_was_acknowledged_proves_nothing(tmp_path: Path, model: str) -> None:
     for text in (NOTHING, "0 invoke txn [[:w 1 1]]\n0 info txn [[:w 1 1]]"):
         assert check(tmp_path, text, f"--model {model}")[0] in (UNKNOWN, REFUSED)
+    if model == "etcd":  # its requests have a format of their own: test_revisions
+        return
     functions = {
+        "counter-eventual": "add", "kafka": "send",
         "set": "add", "set-full": "add", "set-final": "add", "counter": "add", "counter-bounds": "add",
         "log": "produce", "log-at-least-once": "produce",
         "queue": "enqueue", "unordered-queue": "enqueue", "stack": "push", "mutex": "acquire", "unique-ids": "generate",
@@ -166,6 +169,7 @@ def test_nothing_that_was_acknowledged_proves_nothing(tmp_path: Path, model: str
 OPTIONS = {
     "initial": "1", "nil_reads": "unknown", "failed_cas": "unknown", "level": "serializable", "total": "1",
     "group_size": "2", "lease": "1", "stale_s": "1", "stale_k": "2", "quiescence": "1", "closed": "",
+    "reentrant": "",
 }  # fmt: skip
 
 

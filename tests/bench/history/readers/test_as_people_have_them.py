@@ -494,5 +494,6 @@ def test_requests_of_etcd(tmp_path: Path) -> None:
         (lost, nothing, "valid"), (failed, found, "invalid"),
     ):  # fmt: skip
         assert verdict(tmp_path, lease + etcd(txn, answer, 10) + etcd(get, seen, 20), "kv") == expected
-    two = {"Type": "txn", "Txn": {"OperationsOnSuccess": [put, put]}}
-    assert "line 1: a transaction of 2 operations" in refusal(tmp_path, etcd(two, done, 1))
+    other = {"Type": "put-operation", "Put": {"Key": "other", "Value": {"Value": "8"}}}
+    two = etcd({"Type": "txn", "Txn": {"OperationsOnSuccess": [other, put]}}, done, 1)
+    assert [verdict(tmp_path, two + etcd(get, seen, 20)) for seen in (found, nothing)] == ["valid", "invalid"]

@@ -1,0 +1,162 @@
+"""Histories of locks as people record them: refusals, names, owners, fencing tokens."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bench import check_history
+from bench.checkers.verdict import Verdict
+from bench.errors import UsageError
+
+from .test_as_people_have_them import recorded
+
+
+def checked(folder: Path, text: str, **options: Any) -> Verdict:
+    (folder / "history").write_text(text)
+    (one,) = check_history(folder / "history", "auto", **options)
+    return one
+
+
+def table(columns: str, *rows: str) -> str:
+    """One call after the other, 10 ms apart."""
+    lines = [f"{row},{10 * place},{10 * place + 3}" for place, row in enumerate(rows)]
+    return "\n".join([f"client,op,{columns},start_ms,end_ms", *lines]) + "\n"
+
+
+def events(*calls: tuple[Any, ...]) -> str:
+    """(process, function, argument, result[, how it ended]) of each call, one after the other."""
+    lines = []
+    for process, function, argument, result, *ended in calls:
+        lines.append({"type": "invoke", "process": process, "f": function, "value": argument})
+        lines.append({"type": ended[0] if ended else "ok", "process": process, "f": function, "value": result})
+    return "".join(json.dumps(line | {"time": place * 10**9}) + "\n" for place, line in enumerate(lines))
+
+
+@pytest.mark.parametrize("column", ["result", "status", "value", "success", "acquired"])
+@pytest.mark.parametrize(
+    ("yes", "no"), [("t", "f"), ("1", "0"), ("OK", "(nil)"), ("TRUE", "FALSE"), ("granted", "busy"), ("yes", "no")]
+)
+def test_a_refused_try_is_no_grant(tmp_path: Path, column: str, yes: str, no: str) -> None:
+    for second, expected in ((no, "valid"), (yes, "invalid")):
+        text = table(f"key,{column}", f"a,tryLock,job,{yes}", f"b,tryLock,job,{second}", f"a,unlock,job,{yes}")
+        assert checked(tmp_path, text).verdict == expected
+
+
+@pytest.mark.parametrize("no", [False, None, 0, "busy", "nope", {"acquired": False}])
+@pytest.mark.parametrize("lock", [None, 0, "job"])
+def test_a_refusal_among_events(tmp_path: Path, lock: Any, no: Any) -> None:
+    if (lock, no) == (0, 0) and no is not False:
+        return  # the answer repeats the argument
+    yes = {"acquired": True} if isinstance(no, dict) else True
+    for second, expected in ((no, "valid"), (yes, "invalid")):
+        text = events((2, "lock", lock, yes), (3, "lock", lock, second), (2, "unlock", lock, True))
+        assert checked(tmp_path, text).verdict == expected
+
+
+def test_an_answer_that_had_to_be_inferred_is_noted(tmp_path: Path) -> None:
+    text = table("result", "1,acquire,OK", "2,acquire,(nil)", "1,release,1")
+    assert "line 3 is taken as refused" in recorded(tmp_path, text).notes[0]
+    assert checked(tmp_path, table("result", "1,acquire,OK", "2,acquire,", "2,release,1")).verdict == "invalid"
+
+
+def test_an_unlock_after_a_refusal(tmp_path: Path) -> None:
+    rows = ("a,acquire,t", "b,acquire,f")
+    assert checked(tmp_path, table("result", *rows, "b,release,")).verdict == "valid"
+    assert checked(tmp_path, table("result", *rows, "b,release,t")).verdict == "invalid"
+
+
+def test_exit_codes_are_not_guessed_at(tmp_path: Path) -> None:
+    with pytest.raises(UsageError, match="line 4: every release is answered 0"):
+        checked(tmp_path, table("status", "a,lock,0", "b,lock,1", "a,unlock,0"))
+
+
+@pytest.mark.parametrize("column", ["lock", "lock_name", "LockId", "name", "resource", "value"])
+def test_names_in_a_column(tmp_path: Path, column: str) -> None:
+    for second, expected in (("reports", "valid"), ("invoices", "invalid")):
+        rows = ("a,acquire,invoices", f"b,acquire,{second}", "a,release,invoices", f"b,release,{second}")
+        assert checked(tmp_path, table(column, *rows)).verdict == expected
+
+
+@pytest.mark.parametrize("form", [lambda name, who: name, lambda name, who: {"lock": name}, lambda *both: both])
+def test_names_in_values(tmp_path: Path, form: Any) -> None:
+    for second, expected in (("reports", "valid"), ("invoices", "invalid")):
+        one, two = form("invoices", "alice"), form(second, "bob")
+        text = events((0, "acquire", one, one), (1, "acquire", two, two), (0, "release", None, None))
+        assert checked(tmp_path, text).verdict == expected
+
+
+def test_values_that_name_owners(tmp_path: Path) -> None:
+    assert checked(tmp_path, events((0, "acquire", "n1", None), (1, "acquire", "n2", None))).verdict == "invalid"
+    both = [(0, "acquire", "alice", None), (1, "acquire", "bob", None)]
+    assert "taken as names of locks" in recorded(tmp_path, events(*both)).notes[0]
+    assert checked(tmp_path, events(*both, (2, "acquire", "carol", None, "fail"))).verdict == "invalid"
+    assert checked(tmp_path, table("value", "alice,acquire,alice", "bob,acquire,bob")).verdict == "invalid"
+
+
+def test_a_column_that_may_name_the_lock(tmp_path: Path) -> None:
+    found = checked(tmp_path, table("job", "a,acquire,invoices", "b,acquire,reports"))
+    assert (found.verdict, "'job'" in found.reason) == ("unknown", True)
+    assert checked(tmp_path, table("job", "a,acquire,invoices", "b,acquire,invoices")).verdict == "invalid"
+
+
+def test_shared_locks_are_refused(tmp_path: Path) -> None:
+    with pytest.raises(UsageError, match="line 2: its type is 'shared'"):
+        checked(tmp_path, table("type", "a,acquire,shared", "b,acquire,shared"))
+
+
+def test_a_holder_keeps_its_lock_over_a_timeout(tmp_path: Path) -> None:
+    rows = ["a,acquire,x,ok", "a,acquire,y,timeout", "a,release,x,ok", "a,release,y,ok", "b,acquire,x,ok"]
+    assert checked(tmp_path, table("lock,status", *rows)).verdict == "valid"
+    assert checked(tmp_path, table("lock,status", *rows[:2], rows[4])).verdict == "invalid"
+
+
+@pytest.mark.parametrize(("second", "expected"), [(8, "valid"), (7, "invalid"), (3, "invalid")])
+def test_fencing_tokens(tmp_path: Path, second: int, expected: str) -> None:
+    for column in ("token", "fencing_token", "Fence"):
+        text = table(column, "a,acquire,7", "a,release,", f"b,acquire,{second}")
+        assert checked(tmp_path, text).verdict == expected
+    for form in (lambda token: {"fence": token}, lambda token: {"token": str(token)}):
+        text = events((0, "acquire", None, form(7)), (0, "release", None, None), (1, "acquire", None, form(second)))
+        assert checked(tmp_path, text).verdict == expected
+    text = table("lock,token", "a,acquire,x,7", f"b,acquire,y,{second}")
+    assert checked(tmp_path, text).verdict == "valid", "each lock counts by itself"
+
+
+def test_tokens_as_bare_results(tmp_path: Path) -> None:
+    text = events((0, "acquire", None, 7), (1, "acquire", None, 0), (0, "release", None, 1), (1, "acquire", None, 3))
+    assert "token 3 after process 0 (line 1) had been granted 7" in checked(tmp_path, text).reason
+
+
+def test_an_answer_that_arrives_after_its_lease(tmp_path: Path) -> None:
+    head = "client,op,token,start_s,end_s\n"
+    assert checked(tmp_path, head + "a,acquire,7,0,30\nb,acquire,8,20,21\n", lease=10).verdict == "valid"
+    assert checked(tmp_path, head + "a,acquire,7,0,1\nb,acquire,6,20,21\n", lease=10).verdict == "invalid"
+
+
+def test_the_form_of_jepsens_hazelcast_test(tmp_path: Path) -> None:
+    """Calls carry ids, only answers name the client, and it goes on as another process after a crash."""
+
+    def done(process: int, function: str, uid: str, fence: int) -> tuple[Any, ...]:
+        return process, function, uid, {"client": f"hz.{process % 2}", "fence": fence, "uid": uid}
+
+    calls = [
+        done(0, "acquire", "u1", 5), done(0, "release", "u2", 0), (1, "acquire", "u3", "u3", "info"),
+        done(3, "release", "u4", 0), done(0, "acquire", "u5", 9),
+    ]  # fmt: skip
+    assert checked(tmp_path, events(*calls)).verdict == "valid"
+    assert checked(tmp_path, events(*calls[:4], done(0, "acquire", "u5", 4))).verdict == "invalid"
+
+
+@pytest.mark.parametrize("ended", ["ok", "timeout"])  # the latter is decided by search
+def test_reentrant_locks(tmp_path: Path, ended: str) -> None:
+    rows = [f"a,acquire,4,{ended}", "a,acquire,4,ok", "a,acquire,4,ok", "a,release,,ok", "a,release,,ok"]
+    rows += ["a,release,,ok", "b,acquire,5,ok"]
+    text = table("token,status", *rows)
+    if ended == "ok":
+        assert "--reentrant" in checked(tmp_path, text).reason
+    assert checked(tmp_path, text, reentrant=True).verdict == "valid"
+    assert checked(tmp_path, table("token,status", *rows[:4], rows[6]), reentrant=True).verdict == "invalid"
