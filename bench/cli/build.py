@@ -20,13 +20,14 @@ from ..faults.notation import check_runtime, exact_duration, format_fault, parse
 from ..faults.presets import schedule
 from ..faults.spec import AnyFault, Nemesis
 from ..faults.targets import zones_of
+from ..hunt.extremes import parse_extremes
 from ..hunt.torture import torture
 from ..network.latency import Latency, parse_latency
 from ..network.measured import is_file, network_of, read_latency
 from ..network.spec import Network
 from ..network.telling import shortest_round_trip
 from ..runtime.calibration import check_service, kept
-from ..trial import ServiceTimes, Trial
+from ..trial import ServiceTimes, Trial, check_duration, check_nodes
 from ..trial.clockbound import sparing_clocks
 from ..trial.durations import durations
 from ..trial.mutation import find_mutant, load_family
@@ -49,7 +50,9 @@ GENERAL = "general"
 """What ``--nemesis`` without kinds means."""
 NO_NEMESIS = "none"
 """For a mutant without faults, which otherwise gets the nemesis."""
-SHAPED_BY_SEED = ("protocol", "runtime", "nodes", "duration", "seed", "param", "mutant", "check_budget", "torture")
+SHAPED_BY_SEED = (
+    "protocol", "runtime", "nodes", "duration", "seed", "param", "mutant", "check_budget", "torture", "extremes",
+)  # fmt: skip
 """The options that ``--torture`` leaves to the user; the seed draws the rest."""
 
 
@@ -102,6 +105,7 @@ class RunOptions:
     check_budget: float | None = None
     torture: bool = False
     spans: bool = False
+    extremes: str | None = None
 
 
 def duration_of(text: str, what: str) -> int:
@@ -148,8 +152,7 @@ def parse_mix(text: str, known: Collection[str] | None = FUNCTIONS) -> tuple[tup
 def _nodes(options: RunOptions) -> int:
     """Checked first: names are made from it."""
     nodes = Trial(protocol=options.protocol).nodes if options.nodes is None else options.nodes
-    if not 1 <= nodes <= 100_000:
-        raise UsageError(f"nodes {nodes} is out of range: 1 to 100000")
+    check_nodes(nodes)
     return nodes
 
 
@@ -306,6 +309,8 @@ def build_trial(options: RunOptions) -> Trial:
     check_units(family, options.param)
     if options.torture:
         return _torture(options, family)
+    if options.extremes is not None:
+        raise UsageError(f"--extremes {options.extremes} needs --torture")
     if options.runtime not in RUNTIMES:
         raise unknown_name("runtime", options.runtime, RUNTIMES)
     runtime: Literal["sim", "ray"] = "ray" if options.runtime == "ray" else "sim"
@@ -314,6 +319,7 @@ def build_trial(options: RunOptions) -> Trial:
     calm = not (options.fault or options.faults) and options.nemesis is None and options.mutant is None
     usual = (DURATION if calm else DURATION_WITH_FAULTS)[runtime]
     duration = usual if options.duration is None else duration_of(options.duration, "--duration")
+    check_duration(duration)  # before faults are drawn for all of it
     workload, network = _workload(options, family), _network(options)
     faults = _faults(options, family, duration, workload, network)
     bare_mutant = options.mutant is not None and not faults
@@ -395,18 +401,23 @@ def _torture(options: RunOptions, family: Family) -> Trial:
             raise UsageError(f"--torture draws everything from the seed: leave --{field.name.replace('_', '-')} out")
     if options.nodes is not None:
         _nodes(options)
+    if options.duration:
+        check_duration(duration_of(options.duration, "--duration"))
     draw = partial(
         torture,
         options.protocol,
         1 if options.seed is None else options.seed,
         options.mutant,
+        extremes=None if options.extremes is None else parse_extremes(options.extremes),
         **_given(
             nodes=options.nodes,
             duration=options.duration and duration_of(options.duration, "--duration"),
             check_budget_s=options.check_budget,
         ),
     )
-    trial = draw(params={**draw().params, **parse_params(family, options.param)})
+    trial = draw()
+    if options.param:
+        trial = draw(params={**trial.params, **parse_params(family, options.param)})
     trial.validate()
     _check_rest(trial)
     build_configs(family, trial.params, trial.nodes)

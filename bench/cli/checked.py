@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
@@ -13,6 +12,7 @@ from typing import Any
 import click
 import msgspec
 
+from .. import literal
 from ..checkers.harm import Harms, lines
 from ..checkers.judging import shaped
 from ..checkers.table import model_named
@@ -68,7 +68,7 @@ def report(outcome: Outcome) -> dict[str, Any]:
 
 def print_json(reports: object) -> None:
     """Print one report, or a list of them."""
-    sys.stdout.buffer.write(msgspec.json.format(msgspec.json.encode(reports), indent=2) + b"\n")
+    literal.print_json(msgspec.json.format(msgspec.json.encode(reports), indent=2) + b"\n")
 
 
 def print_several(names: Sequence[str], request: Request, *, as_json: bool) -> int:
@@ -106,7 +106,8 @@ def _print_table(reports: Sequence[dict[str, Any]]) -> None:
     rows = [("history", "operations", "model", "verdict")]
     for each in reports:
         count = f"{each['operations']:,}" if "operations" in each else "-"
-        rows.append((each["history"], count, " and ".join(each.get("models", ())) or "-", each["verdict"]))
+        models = " and ".join(each.get("models", ())) or "-"
+        rows.append((literal.one_line(each["history"]), count, models, each["verdict"]))
     name, count_, model = (max(len(row[column]) for row in rows) for column in range(3))
     for row in rows:
         click.echo(f"{row[0]:<{name}}  {row[1]:>{count_}}  {row[2]:<{model}}  {row[3]}")
@@ -114,7 +115,7 @@ def _print_table(reports: Sequence[dict[str, Any]]) -> None:
     for each in reports:
         if each["reason"]:
             named = each["reason"].startswith(each["history"].rstrip("/"))
-            click.echo(each["reason"] if named else f"{each['history']}: {each['reason']}")
+            click.echo(literal.one_line(each["reason"] if named else f"{each['history']}: {each['reason']}"))
     counts = Counter(each["verdict"] for each in reports)
     words = {"invalid": "invalid", "error": "not checked", "unknown": "unknown", "valid": "valid"}
     told = ", ".join(f"{counts[word]} {said}" for word, said in words.items() if counts[word])

@@ -25,6 +25,7 @@ from .spec import (
     Cut,
     DrainRestart,
     FullDisk,
+    Idle,
     LeapSecond,
     LoseDisk,
     LossyLink,
@@ -211,6 +212,7 @@ FORMS: dict[str, Form] = {
         keywords={**_LENGTH, "resync": ("resync", TIME)},
         optional={"resync": None},
     ),
+    "idle": Form(Idle, "The workload starts no operation meanwhile (simulator only).", (), _LENGTH),
     "zone-loss": Form(ZoneLoss, "All servers of the zone are killed; back after the time given.", ("zone",), _DOWN),
     "retry-storm": Form(
         RetryStorm, "Clients are cut off from the servers; then their retries arrive together.", (), _LENGTH

@@ -250,6 +250,13 @@ class RetryStorm(_Fault, frozen=True, tag="retry-storm"):
     length: int
 
 
+class Idle(RetryStorm, frozen=True, tag="idle"):
+    """The workload starts no operation for ``length``, so that leases, sessions and keys can expire (sim).
+
+    It extends the other fault during which servers get no requests, so that it is an ``AnyFault``.
+    """
+
+
 class Membership(_Fault, frozen=True, tag="membership"):
     """The operator asks ``target`` (usually the leader) to add or remove ``node``."""
 
@@ -285,9 +292,11 @@ Fault = (
 )
 """The faults of the first release. Programs match on its members, so it never grows."""
 AnyFault = Fault | ClockError | LeapSecond | Suspend
-"""All faults that a trial takes. A new one is added here."""
+"""All faults. Programs match on these members too, so a new fault is a subclass of one, and is added below."""
+StoredFault = AnyFault | Idle
+"""Every class of fault, as a decoder needs them."""
 
-SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend)
+SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend, Idle)
 MOST_LINKS = 1000
 """Of a partition, above which its record does not list them."""
 

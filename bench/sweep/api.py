@@ -13,6 +13,9 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from .. import limits
+from ..durations import FromFile
+from ..durations.settings import echo, given
 from ..errors import (
     EXIT_HARNESS,
     EXIT_THRESHOLD,
@@ -23,6 +26,7 @@ from ..errors import (
     unknown_name,
     worst_exit,
 )
+from ..literal import escaped_output
 from ..report.results.conclusions import concluded
 from ..report.results.grid import (
     Build,
@@ -91,6 +95,7 @@ class Sweep:
         enough: the most simulated trials that a cell has a use for, called like ``where``; None: as many as asked for.
         renamed: former options of the script's command line -> the axis or option that does the same.
         named: axes whose values are names, of which the grid has all there are: another is refused before any work.
+        files: axes that take a file of measured pauses, stalls, syncs or job lengths, and how.
     """
 
     name: str
@@ -116,6 +121,7 @@ class Sweep:
     enough: Callable[..., int | None] | None = None
     renamed: Mapping[str, str] = field(default_factory=dict)
     named: Sequence[str] = ()
+    files: Mapping[str, FromFile] = field(default_factory=dict)
 
     @property
     def runs(self) -> str:
@@ -135,7 +141,7 @@ class Sweep:
         for function in (self.measure, self.compute):
             if function is not None and function.__qualname__ != function.__name__:
                 raise UsageError(f"{function.__qualname__} must be at the top of its script, for workers to find it")
-        for name in self.named:
+        for name in (*self.named, *self.files):
             if name not in self.grid:
                 raise unknown_name("axis", name, self.grid)
         self._check_metrics()
@@ -162,7 +168,8 @@ class Sweep:
             UsageError: an override or a cell cannot be.
         """
         self.check()
-        own, grid = resolve(self.grid), override(self.grid, overrides)
+        measured = given(overrides, self.files, self.grid)
+        own, grid = resolve(self.grid), override(self.grid, measured.overrides) | measured.files
         check_names(grid, {name: own[name] for name in self.named})
         cells = expand(grid, self._build, self.where, self.enough, self.parts, own)
         if self.saturation is not None:
@@ -186,7 +193,22 @@ class Sweep:
             cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
             if not cells:
                 raise UsageError("none of these cells has live trials: leave out --runtime ray")
+        self._check_trials(cells, options)
         return calibrated(cells, self.calibration(options))
+
+    def _check_trials(self, cells: Sequence[Cell], options: Options) -> None:
+        """Refuse more trials than the limit allows, unless a budget ends them."""
+        precision = self._precision(options)
+        asked = {"live trials": options.live or 0, "seeds": options.seeds or 0}
+        if options.budget_s is not None and not options.exact:
+            asked = {}
+        if precision is not None:
+            asked["seeds"] = precision.most
+        if self.saturation is not None:
+            asked["seeds of a search"] = self.saturation.seeds
+        for what, each in asked.items():
+            total = sum(cell.of(each) if what == "seeds" else each for cell in cells)
+            limits.TRIALS.check_total(total, f"{plural(len(cells), 'cell')} with {limits.number(each)} {what} each")
 
     def calibration(self, options: Options) -> Calibration | None:
         """Whence the simulated trials have their service times; None for the default.
@@ -238,6 +260,7 @@ class Sweep:
         for name, number in (("jobs", options.jobs), ("cells", options.cells)):
             if number is not None and number < 1:
                 raise UsageError(f"{name} {number} is out of range: at least 1")
+        limits.PROCESSES.check(options.jobs or 0, "jobs")
         exact = options.seeds is not None and options.budget_s is None
         return replace(
             options, seeds=seeds, live=live, budget_s=budget, seeds_asked=options.seeds, exact=exact, resolved=True
@@ -341,9 +364,11 @@ def dry_run(sweep: Sweep, options: Options) -> None:
         print(f"budget {options.budget_s:g} s: {what}")
 
 
+@escaped_output()
 def execute(sweep: Sweep, options: Options, script: str = "") -> int:
     """Run, report, and print the answer; the exit code of DESIGN.md, 130 after Ctrl-C."""
     try:
+        echo(options.overrides, sweep.files, sweep.grid)
         if options.dry_run:
             dry_run(sweep, options)
             return EXIT_VALID

@@ -55,8 +55,6 @@ def read(source: Source) -> tuple[list[Operation], bool]:
                 line.value = frozen(line.value)
             if line.key is not None:
                 line.key = frozen(line.key)
-        except RecursionError:
-            source.refuse(number, "it is nested too deeply")
         except msgspec.DecodeError as error:
             source.refuse(number, why(error, text))
         recording.note(number, line, extra)

@@ -9,6 +9,7 @@ from typing import Any, Final
 
 import msgspec
 
+from ...limits import is_too_deep, too_deep
 from . import names
 from .cells import Sheet
 from .decimals import marks_of, with_point
@@ -120,6 +121,8 @@ def _rows(
             if _BROKEN.fullmatch(cell.strip()):
                 source.refuse(number, f"{name} is {cell.strip()}, an error of a spreadsheet, and no value")
             named[name] = cell.strip()
+            if cell.lstrip().startswith(("[", "{")) and is_too_deep(cell):
+                raise too_deep(f"{source.path}, line {number}")
         yield number, named
 
 

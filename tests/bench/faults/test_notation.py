@@ -69,6 +69,7 @@ EXAMPLES = {
     "lose-disk random at 1s for 1s": spec.LoseDisk(at=SECOND, target="random", down=SECOND),
     "clock-error n1 by 1s under ntpd at 1s": spec.ClockError(at=SECOND, target="n1", offset=SECOND, daemon="ntpd"),
     "leap-second n1 at 1s smear 2s": spec.LeapSecond(at=SECOND, target="n1", smear=2 * SECOND),
+    "idle at 1s for 1s": spec.Idle(at=SECOND, length=SECOND),
     "suspend n1 at 1s for 1s resync 0s": spec.Suspend(at=SECOND, target="n1", length=SECOND, resync=0),
     "clock-jump n1 by -5s at 1s": spec.ClockJump(at=SECOND, target="n1", offset=-5 * SECOND),
     "clock-drift n1 by 500ppm at 1s for 2s": spec.ClockDrift(at=SECOND, target="n1", ppm=500.0, length=2 * SECOND),
@@ -95,7 +96,7 @@ def test_examples_read_and_write(text):
 
 def test_every_kind_of_fault_has_a_form_and_an_example():
     made = {form.make for form in FORMS.values()}
-    assert made == set(spec.AnyFault.__args__)
+    assert made == set(spec.StoredFault.__args__)
     assert {type(fault) for fault in EXAMPLES.values()} == made
 
 
@@ -181,7 +182,7 @@ def faults_of(kind):
 
 
 @settings(max_examples=400, deadline=None)
-@given(st.one_of([faults_of(kind) for kind in spec.AnyFault.__args__]))
+@given(st.one_of([faults_of(kind) for kind in spec.StoredFault.__args__]))
 def test_every_fault_reads_back_exactly(fault):
     assert parse_fault(format_fault(fault)) == fault
 

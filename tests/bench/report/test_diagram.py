@@ -95,7 +95,7 @@ def test_shows_what_happened() -> None:
     assert "not drawn" not in joined
     assert "RequestVote n1 → n2, sent 100.00 ms, handled 102.00 ms" in svg
     assert "RequestVote n1 → n3, sent 100.00 ms, lost" in svg
-    assert "term=4 &lt;&amp;&gt; �" in svg
+    assert r"term=4 &lt;&amp;&gt; \x00" in svg
 
 
 def test_operations_and_faults_are_drawn() -> None:
@@ -264,7 +264,7 @@ def test_a_real_violation() -> None:
     from bench.stats.assess import assess
 
     for seed in range(1, 20):
-        trial = torture("raft", seed, "double-vote", trace=True)
+        trial = torture("raft", seed, "double-vote", trace=True, extremes=())
         family, server_config, client_config = prepare(trial)
         record = simulate(trial, family, server_config, client_config)
         result = assess(trial, record, family, {})

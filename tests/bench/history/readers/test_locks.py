@@ -3,14 +3,18 @@
 from __future__ import annotations
 
 import json
+from dataclasses import replace
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import pytest
 
 from bench import check_history
+from bench.checkers.object import models, sequential
 from bench.checkers.verdict import Verdict
 from bench.errors import UsageError
+from bench.history.operations import Operation
 
 from .test_as_people_have_them import recorded
 
@@ -160,3 +164,19 @@ def test_reentrant_locks(tmp_path: Path, ended: str) -> None:
         assert "--reentrant" in checked(tmp_path, text).reason
     assert checked(tmp_path, text, reentrant=True).verdict == "valid"
     assert checked(tmp_path, table("token,status", *rows[:4], rows[6]), reentrant=True).verdict == "invalid"
+
+
+def test_minimal_holds_of_reentrant_locks_agree_with_the_search() -> None:
+    rng, quick = Random(1), sequential.mutex(reentrant=True)
+    words = set()
+    for _ in range(200):
+        history = []
+        for process in range(2):
+            at = rng.randrange(60)
+            for function in rng.choice(["ar", "aarr", "aar", "arr", "arar"]):
+                invoked, at = at + 1, at + 1 + rng.randrange(1, 12)
+                name = "acquire" if function == "a" else "release"
+                history.append(Operation(process=process, function=name, invoked=invoked, completed=at))
+        words.add(word := models.check(history, quick).verdict)
+        assert word == models.check(history, replace(quick, shortcut="")).verdict, history
+    assert words == {"valid", "invalid"}
