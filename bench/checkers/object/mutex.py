@@ -22,6 +22,10 @@ from .cells import say
 from .findings import Findings
 from .sequential import owner
 
+_FEW = 6
+_FOREVER_S = 1e9
+"""With a lease, only overlapping holds are looked for, whatever else the owners do."""
+
 
 def check(operations: Sequence[Operation], budget_s: float, *, lease: float | None, reentrant: bool | None) -> Verdict:
     """Whether the operations are those of locks, each key being one.
@@ -34,6 +38,10 @@ def check(operations: Sequence[Operation], budget_s: float, *, lease: float | No
     """
     model = sequential.mutex(lease, reentrant=bool(reentrant))
     verdict = models.check(operations, model, budget_s)
+    if verdict.verdict == "invalid" and len(verdict.rows) > _FEW:
+        # Calls in doubt left it to the search. Two holds that overlap, if there are any, show it far better.
+        overlap = models.check(operations, sequential.mutex(_FOREVER_S, reentrant=bool(reentrant)), budget_s)
+        verdict = overlap if overlap.verdict == "invalid" else verdict
     if verdict.verdict == "invalid":
         verdict = _with_hint(verdict, operations, lease is not None, bool(reentrant))
     else:

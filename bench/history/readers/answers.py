@@ -6,6 +6,7 @@ import re
 from typing import Any, Final
 
 from . import names
+from .decimals import whole
 from .text import Source
 
 _GRANTS: Final = names.OK_WORDS | {"t", "y", "granted", "acquired", "obtained", "got", "won", "released", "unlocked"}
@@ -18,8 +19,7 @@ _REFUSAL: Final = re.compile(
 
 def granted(answer: Any) -> bool | None:
     """Whether an answer says that the call succeeded; None if it does not say."""
-    if type(answer) is float and answer.is_integer():
-        answer = int(answer)
+    answer = answer if whole(answer) is None else whole(answer)
     if type(answer) is int and answer < 0:
         return False
     if not isinstance(answer, (str, int)):

@@ -30,3 +30,16 @@ def marks_of(text: str) -> str:
 def with_point(number: str, mark: str) -> str:
     """A number with that decimal mark, as Python reads it."""
     return re.sub(rf"[^-\d{mark}]", "", number).replace(",", ".")
+
+
+def whole(value: object) -> int | None:
+    """The whole number that a value is, also as pandas (``7.0``) or a spreadsheet (``1,007``) writes it; else None."""
+    if type(value) is int:
+        return value
+    if type(value) is float:
+        return int(value) if value.is_integer() else None
+    text = value if isinstance(value, str) else ""
+    if re.fullmatch(r"-?[1-9]\d{0,2}([,.'\s])\d{3}(?:\1\d{3}){0,8}", text):
+        return int(re.sub(r"[^\d-]", "", text))
+    found = re.fullmatch(r"(-?\d{1,30})(?:[.,]0+)?", text)
+    return int(found[1]) if found else None

@@ -8,6 +8,7 @@ said in a note.
 from __future__ import annotations
 
 import re
+import unicodedata
 from collections import Counter
 from collections.abc import Hashable
 from dataclasses import dataclass, field
@@ -19,6 +20,7 @@ from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
 from . import names
 from .answers import granted, is_error
+from .decimals import whole
 from .events import shown
 from .text import Source
 
@@ -66,13 +68,15 @@ def as_locks(source: Source, operations: list[Operation]) -> list[Operation]:
     """The operations in the form that the model ``mutex`` takes; unchanged unless all are calls of locks.
 
     Raises:
-        UsageError: a lock is shared, or an answer of 0 may mean either.
+        UsageError: a lock is shared or spelled in two ways, a token is no number, or an answer of 0 may mean either.
     """
     if not operations or not all(names.lock_function(each.function) for each in operations):
         return operations
     calls = [_taken_apart(source, each) for each in operations]
+    _refuse_broken_tokens(source, calls)
     _place_results(source, calls)
     _place_values(source, calls)
+    _refuse_other_spellings(source, calls)
     _complete_releases(calls)
     _complete_owners(calls)
     _refuse_exit_codes(source, calls)
@@ -89,7 +93,7 @@ def _taken_apart(source: Source, operation: Operation) -> _Call:
             fields, bare[place] = fields | dict(value), None
         elif type(value) is tuple and len(value) == 2 and (value[0] == call.name or (not place and call.name is None)):
             call.name, bare[place] = value
-    call.value, call.told = bare
+    call.value, call.told = bare[0], bare[1] if whole(bare[1]) is None else whole(bare[1])
     for name, value in fields.items():
         role = _ROLES.get(names.plain(name)) or ("name" if names.role(name)[0] == "key" else None)
         if role == "mode" and names.plain(str(value)) in _SHARED:
@@ -97,8 +101,8 @@ def _taken_apart(source: Source, operation: Operation) -> _Call:
             source.refuse(operation.line, f"{words}: leave out the calls of shared locks")
         if role == "answer":
             call.answers[name] = value
-        elif role == "token" and (value is None or _whole(value) is not None):
-            call.token = _whole(value)
+        elif role == "token" and (value is None or whole(value) is not None):
+            call.token = whole(value)
         elif role in ("name", "owner") and getattr(call, role) is None:
             setattr(call, role, value)
         else:
@@ -111,10 +115,27 @@ def _is_map(value: Any) -> bool:
     return pairs and all(isinstance(name, str) for name, _ in value)
 
 
-def _whole(value: Any) -> int | None:
-    """The whole number, also where it is written as text or as a spreadsheet saves it."""
-    found = re.fullmatch(r"(-?\d{1,30})(?:\.0+)?", str(value))
-    return int(found[1]) if found else None
+def _refuse_broken_tokens(source: Source, calls: list[_Call]) -> None:
+    """Random strings are no fencing tokens, and are left out. But a rounded number must not hide a violation."""
+    for call in calls:
+        for name, value in call.rest.items():
+            if _ROLES.get(names.plain(name)) == "token" and re.fullmatch(r"\d+[.,]\d+(?:[eE]\+\d+)?", str(value)):
+                source.refuse(call.operation.line, f"its {name} is {shown(value)}: a fencing token is a whole number")
+
+
+def _refuse_other_spellings(source: Source, calls: list[_Call]) -> None:
+    """A lock that is only released, beside one that is spelled nearly the same, is a slip of the recorder."""
+
+    def folded(name: Hashable) -> str:
+        return names.plain(unicodedata.normalize("NFKC", str(name)))
+
+    acquired = {each.name for each in calls if each.acquires and not each.refused}
+    spellings = {folded(name): name for name in acquired}
+    for call in calls:
+        strange = not call.acquires and call.name is not None and call.name not in acquired
+        if strange and folded(call.name) in spellings:
+            words = f"it releases {call.name!r}, and only {spellings[folded(call.name)]!r} is acquired"
+            source.refuse(call.operation.line, f"{words}: write both in one way")
 
 
 def _place_results(source: Source, calls: list[_Call]) -> None:
@@ -124,6 +145,8 @@ def _place_results(source: Source, calls: list[_Call]) -> None:
     tokens = tokens and all(each.token is None for each in calls)
     if tokens:
         source.notes.append("the numbers that acquire returns are taken as fencing tokens")
+    elif len(numbers) == 1 and granted(number := min(numbers)) is None:
+        source.notes.append(f"acquire returns only {number}; if that is a fencing token, call the field token")
     for call in calls:
         if tokens and type(call.told) is int:
             call.token = call.told
@@ -209,7 +232,7 @@ def _refuse_exit_codes(source: Source, calls: list[_Call]) -> None:
     """``flock`` and ``pthread_mutex_trylock`` answer 0 for success; then every release is answered 0."""
 
     def zero(call: _Call) -> bool:
-        return any(type(each) is int and each == 0 for each in call.answers.values())
+        return any(whole(each) == 0 for each in call.answers.values())
 
     releases = [each for each in calls if not each.acquires and each.answers]
     tried = {each.holder for each in calls if each.acquires and zero(each)}

@@ -8,6 +8,7 @@ by :mod:`.etcd`. A table with a row for the begin of an operation and one for it
 
 from __future__ import annotations
 
+import re
 from collections.abc import Collection, Iterator, Mapping
 from typing import Any, Final
 
@@ -16,6 +17,7 @@ import msgspec
 from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
 from . import answers, etcd, names, table
+from .decimals import whole
 from .events import shown
 from .fields import Fields, Roles, fields_of
 from .jsonl import frozen
@@ -121,7 +123,8 @@ def _flat(source: Source, line: int, record: dict[str, Any]) -> Fields | None:
         del found["result"]
         if "result" in inner or "value" in inner:
             found["result"] = inner.get("result", inner.get("value"))
-        found |= {name: inner[name] for name in ("status", "error") if name in inner}
+        found |= {name: inner[name] for name in ("status", "error", "numeric") if name in inner}
+        found["others"] = found.get("others", {}) | inner.get("others", {})
     return found
 
 
@@ -164,6 +167,11 @@ def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
     answers.gather(source, records, calls=True)
     of_log = _is_log(records)
     set_aside(records)
+    if of_log:
+        _read_places(source, records)
+    elif {names.function(str(fields.get("function"))) for _, fields in records} <= {"add", "fetch-add", "read"}:
+        for _, fields in records:  # pandas writes 3.0 in a column that has empty cells
+            fields |= {name: whole(fields[name]) for name in ("value", "result") if _is_padded(fields.get(name))}
     has_result = any("result" in fields for _, fields in records)
     numbers = numbered(source, [fields.get("process") for _, fields in records])
     operations, times = [], []
@@ -209,6 +217,24 @@ def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
 def _is_log(records: list[tuple[int, Fields]]) -> bool:
     """Whether messages are sent: then ``poll`` reads a log, and does not take from a queue."""
     return any(str(fields.get("function", fields.get("type"))).lower() == "send" for _, fields in records)
+
+
+def _is_padded(value: Any) -> bool:
+    return isinstance(value, str) and re.fullmatch(r"-?\d{1,18}\.0", value) is not None
+
+
+def _read_places(source: Source, records: list[tuple[int, Fields]]) -> None:
+    """Offsets and partitions are whole numbers, and a message with an offset has a partition if any has."""
+    told = [{names.plain(name): name for name in fields.get("others", ())} for _, fields in records]
+    partitioned = any("partition" in each for each in told)
+    for (line, fields), columns in zip(records, told, strict=True):
+        if partitioned and "offset" in columns and "partition" not in columns:
+            source.refuse(line, "it has an offset and no partition, as others have")
+        if "offset" in columns and whole(offset := fields["others"][columns["offset"]]) is None:
+            source.refuse(line, f"its offset is {shown(offset)!r}, which is no whole number")
+        for name in (columns[each] for each in ("offset", "partition") if each in columns):
+            if (number := whole(fields["others"][name])) is not None:
+                fields["others"][name] = number
 
 
 def _function(name: str, of_log: bool) -> str:

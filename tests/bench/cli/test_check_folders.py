@@ -49,6 +49,10 @@ class TestCounters:
         assert bench("check", file, "--model", "counter-eventual", "--quiescence", 1).exit_code == 1
         assert bench("check", file, "--model", "counter-eventual", "--quiescence", 60).exit_code == 3
 
+    def test_a_table_that_pandas_saved(self, tmp_path):
+        text = "client,op,value,final,start_ms,end_ms\n1,add,3.0,,0,5\n2,read,0.0,,10,15\n2,read,3.0,True,20,25\n"
+        assert check_history(write(tmp_path / "h.csv", text), "auto")[0].verdict == "valid"
+
     def test_a_mark_at_the_end_of_a_long_file(self, tmp_path):
         lines = [{"process": 0, "f": "add", "value": 1}] * 1000 + [{"process": 0, "f": "read", "value": 0}]
         lines.append({"process": 0, "f": "read", "value": 1000, "final?": True})

@@ -103,6 +103,9 @@ def test_a_table_with_a_row_for_each_message(tmp_path: Path) -> None:
     rows += [f"p,send,t,{partition},{at},m{partition}{at},{at}0,{at}5" for partition in (0, 1) for at in (1, 2, 3)]
     rows += ["c,poll,t,0,1,m01,50,60", "c,poll,t,0,2,m02,50,60", "c,poll,t,1,1,m11,50,60", "c,poll,t,0,3,m03,70,80"]
     assert checked(tmp_path, "\n".join(rows)).verdict == "valid"
+    assert checked(tmp_path, "\n".join(rows).replace("t,0,2,", "t,0.0,2.0,")).verdict == "valid"
+    with pytest.raises(UsageError, match="line 3: it has an offset and no partition"):
+        checked(tmp_path, "\n".join(rows).replace("t,0,2,", "t,,2,"))
     del rows[-3]
     assert checked(tmp_path, "\n".join(rows)).anomalies == ("lost-write", "poll-skip")
 

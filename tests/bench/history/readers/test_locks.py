@@ -116,6 +116,8 @@ def test_a_holder_keeps_its_lock_over_a_timeout(tmp_path: Path) -> None:
     rows = ["a,acquire,x,ok", "a,acquire,y,timeout", "a,release,x,ok", "a,release,y,ok", "b,acquire,x,ok"]
     assert checked(tmp_path, table("lock,status", *rows)).verdict == "valid"
     assert checked(tmp_path, table("lock,status", *rows[:2], rows[4])).verdict == "invalid"
+    turns = ["a,acquire,x,timeout", "a,release,x,ok", "b,acquire,x,ok", "b,release,x,ok"] * 5
+    assert "both held" in checked(tmp_path, table("lock,status", *turns, "a,acquire,x,ok", "b,acquire,x,ok")).reason
 
 
 @pytest.mark.parametrize(("second", "expected"), [(8, "valid"), (7, "invalid"), (3, "invalid")])
@@ -180,3 +182,23 @@ def test_minimal_holds_of_reentrant_locks_agree_with_the_search() -> None:
         words.add(word := models.check(history, quick).verdict)
         assert word == models.check(history, replace(quick, shortcut="")).verdict, history
     assert words == {"valid", "invalid"}
+
+
+def test_as_spreadsheets_and_pandas_save_them(tmp_path: Path) -> None:
+    for one, two in (("7.0", "3.0"), ('"1,007"', "998"), ("1.000", "999")):
+        text = table("result,token", f"a,acquire,1.0,{one}", "b,acquire,0.0,", "a,release,1.0,", f"b,acquire,1.0,{two}")
+        assert checked(tmp_path, text).anomalies == ("fencing-token",)
+    with pytest.raises(UsageError, match="line 2: its token is 1"):
+        checked(tmp_path, table("token", "a,acquire,1.2E+15"))
+    with pytest.raises(UsageError, match="line 3: it releases 'Job', and only 'job' is acquired"):
+        checked(tmp_path, table("lock", "a,acquire,job", "a,release,Job"))
+
+
+def test_answers_in_the_output_of_a_call(tmp_path: Path) -> None:
+    calls = [(0, "Lock", True, 7), (1, "Lock", False, 0), (0, "Unlock", True, 0), (1, "Lock", True, 3)]
+    text = "".join(
+        json.dumps({"ClientId": client, "Input": {"Op": name, "Lock": "a"}, "Call": 10 * at, "Return": 10 * at + 5,
+                    "Output": {"Acquired": answer, "Token": token}}) + "\n"
+        for at, (client, name, answer, token) in enumerate(calls)
+    )  # fmt: skip
+    assert checked(tmp_path, text).anomalies == ("fencing-token",)
