@@ -62,13 +62,22 @@ def rows(source: Source) -> tuple[list[str], Iterator[tuple[int, dict[str, Any]]
         marks = {marks_of(row[name]) for _, row in _rows(source, text, *found) for name in timed} & {".", ","}
         return marks.pop() if len(marks) == 1 else ""
 
-    def typed(line: int, name: str, cell: str) -> Any:
+    roles = {name: role for name, (role, _) in names.roles(header).items()}
+
+    def typed(line: int, name: str, row: dict[str, str]) -> Any:
+        cell = row[name]
+        if cell == "(nil)" and roles[name] in ("result", "status") and _acquires(row, roles):
+            return False  # Redis refuses a lock so, and an empty cell would say nothing
         return _time(source, line, cell, separator, mark) if name in timed else _value(cell)
 
     return header, (
-        (line, {name: typed(line, name, cell) for name, cell in row.items()})
+        (line, {name: typed(line, name, row) for name in row})
         for line, row in _rows(source, text, *found)
     )
+
+
+def _acquires(row: dict[str, str], roles: dict[str, str | None]) -> bool:
+    return any(roles[name] in ("function", "type") and names.lock_function(row[name]) == "acquire" for name in row)
 
 
 def _timed(header: list[str]) -> set[str]:

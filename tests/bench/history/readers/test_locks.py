@@ -62,7 +62,8 @@ def test_a_refusal_among_events(tmp_path: Path, lock: Any, no: Any) -> None:
 
 
 def test_an_answer_that_had_to_be_inferred_is_noted(tmp_path: Path) -> None:
-    text = table("result", "1,acquire,OK", "2,acquire,(nil)", "1,release,1")
+    text = table("result", "1,acquire,OK", "2,acquire,NULL", "1,release,1")
+    assert checked(tmp_path, table("result", "1,acquire,(nil)", "2,acquire,(nil)")).verdict == "unknown"
     assert "line 3 is taken as refused" in recorded(tmp_path, text).notes[0]
     assert checked(tmp_path, table("result", "1,acquire,OK", "2,acquire,", "2,release,1")).verdict == "invalid"
 
