@@ -22,7 +22,6 @@ from .cells import say
 from .findings import Findings
 from .sequential import owner
 
-_FEW = 6
 _FOREVER_S = 1e9
 """With a lease, only overlapping holds are looked for, whatever else the owners do."""
 
@@ -38,7 +37,7 @@ def check(operations: Sequence[Operation], budget_s: float, *, lease: float | No
     """
     model = sequential.mutex(lease, reentrant=bool(reentrant))
     verdict = models.check(operations, model, budget_s)
-    if verdict.verdict == "invalid" and len(verdict.rows) > _FEW:
+    if verdict.verdict == "invalid" and "no order of" in verdict.reason:
         # Calls in doubt left it to the search. Two holds that overlap, if there are any, show it far better.
         overlap = models.check(operations, sequential.mutex(_FOREVER_S, reentrant=bool(reentrant)), budget_s)
         verdict = overlap if overlap.verdict == "invalid" else verdict
