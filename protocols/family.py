@@ -13,6 +13,8 @@ from .node import Node
 if TYPE_CHECKING:
     from random import Random
 
+    from .audit import Audit
+
 Reads = Literal["current", "any", "opaque"]
 """What a read says about earlier writes. ``current``: it reaches a copy of every acknowledged write, so a write that it
 misses is gone. ``any``: it may reach a replica that is behind. ``opaque``: it does not return what was written, so no
@@ -197,6 +199,11 @@ class Family:
             seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
+        stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
+            ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
+        external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
+            guards. A server that loses its disk keeps them.
+        audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
     """
 
     name: str
@@ -234,6 +241,15 @@ class Family:
     allows: Callable[[Any, Any, int, str], Mapping[str, str]] | None = None
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
+    stops_without_disk: bool = False
+    audits: Callable[[], list[Audit]] = list
+    external: tuple[str, ...] = ()
+
+    def own_audits(self) -> list[Audit]:
+        """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,
+        because they read private fields of the built-in roles."""
+        audits, *roles = (each.__module__.startswith("protocols.") for each in (self.audits, self.server, self.client))
+        return [] if audits and not all(roles) else self.audits()
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

@@ -19,7 +19,7 @@ from protocols.node import Fail, Info, Node, Ok, Outcome
 from ...checkers.verdict import Verdict
 from ...faults.nemesis import generate
 from ...faults.skew import first_clocks
-from ...faults.spec import AnyFault, Idle, Partition
+from ...faults.spec import AnyFault, Idle, LoseDisk, Partition
 from ...faults.targets import zones_of
 from ...trial import Trial
 from ...trial.record import QUIET, RunRecord
@@ -27,10 +27,10 @@ from ...trial.remedies import remedy
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
-from ..phases import PROBES, end_quietly, liveness, settling
+from ..phases import CALM, PROBES, end_quietly, liveness, settling
 from .faults import Injector
 from .machine import Machine
-from .recording import record_of
+from .recording import messages_so_far, record_of
 from .world import World
 
 CONVERGED_GRAIN = 5_000_000
@@ -64,6 +64,7 @@ class Simulation:
             codec=trial.codec,
             on_reply=self._reply,
         )
+        self.world.add_audits(family.own_audits() if trial.invariants else ())
         clocks = first_clocks(trial.seed, trial.clock_offset, trial.clock_drift_ppm)
 
         def make(node: type[Node], config: Any) -> Callable[[], Node]:
@@ -80,6 +81,8 @@ class Simulation:
         servers, clients = ([machine.name for machine in each] for each in (self.world.servers, self.world.clients))
         zones = zones_of(trial.network, servers, clients)
         self.injector = Injector(self.world, family, trial.seed, zones)
+        if family.stops_without_disk and any(isinstance(each, LoseDisk) for each in trial.faults):
+            self.injector.wipeable = max(1, self.injector.wipeable)
         self.world.on_crash = lambda machine: None if machine.is_server else self._client_died(machine)
         self._where: dict[int, int] = {}  # operation -> client index
         self._probing = False
@@ -89,6 +92,7 @@ class Simulation:
         self._until = trial.duration
         self._idle = [range(each.at, each.at + each.length) for each in trial.faults if isinstance(each, Idle)]
         self.figures: dict[str, float] = {}
+        self.final_reads = self.final_messages = 0  # see RunRecord
         self.quiet: list[tuple[int, bool]] = []  # see RunRecord
 
     def run(self) -> RunRecord:
@@ -109,6 +113,8 @@ class Simulation:
                 self.injector.schedule(_shifted(fault, start))
         world.run(start + trial.duration)
         load_end = world.now - start
+        if len(self.injector.wiped) > self.family.tolerates(trial.nodes):
+            return self._end_unrecoverable(load_end, began)
         equal = None if world.stopped else self._converge()
         dead = "" if world.stopped else liveness(self, trial, self.family, self.server_config)
         lingers_s, settles = self.family.lingers(self.server_config), kind_of(trial.workload, self.family).settles
@@ -119,6 +125,15 @@ class Simulation:
         return record
 
     # --- phases ------------------------------------------------------------------------------------------------------
+
+    def _end_unrecoverable(self, load_end: int, began: float) -> RunRecord:
+        """More disks are lost than the protocol tolerates. It owes no service and no final state, only safety."""
+        self.heal()
+        self.rest(CALM)
+        self.load.abandon(self.world.now - self.started)
+        record = record_of(self, load_end, "", None, time.perf_counter() - began)
+        record.verdicts = [each for each in record.verdicts if each.name != "liveness"]
+        return record
 
     def _pending(self, within: int) -> bool:
         recent = takewhile(lambda each: each[0] > self.world.now - within, reversed(self.world.emitted))
@@ -189,6 +204,7 @@ class Simulation:
             if operation not in self._probes:
                 return  # begun before the heal: that it ends says nothing about what is begun now
             self._probes.remove(operation)
+            self.final_reads += self._final is not None and isinstance(outcome, Ok)
             if isinstance(outcome, Ok) and not (self._final and self._final.goes_on(client, outcome.value)):
                 self._wanted[client] -= 1
             if self._wanted[client] > 0:
@@ -325,11 +341,13 @@ class Simulation:
         """Have the clients read everything that was written."""
         if (final := final_read(self.load, order.copies)) is None:
             return "answers"
+        before, _ = messages_so_far(self.world)
         self._probe(self.world.now + order.limit, final)
         # A read that is stuck keeps retrying, and a run that does not end quietly cannot show what it is stuck on.
         until = self.world.now + order.limit
         while self._probes and self.world.now < until and not self.stopped:
             self.rest(max(20_000_000, order.limit // 500))
+        self.final_messages += messages_so_far(self.world)[0] - before
         return final.seen(order, kind_of(self.trial.workload, self.family), self.trial.duration)
 
     def _probe(self, deadline: int, final: FinalRead | None) -> int:

@@ -14,8 +14,8 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(
             (
-                "        until = valid_until(task.tried, self.config.ttl)\n",
-                "        until = valid_until(ctx.monotonic(), self.config.ttl)\n",
+                "        until = self.valid_until(task.tried)\n",
+                "        until = self.valid_until(ctx.monotonic())\n",
             ),
         ),
         caught_by=("mutual-exclusion",),

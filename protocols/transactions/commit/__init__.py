@@ -1,6 +1,7 @@
 """Two-phase commit: everybody votes, and one decision binds all."""
 
 from ...family import Family
+from ..asking import KNOBS
 from ..waits import lingering
 from .client import Client, ClientConfig
 from .config import ServerConfig
@@ -25,6 +26,7 @@ family = Family(
     kind="transactions",
     kinds={"transactions": PROMISED},
     tolerates=lambda n: 0,  # one copy, and who has voted yes waits for whoever decides
+    stops_without_disk=True,
     lives_partitioned=lambda config: False,
     lingers=lambda config: lingering(config.retry_s),
     timescale=lambda config: config.vote_s / 3,  # a transaction takes several delays and syncs
@@ -36,6 +38,16 @@ family = Family(
         {"work": "first", "readers": "leave", "presume": "commit", "cooperative": True, "coordinator": "any"},
         {"coordinator": "any", "vote_s": 0.1, "cooperative": True},
     ),
+    knobs={
+        **KNOBS,
+        "max_outcomes": (2, 8),
+        "dedup_window": (2, 8),
+        "presume": ("commit",),
+        "cooperative": (True,),
+        "vote_s": (0.08,),
+        "idle_s": (0.04,),
+        "retry_s": (0.03,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -46,11 +46,62 @@ class WhollyOrNot(OfOrders):
         ending = next((each.endings[number] for each in views.values() if number in each.endings), "")
         if not ending or any(each.silent for each in views.values()):
             return None
-        wrong = "done" if ending != "sent" else "undone"
         for name, each in views.items():
             for step, entry in each.entries.get(number, {}).items():
-                if entry.state == wrong:
-                    return f"order {number} has ended as {ending}, and at {name} '{step}' is {wrong}"
+                if (entry.state == "done") != (ending == "sent"):
+                    return f"order {number} has ended as {ending}, and at {name} '{step}' is {entry.state}"
+        return None
+
+
+class PivotIsFinal(OfOrders):
+    """Once the pivot of an order is done, nothing of that order is compensated: not the pivot, nor any other step.
+
+    The balances cannot show this mistake. Handing a parcel over changes no account, so the books still add up when a
+    buyer keeps the parcel and is refunded.
+    """
+
+    name = "pivot_is_final"
+    pivot = "hand over"  # named here, because the orchestrator's table is part of what is being checked
+
+    def of(self, number: int, views: Mapping[str, View]) -> str | None:
+        """See :class:`OfOrders`."""
+        states = {step: entry.state for each in views.values() for step, entry in each.entries.get(number, {}).items()}
+        if states.get(self.pivot) == "undone":
+            return f"the pivot '{self.pivot}' of order {number} was done and then compensated"
+        if states.get(self.pivot) == "done":
+            for step, state in states.items():
+                if state in ("undone", "barred"):
+                    return f"'{step}' of order {number} was compensated although the pivot '{self.pivot}' is done"
+        return None
+
+
+class OfJournal(OfOrders):
+    """Compares a server's journal with the rest of its state: for each order that a turn touches, and all at a boot."""
+
+    def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
+        """See :class:`protocols.family.Invariant`."""
+        own = {node: view}
+        if node not in self.versions:
+            for number in view.entries:
+                if (problem := self.of(number, own)) is not None:
+                    return problem
+        return super().step(node, view, own)
+
+
+class LocksHeld(OfJournal):
+    """With ``semantic_lock``, an account stays marked as an order's from its step until that is freed or undone."""
+
+    name = "locks_held"
+    freed_by = (("pay", "free buyer", "buyer"), ("take", "free article", "article"))
+
+    def of(self, number: int, views: Mapping[str, View]) -> str | None:
+        """See :class:`OfOrders`."""
+        ((name, view),) = views.items()
+        entries = view.entries.get(number, {})
+        for step, freeing, kind in self.freed_by if view.locking else ():
+            due = step in entries and entries[step].state == "done" and freeing not in entries
+            if due and not any(holder == number and account.startswith(kind) for account, holder in view.locks.items()):
+                return f"'{step}' of order {number} is done at {name}, but its {kind} is not marked as that order's"
         return None
 
 
@@ -78,7 +129,7 @@ class Conserved:
 
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""
-    return [WhollyOrNot(), Conserved()]
+    return [WhollyOrNot(), PivotIsFinal(), LocksHeld(), Conserved()]
 
 
 def unsettled(views: Mapping[str, View]) -> str:
