@@ -247,7 +247,6 @@ class Family:
     audits: Callable[[], list[Audit]] = list
     lagging: Callable[[Mapping[str, Any]], str] | None = None
     stops_without_disk: bool = False
-    audits: Callable[[], list[Audit]] = list
     external: tuple[str, ...] = ()
 
     def own_audits(self) -> list[Audit]:
