@@ -99,7 +99,7 @@ def print_several(names: Sequence[str], request: Request, *, as_json: bool) -> i
 
 
 def _note(name: str, note: str) -> None:
-    click.echo(f"note: {name}: {note}", err=True)
+    click.echo(f"note: {literal.one_line(name)}: {note}", err=True)
 
 
 def _print_table(reports: Sequence[dict[str, Any]]) -> None:

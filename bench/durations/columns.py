@@ -7,10 +7,11 @@ from collections import Counter
 from collections.abc import Sequence
 from itertools import islice
 from pathlib import Path
+from typing import NoReturn
 
 from ..errors import UsageError, unknown_name
 from ..history.readers.cells import MOST_TITLES, Row, Sheet
-from ..network.quantities import UNITS, clock_of, words
+from ..network.quantities import UNITS, clock_of, may_be_days, words
 from ..network.tables import HOSTS, ROUND_TRIP, TIMES, Table, is_total, ways
 from ..units import plural
 from .measured import Durations, Kind, covered
@@ -28,6 +29,9 @@ _ENDS = frozenset(("end", "ended", "finish", "finished", "completed", "stop", "s
 _MEASURED = frozenset(("measured", "observed"))
 _COUNTS = frozenset(("count", "frequency", "occurrences", "anzahl"))
 _OTHER = frozenset(("id", "no", "nr", "number", "at", "timestamp", "ts", "epoch", "uptime")) | _STARTS | _ENDS
+_RANKS = frozenset(("percentile", "percentiles", "quantile", "quantiles"))
+_UNDERLINE = re.compile(r"^ *-{3,}(?: +-{2,})+ *$", re.MULTILINE)
+"""Slurm's sacct, sqlite3 and PowerShell underline the name of each column."""
 _MISSING = frozenset(("", "-", "--", "na", "n/a", "#n/a", "nan", "null", "none", "nil", "\\n"))
 
 
@@ -37,6 +41,7 @@ def read_table(path: Path, text: str, kind: Kind, part: str) -> Durations:
     Raises:
         UsageError: with the line that is wrong.
     """
+    text = _UNDERLINE.sub("", text, count=1)
     header = _header(path, text)
     table = Table(path, text, lambda cells: list(cells) == header)
     if any(map(is_duration, table.header.cells)):  # there is no header, and that row is a measurement
@@ -45,9 +50,14 @@ def read_table(path: Path, text: str, kind: Kind, part: str) -> Durations:
     notes = _leave_out_totals(table)
     again = [row.line for row in table.rows if row.cells == table.header.cells]  # files joined, each with its header
     table.rows = [row for row in table.rows if row.line not in again and not row.cells[0].startswith("# ")]
-    if not table.rows:
-        raise UsageError(f"{path} has no {kind} in it: measure for longer, on machines at work")
     names = table.header.cells
+    if not table.rows:
+        if not any(unit_in(name) and len(words(name)) < 5 for name in names):
+            _refuse_format(table, kind)
+        raise UsageError(f"{path} has no {kind} in it: measure for longer, on machines at work")
+    if not part and (ranks := [name for name in names if name.lower() in _RANKS]):
+        reason = f"a row per {ranks[0]} does not say how often each length occurs"
+        table.refuse(table.header.line, f"{reason}: give single {kind}s, or lengths with a column count")
     place = _place(table, kind, part)
     lengths = _between(table) if place is None else _lengths(table, place, unit_in(names[place]) or _unit_above(table))
     if place is not None:
@@ -131,22 +141,28 @@ def _place(table: Table, kind: Kind, part: str) -> int | None:
     clocks = _named(table, TIMES - set(UNITS))
     found = named or [at for at in timed if at not in clocks] or [at for at in pool if at in nouns]
     found = found or [at for at in timed if not table.ascending(at)] or (pool if len(names) == 1 else [])
+    found = found or [at for at in pool if "elapsed" in words(names[at])]
     asked = _named(table, frozenset(word for word, noun in _NOUNS.items() if noun == kind))
     for better in (timed, asked):
         found = [at for at in found if at in better] or found
     if len(found) > 1:
         listed = ", ".join(names[at] for at in found)
-        reason = f"several columns may hold the {kind}s ({listed}): name one, as in {table.path}#{names[found[0]]}"
+        likely = next((names[at] for at in found if {"max", "longest"} & set(words(names[at]))), names[found[0]])
+        reason = f"several columns may hold the {kind}s ({listed}): name one, as in {table.path}#{likely}"
         table.refuse(table.header.line, reason)
     if not found and names[0] == "#1":
         table.refuse(table.header.line, f"there is no header: write one that names the unit, such as time,{kind}_ms")
     if not found:
-        table.refuse(
-            table.header.line,
-            f"no column of durations in {', '.join(names)[:60]!r}. Expected a table with a header such as "
-            f"time,{kind}_ms, a list of durations, a JVM GC log, Go's gctrace or a Prometheus histogram",
-        )
+        _refuse_format(table, kind)
     return found[0]
+
+
+def _refuse_format(table: Table, kind: Kind) -> NoReturn:
+    table.refuse(
+        table.header.line,
+        f"no column of durations in {', '.join(table.header.cells)[:60]!r}. Expected a table with a header such as "
+        f"time,{kind}_ms, a list of durations, a JVM GC log, Go's gctrace or a Prometheus histogram",
+    )
 
 
 def _unit_above(table: Table) -> float:
@@ -216,6 +232,9 @@ def _observed(table: Table, place: int | None, again: Sequence[int]) -> float | 
     clocks = [at for at in others if not {*_NOUNS, *_LENGTHS} & set(words(names[at])) or at in _named(table, _STARTS)]
     clocks = [at for at in clocks if at not in _named(table, _ENDS)] or clocks
     times = table.times(place, clocks, "leave the line out, or correct it")
+    if times and clocks and may_be_days(times, name := names[clocks[0]]):
+        reason = f"{name} may hold seconds or a spreadsheet's days: format it as a date, or call the column {name}_s"
+        table.refuse(table.rows[0].line, reason)
     return None if times is None else sum(map(covered, _parts(table.rows, times, again))) or None
 
 

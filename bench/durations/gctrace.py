@@ -24,5 +24,5 @@ def read_gctrace(lines: Iterable[str]) -> Durations | None:
         counts=Counter(float(match[phase]) / 1e3 for match in cycles for phase in (2, 3)),
         noun="pause",
         source="Go's gctrace, the two stop-the-world phases of each cycle",
-        observed_s=covered_by_log(float(match[1]) for match in cycles),
+        observed_s=covered_by_log([float(match[1]) for match in cycles]),
     )

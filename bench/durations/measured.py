@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import math
 from bisect import bisect_right
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from functools import cached_property
 from itertools import accumulate, chain, islice, repeat
 from typing import Literal
@@ -17,6 +18,8 @@ Kind = Literal["pause", "stall", "sync", "job"]
 """What a setting asks for. It decides between the columns or metrics of a file, and what is too long to be true."""
 GAPS = 10
 """A clock whose first reading is within this many average gaps of zero was started with the measurement."""
+DISORDER_S = 1.0
+"""How far out of order the threads of one process may write their lines."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -111,11 +114,36 @@ def covered(times: Sequence[float]) -> float:
     return last if first <= GAPS * (last - first) / (len(times) - 1) else last - first
 
 
-def covered_by_log(times: Iterable[float]) -> float | None:
-    """The seconds that a log covers; None without times. Where its clock goes back, the process was restarted."""
+def covered_by_log(times: Sequence[float]) -> float | None:
+    """The seconds that a log covers, added up over its processes; None without times.
+
+    Where the clock goes back, the process was restarted. If it goes back far more often than there can be processes,
+    the lines of several are mixed, and each reading continues the clock that is closest below it.
+    """
     runs: list[list[float]] = []
+    clocks: list[list[float]] = []  # in the order of their latest readings
     for time in times:
-        if not runs or time < runs[-1][-1] - 1:  # threads write their lines slightly out of order
+        if not runs or time < runs[-1][-1] - DISORDER_S:
             runs.append([])
         runs[-1].append(time)
-    return sum(map(covered, runs)) or None
+        if place := bisect_right(clocks, time + DISORDER_S, key=lambda clock: clock[-1]):
+            clocks[place - 1].append(time)
+        else:
+            clocks.insert(0, [time])
+    return sum(map(covered, clocks if len(runs) > 2 * len(clocks) else runs)) or None
+
+
+def of_processes(found: Sequence[Durations]) -> Durations:
+    """The durations of several processes as if one had run after the other, so that the rate is that of one process."""
+    counts: Counter[float] = Counter()
+    for each in found:
+        counts.update(each.counts)
+    observed = [each.observed_s for each in found if each.observed_s]
+    notes = dict.fromkeys(note for each in found for note in each.notes)
+    return replace(
+        found[0],
+        counts=counts,
+        source=" and ".join(dict.fromkeys(each.source for each in found)),
+        observed_s=sum(observed) if len(observed) == len(found) else None,
+        notes=(f"the times of {len(found)} processes added up", *notes),
+    )

@@ -20,8 +20,10 @@ from ..network.quantities import unit_of
 from .measured import Durations, Kind, length_text
 
 _SAMPLE = re.compile(r'([a-zA-Z_:][\w:.]*)\s*(?:\{((?:[^"}]|"(?:[^"\\]|\\.)*")*)\}\s*|\s)(\S+)(?:\s+(\d[\d.e+]*))?')
-_LABEL = re.compile(r'([\w.]+)\s*=\s*"((?:[^"\\]|\\.)*)"')
-_IS_SCRAPE = re.compile(r'_bucket\s*\{.*\ble\s*=|^# TYPE \S+ \w+$|\w\{.*\bquantile="')
+_LABEL = re.compile(r'(?<![\w.])([\w.]+)\s*=\s*"((?:[^"\\]|\\.)*)"')
+_IS_SCRAPE = re.compile(r'^(?>.*?_bucket\s*\{).*\ble\s*=|^# TYPE \S+ \w+$|^(?>.*?\w\{).*\bquantile="')
+_BUCKET = re.compile(r"(?<![\w:.])[\d:.]*+([a-zA-Z_][\w:.]*_bucket\s*\{)")
+"""Where a bucket begins. Other output may stand before it, such as curl's progress meter with its last digit."""
 _SYNCS, _PAUSES = ("wal_fsync", "f(data)?sync", "_sync"), ("gc_(duration|pause)|pauses_total_gc", "pause|stall")
 _PREFERRED = {
     "stall": _SYNCS + _PAUSES,
@@ -68,6 +70,11 @@ def read_scrape(path: Path, lines: Sequence[tuple[int, str]], kind: Kind, part: 
     name, unit = chosen[0].name, unit_of(chosen[0].name) / 1e9
     if not unit:
         raise UsageError(f"{path}: the name {name} does not say its unit: let it end in _seconds or _milliseconds")
+    others = {each.name for each in samples if not each.name.startswith((name, "process_"))}
+    if others and not part and not re.search("|".join(_PREFERRED[kind]), name):
+        raise UsageError(
+            f"{path} has no histogram of {kind}s among its metrics. If {name} holds them, write {path}#{name}"
+        )
     counts: Counter[float] = Counter()
     overflow_s, notes = None, []
     for series in chosen:
@@ -96,14 +103,15 @@ def read_scrape(path: Path, lines: Sequence[tuple[int, str]], kind: Kind, part: 
 
 def _samples(path: Path, lines: Sequence[tuple[int, str]]) -> Iterator[_Sample]:
     for number, line in lines:
-        match = _SAMPLE.match(line)
+        bucket = _BUCKET.search(line) if "_bucket" in line and not line.startswith("#") else None
+        match = _SAMPLE.match(line, bucket.start(1) if bucket else 0)
         try:
             if match is None:
                 raise ValueError
             stamp = float(match[4]) if match[4] else None
             yield _Sample(number, match[1], dict(_LABEL.findall(match[2] or "")), float(match[3]), stamp)
         except ValueError:
-            if re.match(r"\W*[\w:.]+_bucket\s*\{", line) and not line.startswith("#"):
+            if bucket:
                 refuse(path, number, 'this bucket is damaged or cut off: it should read NAME_bucket{le="0.5"} COUNT')
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import os
 import re
+from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from functools import lru_cache
 from pathlib import Path
@@ -11,21 +13,22 @@ from pathlib import Path
 from ..errors import UsageError
 from ..network.measured import is_file
 from ..network.mtr import last_hops
-from ..network.quantities import DAY
+from ..network.quantities import DAY, Numbers
 from ..network.tables import opened, printed
-from ..units import parse_duration, seconds
 from .columns import read_table
 from .gctrace import read_gctrace
 from .jvm import read_jvm
-from .measured import Durations, Kind, length_text
+from .measured import Durations, Kind, length_text, of_processes
 from .prometheus import is_scrape, read_scrape
-from .written import read_list
+from .written import parse, read_list
 
 LONGEST_S = {"pause": DAY, "stall": DAY, "sync": DAY, "job": 30 * DAY}
 LONGEST_OBSERVATION_S = 3650 * DAY
 _NAME = re.compile(r"(.+?)(?:#(.+?))?(?:@(\d[^@#/]*))?", re.DOTALL)
 _UNIT = re.compile(r"^#(?: *|.*?(?:_|\bin |[(\[]))([^\W\d_]+)[)\]]?$", re.MULTILINE)
 """The last word of a comment that may name a unit: ``# pause_ms``, ``# pauses in ms``, but not ``# over 2 hours``."""
+_PROCESS = re.compile(r"^[a-z][\w.-]* +\| |^\[pod/\S+\] | [\w.-]+ [\w.-]+\[\d+\]: ")
+"""How ``docker compose logs``, ``kubectl logs --prefix`` and ``journalctl`` say which process wrote a line."""
 
 
 def _split(name: str) -> tuple[str, str, str]:
@@ -58,9 +61,25 @@ def read_durations(name: str | Path, kind: Kind = "pause") -> Durations:
     else:
         found = _read(path, kind, part, _version(path))
     if over:
-        found = replace(found, observed_s=seconds(parse_duration(over, f"the time after @ in {name}")))
+        found = replace(found, observed_s=_said_time(path, over, found))
     _refuse_impossible(path, found, kind)
     return found if found.observed_s is None else replace(found, observed_s=max(found.observed_s, found.longest))
+
+
+def _said_time(path: Path, text: str, found: Durations) -> float:
+    """The seconds after the ``@`` in the name of a file."""
+    try:
+        value, unit = parse(Numbers(()), text)
+    except ValueError:
+        value = unit = 0.0
+    if not unit:
+        raise UsageError(f"{path}@{text}: write how long the measurement ran with a unit, as in @90s, @24h or @7d")
+    if not found.bounded and value * unit < found.longest:
+        longest = length_text(found.longest)
+        raise UsageError(f"{path}@{text} cannot be true: the measurement is shorter than its {found.noun} of {longest}")
+    if not 0 < value * unit <= LONGEST_OBSERVATION_S:
+        raise UsageError(f"{path}@{text} cannot be true: a measurement takes more than no time, and at most ten years")
+    return value * unit
 
 
 def _version(path: Path) -> tuple[int, ...]:
@@ -79,7 +98,7 @@ def _read(path: Path, kind: Kind, part: str, version: tuple[int, ...]) -> Durati
     lines = [line for _, line in numbered]
     if is_scrape(lines):
         return read_scrape(path, numbered, kind, part)
-    found = read_gctrace(lines) or read_jvm(path, lines)
+    found = _read_log(path, lines)
     if found is None:
         if not lines:
             raise UsageError(f"{path} is empty")
@@ -91,6 +110,22 @@ def _read(path: Path, kind: Kind, part: str, version: tuple[int, ...]) -> Durati
     if found is not None and part:
         raise UsageError(f"{path} has no columns or metrics to select from: leave out #{part}")
     return found or read_table(path, source.text, kind, part)
+
+
+def _read_log(path: Path, lines: Sequence[str]) -> Durations | None:
+    """A GC log. Each process that is named in it has its own clock, and is read by itself."""
+    processes: dict[str, list[str]] = {}
+    for line in lines:
+        named = _PROCESS.search(line, 0, 200)
+        processes.setdefault(named[0] if named else "", []).append(line)
+    logs = {}
+    for name, own in processes.items() if len(processes) > 1 else ():
+        with suppress(UsageError):  # a process without a pause; if none has any, the whole file is refused below
+            if found := read_gctrace(own) or read_jvm(path, own):
+                logs[name] = found
+    if len(logs.keys() - {""}) > 1:
+        return of_processes(list(logs.values()))
+    return read_gctrace(lines) or read_jvm(path, lines)
 
 
 def _worst_machine(folder: Path, kind: Kind) -> Durations:
@@ -125,5 +160,5 @@ def _refuse_impossible(path: Path, found: Durations, kind: Kind) -> None:
     if found.serial and total - found.longest > 1.1 * found.observed_s + 1:
         raise UsageError(
             f"{path} has {length_text(total)} of {found.noun}s within {length_text(found.observed_s)}, which cannot "
-            f"be true: check the units of its times and of its {found.source}"
+            f"be true: check the units of its times and of its {found.noun}s ({found.source})"
         )

@@ -5,14 +5,19 @@ from __future__ import annotations
 import os
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Literal
 
 from ..errors import UsageError
+from ..literal import one_line
+from ..network import mtr
 from ..network.chosen import chosen
 from ..network.measured import is_file
+from ..network.tables import opened
 from ..network.telling import told
 from .measured import Durations, Kind
 from .reading import names_file, read_durations
+from .written import is_duration
 
 _STOPS = frozenset(("stall", "pause", "sync"))
 """All of them stop a process, so a setting for one takes a file under the name of another."""
@@ -64,6 +69,8 @@ def given(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collec
         value = rest[0] if rest else ""
         values = _listed(value)
         name = name if name in known else _meant(name, takes)
+        if name in known and name not in takes:
+            _refuse_file(name, value, takes)
         if name not in takes or not any(map(names_file, values)):
             found.overrides.append(text)
             found.files.pop(name, None)
@@ -87,6 +94,12 @@ def given(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collec
             used += _per_day(found, how.per_day, read, len(values))
         found.lines += [f"{each}: {durations.summary()}{used}" for each, durations in read.items()]
     return found
+
+
+def _refuse_file(name: str, value: str, takes: Mapping[str, FromFile]) -> None:
+    if name.endswith("_s") and os.path.isfile(value) and not is_duration(value):
+        others = f" A file can be given to {' or '.join(f'{each}=' for each in takes)}" if takes else ""
+        raise UsageError(f"{name}= takes a duration such as 500ms, and no file of measurements.{others}")
 
 
 def _listed(value: str) -> list[str]:
@@ -113,8 +126,8 @@ def _per_day(found: Given, name: str, read: Mapping[str, Durations], values: int
     return f"; that makes {name}={rate:.12g}"
 
 
-def echo(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collection[str]) -> None:
-    """Print one line for each file of measurements among ``key=value`` words, a measured network included.
+def read_lines(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collection[str]) -> tuple[str, ...]:
+    """One line for each file of measurements among ``key=value`` words, a measured network included.
 
     Raises:
         UsageError: a file cannot be read.
@@ -123,6 +136,14 @@ def echo(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collect
     for name, _, value in (text.partition("=") for text in found.overrides):
         if name == "network" and name in known:
             for file in filter(is_file, _listed(value)):
-                found.lines += [f"{file}: {line.removeprefix('--latency: ')}" for line in told(chosen(file))]
-    for line in found.lines:
+                lines = [line.removeprefix("--latency: ") for line in told(chosen(file))]
+                if hops := mtr.last_hops(opened(Path(file))):
+                    lines = [mtr.told(hops)]
+                found.lines += [f"{file}: {line}" for line in lines]
+    return tuple(map(one_line, found.lines))
+
+
+def echo(overrides: Iterable[str], takes: Mapping[str, FromFile], known: Collection[str]) -> None:
+    """Print the lines of :func:`read_lines`."""
+    for line in read_lines(overrides, takes, known):
         print(f"read {line}", flush=True)

@@ -5,12 +5,13 @@ from __future__ import annotations
 import re
 from collections import Counter
 from collections.abc import Sequence
+from itertools import pairwise
 from pathlib import Path
 from statistics import median
 
 from ..history.readers.decimals import marks_of
 from ..history.readers.text import refuse
-from ..network.quantities import UNITS, Numbers, unit_of, words
+from ..network.quantities import DAY, LONGEST_NUMBER, UNITS, Numbers, unit_of, words
 from .measured import Durations, Kind
 
 _LONG = {
@@ -19,8 +20,11 @@ _LONG = {
 }
 _PART = r"(\d+(?:[.,]\d+)?)\s*([^\W\d_]+)\s*"
 _CLOCK = re.compile(r"(\d{1,6}):([0-5]\d):([0-5]\d(?:[.,]\d+)?)")
-_BETWEEN = re.compile(r"[;\t]\s*|,\s+|(?<=[^\W\d]),|(?<![hm<~]) +(?=[-+.\d])")
-"""What separates the durations on one line. ``1h 30m`` is one duration, and ``1,5`` is one number."""
+_DAYS = re.compile(r"(\d+(?:\.\d+)?)(?: ?(?:days?|d)(?![a-z]),? *|-(?=\d\d:))(.*)")
+"""Whole days in front, as in ``7d``, in PostgreSQL's and pandas' ``1 day 02:00:00`` or in Slurm's ``1-02:00:00``."""
+_BETWEEN = re.compile(r"[;\t]\s*|(?<!day)(?<!days),\s+|(?<=[^\W\d]),(?! )")
+_BLANK = re.compile(r"(?<![<~ ]) +(?=[-+.\d])")
+"""What separates the durations on one line; ``1,5`` is one number."""
 DOUBTFUL_S = 10.0
 """A median from which numbers without a unit are more likely to be milliseconds than seconds."""
 
@@ -36,12 +40,21 @@ def parse(numbers: Numbers, text: str) -> tuple[float, float]:
     Raises:
         ValueError: it is none, or it is ambiguous; with the reason for people, or empty.
     """
+    if len(text) > LONGEST_NUMBER:
+        raise ValueError
+    if match := _DAYS.fullmatch(text.lower()):
+        rest, own = parse(numbers, match[2]) if match[2] else (0.0, 1.0)
+        if not own or not 0 <= rest * own < DAY:
+            raise ValueError
+        return float(match[1]) * DAY + rest * own, 1.0
     if match := _CLOCK.fullmatch(text):
         return int(match[1]) * 3600 + int(match[2]) * 60 + float(match[3].replace(",", ".")), 1.0
     plain = text.lower().removeprefix("pt")
     if re.match(r"\d[\d.,]*\s*[hm]", plain) and re.fullmatch(f"(?:{_PART})+", plain):
         parts = re.findall(_PART, plain)
         if parts[0][1] in _LONG and all(unit in _LONG or unit in UNITS for _, unit in parts):
+            if any(unit_in(first) <= unit_in(second) for (_, first), (_, second) in pairwise(parts)):
+                raise ValueError  # 5m 7m are two durations
             return sum(numbers.read(number)[0] * unit_in(unit) for number, unit in parts), 1.0
     digits = re.search(r"\d[\d.,]*\d", plain)
     if digits and len(re.findall("[.,]", digits[0])) > 1 and not marks_of(digits[0]):
@@ -92,7 +105,7 @@ def read_list(path: Path, lines: Sequence[tuple[int, str]], kind: Kind, title: s
             refuse(path, number, f"{cell} has no unit: {cell}ms or {cell}s? A first line {kind}_ms says it for all")
         notes.append(f"no unit, so taken as seconds: a first line {kind}_ms makes them milliseconds")
     counts = Counter(round(value * (unit or said or 1.0), 9) for *_, value, unit in found)
-    return Durations(counts=counts, noun=kind, source="a list", notes=tuple(notes))
+    return Durations(counts=counts, noun=kind, source="a list", serial=kind in ("pause", "stall"), notes=tuple(notes))
 
 
 def error_text(error: ValueError) -> str:
@@ -101,8 +114,20 @@ def error_text(error: ValueError) -> str:
 
 
 def _cells(line: str) -> list[str]:
-    cells = [each.strip(' "') for each in _BETWEEN.split(line.partition(" #")[0].strip("[], "))]
+    between = _BETWEEN.split(line.partition(" #")[0].strip("[], "))
+    cells = [cell.strip(' "') for each in between for cell in _by_blanks(each)]
     return [part for cell in cells if cell for part in ([cell] if is_duration(cell) else cell.split(","))]
+
+
+def _by_blanks(text: str) -> list[str]:
+    """``1 min 30 s`` is one duration, since its units descend. ``5m 7m`` and ``2s 40ms`` are two."""
+    cells: list[str] = []
+    for piece in _BLANK.split(text):
+        if cells and not cells[-1][-1:].isdecimal() and is_duration(joined := f"{cells[-1]} {piece}"):
+            cells[-1] = joined
+        else:
+            cells.append(piece)
+    return cells
 
 
 def _refuse_table(path: Path, rows: Sequence[tuple[int, list[str]]]) -> None:

@@ -1,4 +1,4 @@
-"""The reports of ``mtr`` (``--report``, ``--csv``, ``--json``): round trips and loss to the last hop.
+"""The reports of ``mtr`` (``--report``, ``--csv``, ``--json``) and of WinMTR: round trips and loss to the last hop.
 
 Earlier hops are ignored: routers answer probes slowly or not at all, and still forward everything.
 """
@@ -17,10 +17,11 @@ import msgspec
 from ..errors import UsageError
 from ..history.readers.cells import Sheet
 from ..history.readers.text import Source
+from ..limits import check_nesting
 from .pings import Ping
 from .tables import printed
 
-_TITLES = re.compile(r"(?:\s+(?:Loss%|Drop|Rcv|Snt|Last|Best|Avg|Wrst|StDev|Gmean|Jttr|Javg|Jmax|Jint)){3,}$")
+_TITLES = re.compile(r"(?<!\s)(?:\s++(?:Loss%|Drop|Rcv|Snt|Last|Best|Avg|Wrst|StDev|Gmean|Jttr|Javg|Jmax|Jint)){3,}$")
 _HOP = re.compile(r"\d+\.(?:\|--|`\|--|\s)\s*(?:AS\S+\s+)?(\S+)(.*)")
 MOST_PROBES = 1000
 """Round trips that stand for one report, at most."""
@@ -49,6 +50,8 @@ def last_hops(source: Source) -> list[Hop]:
     head = source.head(20_000)
     if '"hubs"' in head:
         reports = _json(source)
+    elif "WinMTR" in head:
+        reports = list(_windows(source))
     elif re.search(r"MTR\.\d", head):
         reports = list(_csv(source))
     else:
@@ -57,6 +60,7 @@ def last_hops(source: Source) -> list[Hop]:
 
 
 def _json(source: Source) -> list[list[Fields]]:
+    check_nesting(source.text, source.path)
     try:
         return [[dict(hop) for hop in msgspec.json.decode(source.text)["report"]["hubs"]]]
     except (ValueError, LookupError, TypeError, RecursionError, msgspec.DecodeError):
@@ -76,6 +80,21 @@ def _csv(source: Source) -> Iterator[list[Fields]]:
                 yield hops
                 hops = []
             hops.append({"hop": "", **hop, "host": hop.get("ip", "")})
+    yield hops
+
+
+def _windows(source: Source) -> Iterator[list[Fields]]:
+    hops: list[Fields] = []
+    for _, line in printed(source):
+        first, *values = (cell.strip() for cell in line.strip("|").split("|"))
+        host, dash, loss = first.rpartition(" - ")
+        if "Avrg" in values:
+            yield hops
+            hops = []
+        elif dash and line.startswith("|"):
+            whole = len(values) == 6
+            fields = dict(zip(("Snt", "Rcv", "Best", "Avg", "Wrst", "Last"), values, strict=True)) if whole else {}
+            hops.append({**fields, "Loss%": loss, "host": host.strip()})
     yield hops
 
 

@@ -31,7 +31,11 @@ LOST = frozenset(
 )  # fmt: skip
 """What stands in the place of a number where no answer came, in lower case."""
 _NUMBER = re.compile(r"([<~≈]?)\s*([+-]?)([\d.,'\s]*\d[.,]?)(e[+-]?\d+)?\s*([^\W\d_]*)\.?", re.IGNORECASE)
+LONGEST_NUMBER = 100
+"""Characters of a number or a duration. Longer text is not matched at all, which could take quadratic time."""
 DAY = 86_400.0
+_COMPACT = re.compile(r"20\d\d(?:0[1-9]|1[0-2])(?:0[1-9]|[12]\d|3[01])(?:\d{4}|\d{6})?")
+"""A date in digits alone, as ``date +%Y%m%d%H%M%S`` prints it."""
 _SERIAL = (36_526, 73_051)
 """Days since 1900 from 2000 to 2099, as spreadsheets count them."""
 
@@ -47,12 +51,16 @@ def unit_of(name: str) -> int:
     return next((UNITS[word] for word in reversed(words(name)) if word in UNITS), 0)
 
 
+def _number(text: str) -> re.Match[str] | None:
+    return _NUMBER.fullmatch(text.strip()) if len(text) <= LONGEST_NUMBER else None
+
+
 class Numbers:
     """Reads the numbers of one file, whatever their decimal mark: ``1.8``, ``1,8``, ``1,234.5``, ``41 ms``."""
 
     def __init__(self, cells: Iterable[str], usually_comma: bool = False) -> None:
         """``usually_comma``: what commas are where no cell tells, as in files that have semicolons between cells."""
-        marks = {decimal_mark(match[3]) for cell in cells if (match := _NUMBER.fullmatch(cell.strip()))}
+        marks = {decimal_mark(match[3]) for cell in cells if (match := _number(cell))}
         self._point = "." in marks and "," not in marks
         self._comma = "," in marks and "." not in marks
         self._usually_comma = usually_comma
@@ -64,7 +72,7 @@ class Numbers:
         Raises:
             ValueError: it is none, or could be two numbers; with the reason for people, or empty.
         """
-        match = _NUMBER.fullmatch(text.strip())
+        match = _number(text)
         if match is None:
             raise ValueError
         bound, sign, digits, power, unit = match.groups()
@@ -106,7 +114,15 @@ def seconds_of(cells: Sequence[str], name: str = "") -> list[float] | None:
 
 def clock_of(cells: Sequence[str], name: str = "") -> list[float] | None:
     """As :func:`seconds_of`, but numbers keep their origin, and times that are all equal are returned too."""
+    if cells and not unit_of(name) and all(map(_COMPACT.fullmatch, cells)):
+        return _dates_of([f"{cell[:8]}T{cell[8:] or '00'}" for cell in cells])
     return _numbers_of(cells, name) or _dates_of(cells)
+
+
+def may_be_days(times: Sequence[float], name: str) -> bool:
+    """Whether times that were taken as seconds may as well be a spreadsheet's dates, which count days."""
+    first, last = min(times), max(times)
+    return not unit_of(name) and _SERIAL[0] <= first < last < min(_SERIAL[1], first + 366)
 
 
 def _numbers_of(cells: Sequence[str], name: str) -> list[float] | None:

@@ -7,6 +7,7 @@ import os
 import re
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from itertools import pairwise
 from pathlib import Path
 from typing import NoReturn
 
@@ -34,6 +35,8 @@ TIMES = frozenset(
     )
 )  # fmt: skip
 """What people call a column of times."""
+_SPENT = frozenset(("wait", "waiting", "queue", "queued", "cpu", "user", "sys", "idle", "timeout", "limit", "jitter"))
+"""With one of these words, as in ``cpu_time_s``, a column of numbers holds lengths of time and is no clock."""
 HOSTS = frozenset(("host", "hostname", "target", "ip", "address", "addr", "server", "destination", "dest", "dst"))
 ONE_WAY, ROUND_TRIP = 1, 2
 _COLOUR = re.compile(r"\x1b\[[\d;]*[A-Za-z]")
@@ -46,6 +49,8 @@ def opened(path: Path) -> Source:
     Raises:
         UsageError: it is not there, or cannot be read.
     """
+    if os.path.exists(path) and not path.is_file():
+        raise UsageError(f"{path} is a folder, a pipe or a device: save the measurements in a file, and name that")
     if not path.is_file():
         near: list[str] = []
         with suppress(OSError):
@@ -152,7 +157,8 @@ class Table:
         """
         names = self.header.cells
         others = [other for other in range(len(names)) if other != place]
-        at = named or [other for other in others if all(re.search(r"\d:\d\d", cell) for cell in self.column(other))]
+        at = [each for each in named if self._may_be_clock(each)]
+        at = at or [other for other in others if all(re.search(r"\d:\d\d", cell) for cell in self.column(other))]
         if not at or not self.rows:
             return None
         for columns in ([at[:2]] if len(at) > 1 else []) + [[each] for each in at]:  # a date and a time, or one of them
@@ -170,6 +176,21 @@ class Table:
                 odd = times.index(False)
                 self.refuse(self.rows[odd].line, f"{cells[odd]!r} is no time, as the others are: {advice}")
         return None
+
+    def _may_be_clock(self, place: int) -> bool:
+        """A name such as ``gc_time_s`` has a word for time too, but its numbers go up and down unlike a clock's."""
+        found = set(words(self.header.cells[place]))
+        if found <= TIMES | set(UNITS) or found & {"start", "started", "begin", "began", "uptime"}:
+            return True
+        cells = self.column(place)[:1000]
+        numbers = Numbers(cells)
+        try:
+            values = [numbers.read(cell)[0] for cell in cells]
+        except ValueError:
+            return True
+        steps = [later > earlier for earlier, later in pairwise(values) if later != earlier]
+        steady = 4 * min(sum(steps), len(steps) - sum(steps)) <= len(steps)
+        return min(values, default=0) > 1e9 or (steady and not found & _SPENT)
 
     def refuse_sum(self, values: Sequence[int | None]) -> None:
         """Refuse a last line that is the sum of the others, though nothing says so; ``values`` are in ns."""

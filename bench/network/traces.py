@@ -166,7 +166,7 @@ def _latencies(table: Table) -> int:
         short = [place for place, name in enumerate(names) if 0 < unit_of(name) < UNITS["s"]]
         if len(short) == 1 and not table.ascending(short[0]):
             return short[0]
-    if not found and re.match(r"[\d.,]+\s*\w*$", names[0]):
+    if not found and re.match(r"[\d.,]++\s*\w*$", names[0]):
         table.refuse(table.header.line, "there is no header: write above the numbers rtt_ms, or latency_ms for one way")
     if len(found) != 1:
         table.refuse(

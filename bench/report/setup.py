@@ -115,6 +115,7 @@ def setup(result: SweepResult) -> list[tuple[str, str]]:
         found = {text(spec) for spec in specs} - ({""} if name == "links" else set())
         if len(found) == 1:
             listed.append((name, found.pop()))
+    listed += [("read", line) for line in result.description.read]
     points = result.description.points
     if len(points) > 1:
         for axis in result.axes:

@@ -15,7 +15,7 @@ import msgspec
 
 from .. import limits
 from ..durations import FromFile
-from ..durations.settings import echo, given
+from ..durations.settings import echo, given, read_lines
 from ..errors import (
     EXIT_HARNESS,
     EXIT_THRESHOLD,
@@ -291,6 +291,7 @@ class Sweep:
             budget_s=options.budget_s,
             metric=self.metric,
             biases=tuple(self.biases),
+            read=read_lines(options.overrides, self.files, self.grid),
             calibration=calibration,
             precision=self._precision(options),
             saturation=self.saturation,

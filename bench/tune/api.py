@@ -20,7 +20,7 @@ from ..units import plural
 from . import advice, granted, search, stability, steps
 from .accepts import to_paste
 from .asking import TuneOptions as TuneOptions
-from .asking import begun, echo_files, unused
+from .asking import begun, echo_files, files_read, unused
 from .asking import check as check
 from .asking import resolve as resolve
 from .estimate import told, warned
@@ -89,7 +89,7 @@ class Tuning:
             self.folder.mkdir(parents=True, exist_ok=True)
         except OSError as error:
             raise UsageError(f"the folder {self.folder} cannot be written to: {error.strerror}") from None
-        before = StudyResult.load(self.folder).sittings if (self.folder / FILE).is_file() else ()
+        before = StudyResult.load(self.folder) if (self.folder / FILE).is_file() else None
         study = self.study
         self.header = StudyResult(
             name=study.name,
@@ -111,7 +111,8 @@ class Tuning:
             ),
             constraints=tuple(each.name for each in study.constraints),
             biases=tuple(study.biases),
-            sittings=(*before, provenance()),
+            sittings=(*(before.sittings if before else ()), provenance()),
+            read=files_read(study, self.options) or (before.read if before else ()),
             want=study.want,
             stalls=study.stalls,
         )

@@ -9,7 +9,7 @@ from typing import Any
 
 from .. import limits
 from ..durations import Durations, FromFile
-from ..durations.settings import echo, given
+from ..durations.settings import echo, given, read_lines
 from ..errors import UsageError, unknown_name
 from ..network.chosen import EVEN
 from ..report.results.grid import override
@@ -122,6 +122,11 @@ def echo_files(study: Study, options: TuneOptions) -> None:
         if text.startswith("network="):
             _check_setting(study, text)
     echo(options.settings, _files(study), study.settings)
+
+
+def files_read(study: Study, options: TuneOptions) -> tuple[str, ...]:
+    """What was read from the files among the settings, one line per file."""
+    return read_lines(options.settings, _files(study), study.settings)
 
 
 def _lengths(stalls: Durations | None) -> Lengths | None:

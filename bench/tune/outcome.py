@@ -182,6 +182,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         looks: seeds after which each candidate was judged; empty in studies that were kept before it was.
         paste: the recommendation as the system reads it.
         unused: settings that did not count.
+        read: what was read from the user's files of measurements, one line per file.
         steps: the front of two objectives in words.
         harmful, unchecked: trials that did harm, and valid ones in which no safety property was checked.
     """
@@ -225,6 +226,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     looks: tuple[int, ...] = ()
     paste: str = ""
     unused: tuple[str, ...] = ()
+    read: tuple[str, ...] = ()
     steps: tuple[str, ...] = ()
     harmful: int = 0
     unchecked: int = 0

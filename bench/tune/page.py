@@ -64,6 +64,7 @@ def render(result: StudyResult, folder: Path, out: Path) -> Path:
             for name, value in result.settings.items()
             if name not in result.unused
         ],
+        read=result.read,
         biases=result.biases,
         provenance=_provenance(result, provenance),
         folder=folder.name,

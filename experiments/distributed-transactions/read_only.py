@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
+from bench.durations import FromFile
 from bench.errors import UsageError
 from bench.network import Constant, Network
 from bench.sweep import Conclusion, Sweep, SweepResult
@@ -88,6 +89,7 @@ sweep = Sweep(
     question="What does the read-only optimisation of two-phase commit save?",
     grid={"way": list(WAYS), "readers": [0, 2, 4], "fsync_s": [0.001]},
     named=("way",),
+    files={"fsync_s": FromFile("sync", "median")},
     trial=trial,
     measure=measure,
     seeds=1,

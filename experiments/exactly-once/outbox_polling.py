@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from bench.durations import FromFile
 from bench.network import Constant, Network
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.panels import lines
@@ -154,6 +155,7 @@ sweep = Sweep(
     measure=measure,
     seeds=3,
     metric="lag_s",
+    files={"transaction_s": FromFile("job", "mean")},
     conclude=conclude,
 )
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+from bench.durations import FromFile
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.panels import lines
 from bench.trial import Result, Trial
@@ -71,6 +72,7 @@ sweep = Sweep(
     seeds=0,
     live=1,
     metric="skipped",
+    files={"transaction_s": FromFile("job", "mean")},
     conclude=conclude,
 )
 

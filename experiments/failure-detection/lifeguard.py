@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from bench.durations import FromFile
 from bench.faults.spec import AnyFault, Crash, SlowLink
 from bench.network import Exponential, Lognormal, Network
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
@@ -154,6 +155,7 @@ sweep = Sweep(
     trial=trial,
     seeds=4,
     metric="mistakes",
+    files={"late_s": FromFile("stall", "mean")},
     conclude=conclude,
     biases=(
         "A slow member is one whose messages wait, each for itself; real starvation delays all of them together.",

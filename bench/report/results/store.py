@@ -63,6 +63,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         budget_s: seconds it was given, None without a limit.
         metric: the column it is about.
         biases: sentences on what could mislead in it.
+        read: what was read from the user's files of measurements, one line per file.
         calibration: where its simulations took their service times from, fixed by its first sitting; None: the default.
         precision: how narrow intervals were to become; None for a fixed number of seeds.
         saturation: the knee that was searched; None for no search.
@@ -82,6 +83,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     budget_s: float | None = None
     metric: str = "unavailable_s"
     biases: tuple[str, ...] = ()
+    read: tuple[str, ...] = ()
     calibration: Calibration | None = None
     precision: Precision | None = None
     saturation: Saturation | None = None

@@ -5,6 +5,7 @@ The lines of logs follow the output of OpenJDK 8, 17 and 25 and of etcd, with ot
 
 import gzip
 import re
+import time
 from pathlib import Path
 from random import Random
 
@@ -35,6 +36,9 @@ TABLES = [
     "Timestamp(sec/#),Used(K),Pause(sec),GC-Type\n0.6,118104,0.00725,GC\n90,5,1.2505,Full GC\n3600,7,0.0425,GC\n",
     "| at | took |\n|---|---|\n| 23:30:00 | 7.25 ms |\n| 23:50:00 | 1.2505 s |\n| 00:30:00 | 42500 us |\n",
     "2024-05-13 10:00:00,7.25 ms\n2024-05-13 10:20:00,1250.5 ms\n2024-05-13 11:00:00,42.5 ms\n",
+    "time,stall_ms\n20240513100000,7.25\n20240513102000,1250.5\n20240513110000,42.5\n",
+    "cpu_time_s,gc_time_s,offset_s,stall_ms\n1,9,300,7.25\n2,1,900,1250.5\n3,5,3600,42.5\n",
+    "time  stall_ms\n----- --------\n300   7.25\n900   1250.5\n3600  42.5\n",
     "job,start_s,end_s\n1,0,0.00725\n2,100,101.2505\n3,3600,3600.0425\n",
     "time,sync_ms,measured_s\n1,7.25,1800\ntime,sync_ms,measured_s\n1,1250.5,1800\n2,42.5,1800\n",
 ]
@@ -149,6 +153,56 @@ def test_long_durations_and_weights(tmp_path):
     assert read(tmp_path, "time,young_ms,full_ms\n1,2,3\n5,3,4\n", "#full_ms").top(9) == (0.004, 0.003)
 
 
+def test_units_that_descend_are_one_duration_and_others_are_several(tmp_path):
+    assert read(tmp_path, "1 min 30 s\n5m 7m\n2s 40ms\n", kind="job").top(9) == (420, 300, 90, 2, 0.04)
+    days = "1-02:00:00\n1 day, 1:00:00\n0 days 00:01:30\n"
+    assert read(tmp_path, days, kind="job").top(9) == (93_600, 90_000, 90)
+
+
+def test_other_lengths_of_time_are_no_clock(tmp_path):
+    assert read(tmp_path, "job,queue_wait_s,duration_s\na,100,20\nb,300,40\n", kind="job").observed_s is None
+
+
+def test_the_time_after_the_name_takes_days_and_must_be_possible(tmp_path):
+    assert read(tmp_path, "5s\n6s\n", "@2d").per_day == 1
+    for over, said in (("@1s", "shorter than its stall of 6 s"), ("@7s", "within 7 s"), ("@20000d", "ten years")):
+        with pytest.raises(UsageError, match=said):
+            read(tmp_path, "5s\n6s\n5s\n", over)
+
+
+@pytest.mark.parametrize(
+    ("prefix", "older_s"),
+    [("db-{n}  | ", 0), ("[pod/db-{n}/jvm] ", 0), ("May 13 10:00:00 db{n} java[7]: ", 0), ("", 500)],
+)
+def test_the_mixed_lines_of_two_processes_give_the_rate_of_one(tmp_path, prefix, older_s):
+    lines = [
+        f"{prefix.format(n=n)}[{100 * number + n * older_s}.000s] GC({number}) {YOUNG} 9M->2M(9M) 9.000ms\n"
+        for number in range(1, 37)
+        for n in (0, 1)
+    ]
+    assert read(tmp_path, "".join(lines)).per_day == pytest.approx(864, rel=0.1)
+
+
+def test_a_bucket_behind_the_progress_meter_of_curl_is_not_lost(tmp_path):
+    meter = "  0     0    0     0    0     0      0      0 --:--:-- --:--:-- --:--:--     0"
+    assert read(tmp_path, meter + histogram(WAL, (5, 8, 8)).partition("\n")[2]).counts == {0.001: 5, 0.512: 3}
+
+
+@pytest.mark.parametrize(
+    ("head", "repeated"), [("", "a{"), ("", "1"), ("ms 1", " "), ("HOST: a Snt Best Avg\n1.", " "), ("x_bucket{", "a")]
+)
+def test_a_long_line_takes_no_quadratic_time(tmp_path, head, repeated):
+    began = time.process_time()
+    with pytest.raises(UsageError):
+        read(tmp_path, head + repeated * 60_000 + "!\n")
+    assert time.process_time() - began < 2
+
+
+def test_a_device_is_not_called_missing():
+    with pytest.raises(UsageError, match="a pipe or a device"):
+        read_durations("/dev/null")
+
+
 def test_what_bench_measure_writes_is_read(tmp_path):
     found = {
         "a": Found(pings={}, stalls=[(1.0, 0.02)], syncs=[(0.2, 0.14), (0.4, 0.001)]),
@@ -224,6 +278,12 @@ def test_durations_beyond_the_last_bucket_are_not_lost(tmp_path):
         ("5ms\n7\n", "line 2: 7 has no unit"),
         ("1.5 0.3\n1.5 0.2\n9.5 0.1\n", "write a header"),
         ("time,young_ms,full_ms\n1,2,3\n", "several columns"),
+        ("time,min_ms,max_ms\n1,2,3\n", "#max_ms"),
+        ("label,elapsed\na,120\nb,30\n", "elapsed 120 has no unit"),
+        ("percentile,latency_ms\n50,2\n99,20\n", "does not say how often"),
+        ("time,stall_ms\n45352.4167,1\n45353.4167,2\n", "a spreadsheet's days"),
+        ("WARN GCInspector.java:282 - G1 Young Generation GC in 1250ms\n", "Expected a table"),
+        (histogram("http_seconds", (1, 1, 1)) + "jvm_gc_pause_seconds_count 5\n", "no histogram of stalls"),
         ("time,rtt_ms\n0,1\n", "holds round trips"),
         ("[0.5s][info][gc] GC(0) Garbage Collection (Warmup) 26M(41%)->22M(34%)\n", "-Xlog:gc*"),
         ('go_gc_duration_seconds{quantile="1"} 0.0008\n', "no histogram"),

@@ -4,10 +4,13 @@ from pathlib import Path
 
 import pytest
 
+from bench.durations import FromFile
 from bench.errors import UsageError
+from bench.report.setup import setup
 from bench.run import run_trial
-from bench.sweep import Options
+from bench.sweep import Options, Sweep, SweepResult
 from bench.sweep import api as sweeps
+from bench.tune import Objective, Real, Study
 from bench.tune import api as studies
 from bench.tune.scripts import load
 from tests.experiments.small import script
@@ -31,6 +34,8 @@ def own(tmp_path, monkeypatch):
         ("distributed-locking/lock_delay", "pause_s=own.csv", {"pause_s": "own.csv"}),
         ("distributed-locking/lock_contention", "work_s=own.csv", {"work_s": 3}),
         ("distributed-time/commit_wait", "sync_s=own.csv,1ms", {"sync_s": 1}),
+        ("failure-detection/lifeguard", "stall=own.csv", {"late_s": 3}),
+        ("exactly-once/outbox_queries", "transaction_s=own.csv", {"transaction_s": 3}),
         ("consensus-algorithms/etcd_stalls", "stall=own.csv", {"stall_s": 7}),
     ],
 )
@@ -41,6 +46,40 @@ def test_an_axis_takes_a_file(name, words, point):
 def test_a_mean_and_a_file_are_not_mixed_on_one_axis():
     with pytest.raises(UsageError, match="mixes files and numbers"):
         script("distributed-locking/session_timeout").sweep.cells(["pause_s=1,own.csv"])
+
+
+def test_a_file_on_another_axis_is_refused_with_the_axis_that_takes_one():
+    with pytest.raises(UsageError, match="A file can be given to job_s="):
+        script("exactly-once/visibility_timeout").sweep.cells(["visibility_s=own.csv"])
+
+
+def doubled(stall_s: float, seed: int, timeout_s: float = 0.0) -> dict[str, float]:
+    return {"wait_s": 2 * stall_s + timeout_s}
+
+
+def test_the_report_of_a_sweep_says_what_was_read_in_one_line():
+    Path("own.csv").rename("a\nb.csv")
+    files = {"stall_s": FromFile("stall", "longest")}
+    sweep = Sweep("wait", "How long?", {"stall_s": [1.0]}, compute=doubled, metric="wait_s", seeds=1, files=files)
+    sweep.run(Options(overrides=["stall=a\nb.csv"], jobs=1, out=Path("out")))
+    assert dict(setup(SweepResult.load(Path("out"))))["read"].startswith(r"a\nb.csv: 3 stalls in 1 h")
+
+
+def test_the_report_of_a_study_says_what_was_read_also_after_resuming():
+    study = Study(
+        name="wait",
+        question="How long?",
+        parameters={"timeout_s": Real(1, 2)},
+        settings={"stall_s": 1.0},
+        function=doubled,
+        objectives=[Objective("wait", "wait_s")],
+        looks=(1,),
+        candidates=2,
+        confirm=2,
+    )
+    for settings in (["stall=own.csv"], []):
+        studies.execute(study, studies.TuneOptions(settings, jobs=1, out=Path("out")))
+    assert READ.removeprefix("read ") in Path("out/report.html").read_text()
 
 
 def test_a_dry_run_says_what_was_read(capsys):

@@ -39,6 +39,22 @@ def test_the_last_hop_keeps_its_statistics(tmp_path, text):
     assert 1 - (1 - latency.loss) ** 2 == pytest.approx(0.01)
 
 
+def test_a_report_of_winmtr_is_read(tmp_path):
+    (tmp_path / "mtr").write_text(
+        "|   WinMTR statistics   |\n|  Host  -   %  | Sent | Recv | Best | Avrg | Wrst | Last |\n|------|------|\n"
+        "|  No response from host -  100 |  20 |  0 |  0 |  0 |  0 |  0 |\n"
+        "|  db-2 -    1 |  100 |  99 |  10 |  12 |  50 |  11 |\n"
+    )
+    trips = [2 * each / 1e6 for each in read_latency(tmp_path / "mtr").samples]
+    assert (len(trips), min(trips), fmean(trips), max(trips)) == pytest.approx((99, 10, 12, 50), abs=0.01)
+
+
+def test_json_that_is_nested_too_deeply_names_the_limit(tmp_path):
+    (tmp_path / "mtr").write_text('{"report": {"hubs": ' + "[" * 400 + "]" * 400 + "}}")
+    with pytest.raises(UsageError, match="100 levels"):
+        read_latency(tmp_path / "mtr")
+
+
 @pytest.mark.parametrize(
     ("last", "said"),
     [("  3.|-- ???   100.0   100    0.0   0.0   0.0   0.0   0.0\n", "never answered"), (LAST[:-14], "cut off")],
