@@ -30,6 +30,8 @@ _MEASURED = frozenset(("measured", "observed"))
 _COUNTS = frozenset(("count", "frequency", "occurrences", "anzahl"))
 _OTHER = frozenset(("id", "no", "nr", "number", "at", "timestamp", "ts", "epoch", "uptime")) | _STARTS | _ENDS
 _RANKS = frozenset(("percentile", "percentiles", "quantile", "quantiles"))
+MOST_COLUMNS = 1000
+"""A line with more commas is other text. Choosing among columns takes time in the square of their number."""
 _UNDERLINE = re.compile(r"^ *-{3,}(?: +-{2,})+ *$", re.MULTILINE)
 """Slurm's sacct, sqlite3 and PowerShell underline the name of each column."""
 _MISSING = frozenset(("", "-", "--", "na", "n/a", "#n/a", "nan", "null", "none", "nil", "\\n"))
@@ -51,6 +53,8 @@ def read_table(path: Path, text: str, kind: Kind, part: str) -> Durations:
     again = [row.line for row in table.rows if row.cells == table.header.cells]  # files joined, each with its header
     table.rows = [row for row in table.rows if row.line not in again and not row.cells[0].startswith("# ")]
     names = table.header.cells
+    if len(names) > MOST_COLUMNS:
+        _refuse_format(table, kind)
     if not table.rows:
         if not any(unit_in(name) and len(words(name)) < 5 for name in names):
             _refuse_format(table, kind)
