@@ -1,6 +1,7 @@
 """Reliable broadcast in a fixed group, in FIFO, causal or total order."""
 
 from ..family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import Stability, converged
@@ -34,6 +35,15 @@ family = Family(
         {"order": "timestamps"},
         {"order": "consensus", "snapshot_entries": 20},
     ),
+    knobs={
+        "repair_window": (1, 4),
+        "repair_chunk": (8,),
+        "recent_requests": (2, 20),
+        "max_buffer": (10, 50),
+        "snapshot_entries": (3,),
+        "operation_timeout_s": (0.5,),
+    },
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

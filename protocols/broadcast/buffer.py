@@ -13,10 +13,8 @@ import msgspec
 
 from ..clocks.vectors import Vector
 from ..node import Context, Durable
+from .config import WINDOW as WINDOW
 from .messages import Message
-
-WINDOW = 64
-"""Messages of each sender in a first retransmission, at most. Later ones grow while the receiver makes progress."""
 
 
 class Repair(msgspec.Struct):
@@ -24,12 +22,13 @@ class Repair(msgspec.Struct):
 
     Attributes:
         after, last: the previous one had the messages above ``after``, up to ``last``.
-        window: the most messages in the next one.
+        window: the most messages in the next one; least: the window never falls below it.
     """
 
     after: int = 0
     last: int = 0
     window: int = WINDOW
+    least: int = WINDOW
 
     def resume(self, acknowledged: int) -> None:
         """Begin another one, twice as long as the previous one if the member has made progress since.
@@ -38,7 +37,7 @@ class Repair(msgspec.Struct):
         deliver, which would otherwise be sent the whole buffer again and again.
         """
         if acknowledged > self.after:
-            self.window = max(WINDOW, 2 * (self.last - self.after))
+            self.window = max(self.least, 2 * (self.last - self.after))
         self.after = self.last = acknowledged
 
 
@@ -62,7 +61,8 @@ class Usage(msgspec.Struct):
 class Buffer:
     """The messages by (sender, number), on disk as well, and what each member is known to have delivered."""
 
-    def __init__(self, ctx: Context, durable: Durable) -> None:
+    def __init__(self, ctx: Context, durable: Durable, window: int = WINDOW) -> None:
+        self.window = window
         nothing = dict.fromkeys(ctx.bootstrap, 0)
         self.delivered: dict[str, int] = nothing | dict(durable.get("delivered", ()))
         self.stable: dict[str, int] = nothing | dict(durable.get("stable", ()))
@@ -137,7 +137,7 @@ class Buffer:
             due = takewhile(lambda each: self.arrived[each.sender, each.number][0] <= before, following)
             if (first := next(due, None)) is None:
                 continue
-            repair = self.repairs.setdefault((member, sender), Repair())
+            repair = self.repairs.setdefault((member, sender), Repair(window=self.window, least=self.window))
             repair.resume(count)
             for message in (first, *islice(due, repair.window - 1)):
                 repair.last = message.number

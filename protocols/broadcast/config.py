@@ -10,6 +10,8 @@ from ..consensus.raft import RaftConfig
 
 PROMPT_S = 0.25
 """Seconds within which a lost message has to be retransmitted for the end of a run to show whether all delivered it."""
+WINDOW, CHUNK, RECENT = 64, 1024, 10_000
+"""The defaults of ``repair_window``, ``repair_chunk`` and ``recent_requests``."""
 
 
 def _check_seconds(name: str, value: float) -> None:
@@ -28,6 +30,11 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         max_buffer: messages in a member's buffer at which it refuses to broadcast more.
         snapshot_entries: (consensus) stable entries of Raft's log after which it is compacted.
         election_timeout_s: (consensus) range in seconds from which a member draws how long it waits for Raft's leader.
+        repair_window: the most messages of each sender in a first retransmission. Each further one may be twice as long
+            as the one before, while the receiver makes progress.
+        repair_chunk: the most broadcasts in one message of a retransmission.
+        recent_requests: how many client requests a member remembers, to drop the network's copies of them. A copy that
+            arrives after this many other requests is broadcast again, as a new message.
     """
 
     order: Literal["fifo", "causal", "sequencer", "timestamps", "consensus"] = "causal"
@@ -36,13 +43,16 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     max_buffer: int = 100_000
     snapshot_entries: int = 1000
     election_timeout_s: tuple[float, float] = (0.15, 0.3)
+    repair_window: int = WINDOW
+    repair_chunk: int = CHUNK
+    recent_requests: int = RECENT
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         _check_seconds("stability_s", self.stability_s)
         _check_seconds("retransmit_s", self.retransmit_s)
         RaftConfig(election_timeout_s=self.election_timeout_s).validate(nodes)
-        for name in ("max_buffer", "snapshot_entries"):
+        for name in ("max_buffer", "snapshot_entries", "repair_window", "repair_chunk", "recent_requests"):
             if getattr(self, name) < 1:
                 raise ValueError(f"{name} {getattr(self, name)} is out of range: at least 1")
 

@@ -11,16 +11,14 @@ from ..clocks.vectors import Vector
 from ..events import Broadcast, Delivered
 from ..node import SECOND, Context, Durable, Node, on, on_durable, on_event, on_timer
 from .buffer import Buffer, Usage
+from .config import CHUNK as CHUNK
+from .config import RECENT as RECENT
 from .config import ServerConfig
 from .consensus import Committed, Consensus
 from .messages import Acknowledge, Data, Done, Message, Propose, Submit
 from .orders import Causal, Fifo, Sequencer, Timestamps
 
 ORDERS = {"fifo": Fifo, "causal": Causal, "sequencer": Sequencer, "timestamps": Timestamps, "consensus": Consensus}
-RECENT = 10_000
-"""Requests that a member remembers, to drop copies that the network makes."""
-CHUNK = 1024
-"""Broadcasts in one message of a retransmission, at most."""
 
 
 class View(msgspec.Struct, frozen=True):
@@ -53,7 +51,7 @@ class Server(Node):
         if durable.lost or durable.corrupt:
             raise OSError(f"{ctx.id} has lost its disk and cannot rejoin: it would number two messages alike")
         self.sent: int = durable.get("sent", 0)
-        self.buffer = Buffer(ctx, durable)
+        self.buffer = Buffer(ctx, durable, self.config.repair_window)
         self.clients: dict[int, tuple[str, int]] = {}  # number of our message -> (client, operation)
         self.recent: OrderedDict[tuple[str, Submit], None] = OrderedDict()
         self.retransmitted: dict[str, int] = {}  # member -> when last
@@ -76,7 +74,7 @@ class Server(Node):
         if (source, request) in self.recent:
             return
         self.recent[source, request] = None
-        if len(self.recent) > RECENT:
+        if len(self.recent) > self.config.recent_requests:
             self.recent.popitem(last=False)
         if len(self.buffer.messages) >= self.config.max_buffer:
             ctx.mark("buffer_full")
@@ -142,8 +140,9 @@ class Server(Node):
         if missing := tuple(self.buffer.missing_at(source, before)):
             self.retransmitted[source] = ctx.monotonic()
             ctx.mark("retransmitted")
-            for first in range(0, len(missing), CHUNK):
-                ctx.send(source, Data(missing[first : first + CHUNK]))
+            chunk = self.config.repair_chunk
+            for first in range(0, len(missing), chunk):
+                ctx.send(source, Data(missing[first : first + chunk]))
 
     # --- events ------------------------------------------------------------------------------------------------------
 

@@ -16,10 +16,14 @@ from ..node import Context, Durable, Node
 
 
 class View(msgspec.Struct, frozen=True):
-    """A server's number of effects so far, and of the requests that it has accepted and that make no progress."""
+    """A server's number of effects so far, and of the requests that it has accepted and that make no progress.
+
+    ``visible`` counts the jobs that wait for a worker.
+    """
 
     effects: int
     stuck: int = 0
+    visible: int = 0
 
 
 class Audited(Node):

@@ -13,7 +13,7 @@ class Expiring:
 
     def __init__(self, durable: Durable, lifetime_s: float) -> None:
         self._lifetime = round(lifetime_s * SECOND)
-        self._by_age = deque(sorted((at, key) for key, at in table(durable, "added:").items()))
+        self.by_age = deque(sorted((at, key) for key, at in table(durable, "added:").items()))
 
     def add(self, ctx: Context, key: str) -> bool:
         """Add a key; whether it was absent."""
@@ -21,14 +21,14 @@ class Expiring:
             return False
         now = ctx.wall()
         ctx.persist("added:" + key, now)
-        self._by_age.append((now, key))
+        self.by_age.append((now, key))
         return True
 
     def expire(self, ctx: Context) -> list[str]:
         """Remove the keys whose time is over, and return them."""
         expired = []
-        while self._by_age and self._by_age[0][0] + self._lifetime <= ctx.wall():
-            _, key = self._by_age.popleft()
+        while self.by_age and self.by_age[0][0] + self._lifetime <= ctx.wall():
+            _, key = self.by_age.popleft()
             ctx.delete("added:" + key)
             expired.append(key)
         return expired

@@ -89,6 +89,7 @@ class Call(msgspec.Struct):
     account: str
     message: Any = None
     tried: int = 0
+    given_up: bool = False
 
 
 class Retrying(Node):
@@ -134,6 +135,7 @@ class Retrying(Node):
         if call.tried < self.config.tries:
             self.attempt(ctx, call)
         else:
+            call.given_up = True
             self.finish(ctx, call, self.given_up(call))
 
     def given_up(self, call: Call) -> Outcome:

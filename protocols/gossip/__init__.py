@@ -1,6 +1,7 @@
 """Epidemics: anti-entropy and rumor mongering (Demers et al., PODC 1987)."""
 
 from ..family import Family
+from .audits import audits
 from .client import Client, ClientConfig
 from .config import GossipConfig
 from .invariants import invariants
@@ -46,6 +47,14 @@ family = Family(
         {"rumors": "pull", "synchronised": True, "k": 3},
         {"certificate_s": 0.5},
     ),
+    knobs={
+        "loses_interest": ("blind", "feedback"),
+        "by": ("coin", "counter"),
+        "k": (1, 4),
+        "certificate_s": (0.1, 0.5),
+        "operation_timeout_s": (0.3,),
+    },
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "GossipConfig", "Server", "View", "family"]

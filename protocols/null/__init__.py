@@ -14,6 +14,7 @@ family = Family(
     invariants=list,
     model="none",
     reads=lambda server, client, nodes: "opaque",
+    knobs={"exchanges": (2, 3), "operation_timeout_s": (0.1, 0.5), "retry_s": (0.05,)},
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

@@ -1,6 +1,7 @@
 """A multi-version store whose clock decides what a read sees, and so what the store can promise."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, clock_error, of_registers, of_snapshots
 from .mutants import MUTANTS
@@ -43,6 +44,17 @@ family = Family(
         {"clock": "truetime", "drift_ppm": 5000.0, "poll_s": 1.0, "think_s": 0.02, "versions": 2},
         {"clock": "wall"},
     ),
+    knobs={
+        "max_sessions": (1, 2),
+        "max_waiting": (1, 2),
+        "max_reads": (2, 4),
+        "versions": (1, 2),
+        "think_s": (0.01,),
+        "heartbeat_s": (0.1,),
+        "retry_s": (0.02,),
+        "operation_timeout_s": (0.4,),
+    },
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -11,6 +11,8 @@ from ...sessions import MAX_SESSIONS, check_max_sessions
 
 TOLERATED = 0.8
 """Share of the max offset beyond which a peer's clock counts as too far away, as in CockroachDB."""
+MOST_WAITING, MOST_READS = 1000, 10_000
+"""The defaults of ``max_waiting`` and ``max_reads``."""
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -29,6 +31,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         versions: kept of each key; a read of an older one restarts.
         max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
             that is older than an evicted session is refused, and its outcome is unknown.
+        max_waiting: (truetime) the most requests that wait for one key's commit wait. Further ones are dropped, and
+            their clients retry.
+        max_reads: a server forgets an unanswered read after this many later ones have begun, and its client retries.
     """
 
     clock: Literal["wall", "lamport", "hlc", "truetime"] = "hlc"
@@ -40,6 +45,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     think_s: float = 0.0
     versions: int = 256
     max_sessions: int = MAX_SESSIONS
+    max_waiting: int = MOST_WAITING
+    max_reads: int = MOST_READS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -48,6 +55,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         _within(self, 0.001, 86_400, "heartbeat_s", "poll_s")
         _within(self, 0, 100_000, "drift_ppm")
         _within(self, 1, 100_000, "versions")
+        _within(self, 1, 10**9, "max_waiting", "max_reads")
 
     @property
     def max_offset(self) -> int:

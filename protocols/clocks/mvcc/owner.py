@@ -7,12 +7,10 @@ from bisect import bisect_right, insort
 from ...node import Context, Durable, on, on_timer
 from ...sessions import Evicted, SessionTable
 from ..reserve import Reserve
+from .config import MOST_WAITING as MOST_WAITING
 from .messages import Applied, Apply, Fetch, Fetched, Put, Restart, Session
 from .monitor import Monitor
 from .timestamps import CLOCKS
-
-MOST_WAITING = 1000
-"""Requests that wait for one key; further ones are dropped, and retried by their clients."""
 
 
 class Owner(Monitor):
@@ -112,7 +110,7 @@ class Owner(Monitor):
             queue = self.waiting.setdefault(key, [])
             if not queue:
                 ctx.set_timer("release", wait, key)
-            if len(queue) < MOST_WAITING:
+            if len(queue) < self.config.max_waiting:
                 queue.append((source, message))
         return wait > 0
 

@@ -12,11 +12,9 @@ from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...partitioning.ring import natural
 from ...sessions import SessionTable
 from ...transactions.work import home
+from .config import MOST_READS as MOST_READS
 from .messages import Applied, Apply, Done, Fetch, Fetched, Get, Ping, Pong, Put, Restart, Session
 from .owner import Owner
-
-MOST_READS = 10_000
-"""Later reads after which a gateway forgets an unanswered one, whose messages were probably lost."""
 
 
 class Reading(msgspec.Struct):
@@ -79,7 +77,7 @@ class Server(Owner, Node):
             return
         self.last_read += 1
         self.reads[self.last_read] = Reading(source, message, self.clock.now(ctx), self.clock.limit(ctx))
-        self.reads.pop(self.last_read - MOST_READS, None)
+        self.reads.pop(self.last_read - self.config.max_reads, None)
         if self.config.think_s:
             ctx.set_timer("read", round(self.config.think_s * SECOND), self.last_read)
         else:

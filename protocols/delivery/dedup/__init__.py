@@ -1,6 +1,8 @@
 """Delivery semantics: a producer that retries or not, and a consumer that deduplicates or not."""
 
 from ...family import Family
+from ..audits import KNOBS
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, allows, promises
 from .mutants import MUTANTS
@@ -37,6 +39,8 @@ family = Family(
         {"dedup": "none", "operation": "set"},
         {"dedup": "none", "operation": "ledger"},
     ),
+    knobs=KNOBS | {"window_s": (0.02, 1.0), "bloom_capacity": (30, 1000), "operation": ("set", "ledger", "increment")},
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

@@ -1,6 +1,8 @@
 """An API with idempotency keys, as Stripe has them."""
 
 from ...family import Family
+from ..audits import KNOBS
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, allows, promises
 from .mutants import MUTANTS
@@ -31,6 +33,8 @@ family = Family(
         {"work_s": 0.0, "tries": 3, "key_bits": 10},
         {"expiry_s": 0.1},
     ),
+    knobs=KNOBS | {"expiry_s": (0.02, 1.0, 86400.0), "declines": (0.1,), "errors": (0.1,), "work_s": (0.0, 0.03)},
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

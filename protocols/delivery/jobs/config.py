@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ..retrying import YEAR_S, RetryConfig, within
+from .messages import BATCH
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -18,6 +19,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         poll_s: seconds between a worker's requests for jobs.
         eta_s: seconds from the enqueueing of a job until it is due.
         eta_at: who holds a job until it is due: the broker, as in SQS, or a worker, as in Celery.
+        batch: the most jobs that a worker receives per request. After a full batch it asks again at once.
+        dedup_s: seconds for which the broker remembers a job's id. A producer's retry after that queues the job again.
     """
 
     visibility_s: float = 0.3
@@ -25,10 +28,13 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     poll_s: float = 0.05
     eta_s: float = 0.0
     eta_at: Literal["broker", "worker"] = "broker"
+    batch: int = BATCH
+    dedup_s: float = 300.0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value is out of range."""
-        within(self, 0.001, YEAR_S, "visibility_s", "poll_s")
+        within(self, 0.001, YEAR_S, "visibility_s", "poll_s", "dedup_s")
+        within(self, 1, 100_000, "batch")
         within(self, 0, YEAR_S, "eta_s")
         if self.extend_s:
             within(self, 0.001, self.visibility_s, "extend_s")

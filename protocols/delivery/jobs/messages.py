@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 BATCH = 10
-"""The most jobs in one reply, as in SQS."""
+"""The default of ``batch``: the most jobs in one reply of SQS."""
 
 
 class Job(msgspec.Struct, frozen=True, array_like=True, gc=False):

@@ -11,7 +11,8 @@ from typing import Any, ClassVar
 from ...events import PENDING_EVERY, Pending
 from ...node import SECOND, Context, Durable, on, on_timer
 from ..audit import View, table
-from .messages import BATCH, Delete, Enqueue, Enqueued, Extend, Job, Jobs, Receive
+from ..expiring import Expiring
+from .messages import Delete, Enqueue, Enqueued, Extend, Job, Jobs, Receive
 from .worker import Worker
 
 
@@ -19,12 +20,13 @@ class Server(Worker):
     """A server: the first is the broker, the others are workers."""
 
     messages: ClassVar[Any] = Worker.messages | Enqueue | Receive | Extend | Delete
-    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({**Worker.stored, "job:": Job, "seen:": bool})
+    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({**Worker.stored, "job:": Job, "added:": int})
 
     def start(self, ctx: Context, durable: Durable) -> None:
         """Hide every job on disk for one timeout, as any of them may be running."""
         super().start(ctx, durable)
         self.jobs: dict[str, Job] = table(durable, "job:")
+        self.accepted = Expiring(durable, self.config.dedup_s)
         self.visible: OrderedDict[str, Job] = OrderedDict()
         self.hidden: dict[str, int] = {}  # from when each is overdue
         self.reported = ctx.monotonic()
@@ -34,11 +36,11 @@ class Server(Worker):
 
     @on(Enqueue)
     def enqueue(self, ctx: Context, source: str, message: Enqueue) -> None:
-        """Store the job, once however often its producer retries."""
-        if not ctx.read("seen:" + message.id):
+        """Store the job, unless it is still queued, or its id is remembered."""
+        self.accepted.expire(ctx)
+        if message.id not in self.jobs and self.accepted.add(ctx, message.id):
             due = ctx.wall() + round(self.config.eta_s * SECOND) if self.config.eta_s else 0
             job = self.jobs[message.id] = Job(message.id, message.length, due)
-            ctx.persist("seen:" + job.id, True)
             ctx.persist("job:" + job.id, job)
             self._hide(ctx, job, 0.0)
         ctx.send(source, Enqueued(message.id))
@@ -59,7 +61,7 @@ class Server(Worker):
     @on(Receive)
     def receive(self, ctx: Context, source: str, message: Receive) -> None:
         """Hand out the jobs that have been visible longest."""
-        batch = tuple(islice(self.visible.values(), BATCH))
+        batch = tuple(islice(self.visible.values(), self.config.batch))
         for job in batch:
             self._hide(ctx, job, self.config.visibility_s)
         if batch:
@@ -94,7 +96,13 @@ class Server(Worker):
 
     def inspect(self) -> View:
         """See :class:`View`."""
-        return View(self.effects, self.overdue)
+        return View(self.effects, self.overdue, len(self.visible))
+
+
+def unclaimed(views: Mapping[str, View]) -> str:
+    """The visible jobs that no worker takes, in words; empty if there are none."""
+    jobs = sum(view.visible for view in views.values())
+    return f"{jobs} jobs are visible, and no worker takes them" if jobs else ""
 
 
 class HiddenJobsReturn:

@@ -8,7 +8,7 @@ from ...events import Arrived
 from ...node import SECOND, Context, Durable, on, on_timer
 from ..audit import Audited
 from .config import ServerConfig
-from .messages import BATCH, Delete, Extend, Jobs, Receive
+from .messages import Delete, Extend, Jobs, Receive
 
 
 class Worker(Audited):
@@ -50,7 +50,7 @@ class Worker(Audited):
             self.runs += 1
             self.running[self.runs] = job.id
             ctx.set_timer("done", max(0, job.due - ctx.wall()) + job.length, self.runs)
-        if len(message.jobs) == BATCH:
+        if len(message.jobs) == self.config.batch:
             self.poll(ctx, None)
 
     @on_timer("done")

@@ -50,6 +50,13 @@ family = Family(
         _SOON | {"groups": 2, "idempotence": False, "processing": "at-least-once"},
         _SOON | {"groups": 2, "producer_expiry_s": 0.1, "batch_records": 2},
     ),
+    knobs={
+        "fetch_offsets": (8, 30),
+        "in_flight": (1, 2),
+        "producer_expiry_s": (0.1, 0.5),
+        "reads": ("log", "index"),
+        "operation_timeout_s": (1.0,),
+    },
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -64,7 +64,7 @@ class Cluster:
 
     def fetch(self, address: Address, offset: int) -> Routine[Fetched | None]:
         """Committed records from an offset on; None after a timeout."""
-        read = Read(f"{address[0]} {address[1]} {offset}")
+        read = Read(f"{address[0]} {address[1]} {offset} {self.config.fetch_offsets}")
         outcome = yield partial(self._ask, home_of(address, self.config.groups), read)
         return _fetched(outcome.value) if isinstance(outcome, Ok) else None
 

@@ -6,7 +6,7 @@ from typing import Literal
 
 from ...partitioning.replicated import ClientConfig as StoreClientConfig
 from ...partitioning.replicated import ServerConfig as StoreServerConfig
-from .partition import RETAINED
+from .partition import FETCHED, RETAINED
 
 
 class ServerConfig(StoreServerConfig, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -50,6 +50,7 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
         batch_records: records of a batch, at most.
         processing: whether the processor commits output, state and offset in one transaction, or the offset last.
         work_s: seconds that a transaction stays open after its last record is acknowledged.
+        fetch_offsets: the most offsets that one fetch covers, and so the most input of one round of the processor.
     """
 
     groups: int = 3
@@ -58,6 +59,7 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
     batch_records: int = 100
     processing: Literal["exactly-once", "at-least-once"] = "exactly-once"
     work_s: float = 0.0
+    fetch_offsets: int = FETCHED
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -66,7 +68,8 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
             raise ValueError(
                 f"in_flight {self.in_flight} is out of range: 1 to {RETAINED}, the batches a broker retains"
             )
-        if not 1 <= self.batch_records <= 100_000:
-            raise ValueError(f"batch_records {self.batch_records} is out of range: 1 to 100000")
+        for name in ("batch_records", "fetch_offsets"):
+            if not 1 <= getattr(self, name) <= 100_000:
+                raise ValueError(f"{name} {getattr(self, name)} is out of range: 1 to 100000")
         if not 0 <= self.work_s <= 86400:
             raise ValueError(f"work_s {self.work_s:g} is out of range: 0 to 86400 seconds")

@@ -10,7 +10,7 @@ from .messages import FENCED, OUT_OF_ORDER, Batch, Fetched, Marker, Record, Resp
 RETAINED = 5
 """Batches of a producer whose retries are recognised: Kafka's ``ProducerStateEntry.NUM_BATCHES_TO_RETAIN``."""
 FETCHED = 2000
-"""Offsets that one fetch covers, at most."""
+"""The default of ``fetch_offsets``."""
 
 
 class ProducerState(msgspec.Struct, array_like=True):
@@ -97,8 +97,8 @@ class Partition(msgspec.Struct, array_like=True):
         """The last stable offset: that of the first undecided record, else the high watermark."""
         return min((offsets[0] for _, offsets in self.open.values()), default=len(self.records))
 
-    def fetch(self, start: int) -> Fetched:
+    def fetch(self, start: int, most: int = FETCHED) -> Fetched:
         """Committed records from an offset on (``read_committed``)."""
-        stop = min(self.last_stable, start + FETCHED)
+        stop = min(self.last_stable, start + most)
         rows = tuple((offset, *record) for offset, record in enumerate(self.records[start:stop], start) if record)
         return start, stop, len(self.records), rows

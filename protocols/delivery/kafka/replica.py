@@ -74,9 +74,9 @@ class Broker(KeyValue):
         return Response()
 
     def read(self, request: Executable, more: tuple[Executable, ...] = ()) -> Result:
-        """A fetch, whose key is ``topic partition offset``."""
-        topic, number, offset = map(int, request.key.split())
-        return encode(self.partitions.get((topic, number), Partition()).fetch(offset))
+        """A fetch, whose key is ``topic partition offset``, and optionally how many offsets it may cover."""
+        topic, number, offset, *most = map(int, request.key.split())
+        return encode(self.partitions.get((topic, number), Partition()).fetch(offset, *most))
 
     def snapshot(self) -> bytes:
         """The state as the one value of a store, which is what Raft expects to find at boot."""

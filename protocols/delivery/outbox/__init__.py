@@ -1,7 +1,9 @@
 """The transactional outbox: an order and its event commit together, a relay publishes, an inbox deduplicates."""
 
 from ...family import Family
+from ..audits import KNOBS
 from ..retrying import RetryConfig
+from .audits import audits
 from .client import Client
 from .config import ServerConfig, allows, promises
 from .mutants import MUTANTS
@@ -35,6 +37,8 @@ family = Family(
         {"reads": "cursor", "poll_s": 0.02, "transaction_s": 0.01},
         {"inbox": False, "drain": False},
     ),
+    knobs=KNOBS | {"batch": (4,), "retry_s": (0.01,), "transaction_s": (0.0, 0.015)},
+    audits=audits,
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "family"]

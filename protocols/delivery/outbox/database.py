@@ -94,6 +94,8 @@ class Database(Node):
         waiting.remove(request)
         if waiting:
             self._insert(ctx, waiting[0])
+        else:
+            del self.locks[row.account]
 
     def unpublished(self) -> list[int]:
         """The ids that a poll will return, now or later."""

@@ -45,7 +45,7 @@ MUTANTS: tuple[Mutant, ...] = (
         name="id-taken-without-the-lock",
         why="Two events of one account have ids in one order and commit in the other, so they are published swapped.",
         file="database",
-        edits=(("if len(waiting) == 1:", "if True:"), ("        if waiting:\n", "        if False:\n")),
+        edits=(("if len(waiting) == 1:", "if True:"), ("self._insert(ctx, waiting[0])", "pass")),
         caught_by=("effects",),
         params=PENDING,
     ),

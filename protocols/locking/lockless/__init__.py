@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 from .. import setnx
+from .audits import audits
 from .client import Client
 from .config import Config
 from .invariants import CountedOnce
@@ -34,6 +35,9 @@ family = replace(
         {"way": "leased-writer", "work_s": 0.005, "lease_s": 0.15, "answer_s": 0.05},
         {"way": "leased-writer", "work_s": 0.02, "lease_s": 0.1, "answer_s": 0.03},
     ),
+    knobs={"max_sessions": (1, 2, 4), "lease_s": (0.1,), "answer_s": (0.03,)},
+    drift_ppm=lambda server, client: 100_000.0,  # the fence gives safety, so clocks only have to let leases last
+    audits=audits,
 )
 
 __all__ = ["Client", "Config", "Server", "family"]

@@ -1,6 +1,7 @@
 """A partitioned table with a secondary index: local, or global and maintained synchronously or asynchronously."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, TableConfig
 from .invariants import differing, invariants
@@ -58,6 +59,19 @@ family = Family(
         {"index": "sync", "placement": "range", "span": 4, "partitions": 8},
         {"index": "async", "attributes": 2, "retry_s": 0.05},
     ),
+    knobs={
+        "max_sessions": (1, 3),
+        "max_waiting": (1, 2),
+        "operation_timeout_s": (0.3, 1.0),
+        "ask_again_s": (0.03,),
+        "placement": ("range",),
+        "span": (4, 12),
+        "reads": ("index", "primary", "primary", "primary", "query", "scan"),
+        "salts": (1, 2),
+        "hot": (1,),
+        "cache_ttl_s": (0.0, 0.05),
+    },
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "TableConfig", "View", "family"]

@@ -85,11 +85,10 @@ class Client(Node):
     @on_timer("again")
     def again(self, ctx: Context, operation: int) -> None:
         """Ask; and once more, while there is no answer."""
-        ask = self.asked.get(operation)
-        if ask is not None:
-            ctx.attempt(operation)
-            ctx.send(self.placing.owner(ask.request.key), ask)
-            ctx.set_timer("again", round(self.config.ask_again_s * SECOND), operation)
+        ask = self.asked[operation]
+        ctx.attempt(operation)
+        ctx.send(self.placing.owner(ask.request.key), ask)
+        ctx.set_timer("again", round(self.config.ask_again_s * SECOND), operation)
 
     # --- reads -------------------------------------------------------------------------------------------------------
 
@@ -152,9 +151,7 @@ class Client(Node):
     @on_timer("ask_again")
     def ask_again(self, ctx: Context, query: int) -> None:
         """Ask; and once more whoever has not answered."""
-        state = self.queries.get(query)
-        if state is None:
-            return
+        state = self.queries[query]
         ctx.attempt(state.operation)
         for server, question in state.waiting.items():
             ctx.send(server, question)
@@ -234,9 +231,8 @@ class Client(Node):
     @on_timer("look_again")
     def look_again(self, ctx: Context, query: int) -> None:
         """From the beginning, the record first."""
-        state = self.queries.pop(query, None)
-        if state is not None:
-            self._read_record(ctx, state.operation, state.key, state.missed)
+        state = self.queries.pop(query)
+        self._read_record(ctx, state.operation, state.key, state.missed)
 
     def _finish(self, ctx: Context, state: Query, value: Any) -> None:
         del self.of_operation[state.operation]

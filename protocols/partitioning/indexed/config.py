@@ -9,6 +9,9 @@ import msgspec
 from ...node import SECOND
 from ...sessions import MAX_SESSIONS, check_max_sessions
 
+WAITING = 64
+"""The default of ``max_waiting``."""
+
 
 class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
     """Parameters of a server.
@@ -26,6 +29,8 @@ class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         retry_s: seconds without an answer after which they are sent again.
         max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
             that is older than an evicted session is refused, and its outcome is unknown.
+        max_waiting: (sync) the most changes of one record that wait while another is under way. Further ones are
+            dropped, and their clients retry.
     """
 
     index: Literal["local", "sync", "async"] = "sync"
@@ -37,6 +42,7 @@ class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     batch: int = 64
     retry_s: float = 0.2
     max_sessions: int = MAX_SESSIONS
+    max_waiting: int = WAITING
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -44,8 +50,9 @@ class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         check_table(self)
         if not nodes <= self.partitions <= 65536:
             raise ValueError(f"partitions {self.partitions} is out of range: the number of servers, {nodes}, to 65536")
-        if self.batch < 1:
-            raise ValueError(f"batch {self.batch} is out of range: at least 1")
+        for name in ("batch", "max_waiting"):
+            if getattr(self, name) < 1:
+                raise ValueError(f"{name} {getattr(self, name)} is out of range: at least 1")
         if not 0 <= self.flush_s <= 86400:
             raise ValueError(f"flush_s {self.flush_s:g} is out of range: 0 to 86400 seconds")
         if not 0.001 <= self.retry_s <= 86400:

@@ -21,12 +21,10 @@ import msgspec
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...requests import Cas
 from ...sessions import Evicted, SessionTable
+from .config import WAITING as WAITING
 from .config import TableConfig
 from .messages import Applied, Ask, Change, Done, Fetch, Keys, Record, Result, Row, Rows, Scan, Search, Update, Updates
 from .placing import Placing, number_of
-
-WAITING = 64
-"""Changes of one record that wait at most."""
 
 
 class Outbox(msgspec.Struct):
@@ -146,7 +144,7 @@ class Server(Node):
         elif under_way.ask != message:
             # Each once, however often it is asked for. Beyond so many nothing is lost: clients ask again.
             waiting = self.waiting.setdefault(key, {})
-            if len(waiting) < WAITING:
+            if len(waiting) < self.config.max_waiting:
                 waiting.setdefault(message.session, message)
 
     def _change(self, ctx: Context, message: Ask) -> None:

@@ -1,6 +1,7 @@
 """Joins of two partitioned tables: rows that match are brought together, one way or another."""
 
 from ...family import Family
+from .audits import audits
 from .client import Amend, Client, ClientConfig, Join
 from .config import AskingConfig, TablesConfig
 from .invariants import invariants
@@ -33,6 +34,8 @@ family = Family(
         {"chunk": 4, "skew": 1.2},
         {"strategy": "broadcast", "chunk": 2},
     ),
+    knobs={"max_sessions": (1, 3), "max_open": (2, 8), "attempts": (8,), "rows": (2, 5)},
+    audits=audits,
 )
 
 __all__ = ["Amend", "Client", "ClientConfig", "Join", "Joined", "Row", "Worker", "WorkerConfig", "family"]

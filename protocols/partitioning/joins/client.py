@@ -74,13 +74,12 @@ class Client(Node):
     @on_timer("again")
     def again(self, ctx: Context, number: int) -> None:
         """Ask; and once more, while something is missing."""
-        asked = self.asked.get(number)
-        if asked is not None:
-            ctx.attempt(asked.operation)
-            for worker in ctx.bootstrap:
-                ctx.send(worker, asked.question)
-            ctx.set_timer("again", asked.wait, number)
-            asked.wait *= 2  # else who waits for a worker that is down keeps all others busy
+        asked = self.asked[number]
+        ctx.attempt(asked.operation)
+        for worker in ctx.bootstrap:
+            ctx.send(worker, asked.question)
+        ctx.set_timer("again", asked.wait, number)
+        asked.wait *= 2  # else who waits for a worker that is down keeps all others busy
 
     @on(Answer)
     def answer(self, ctx: Context, source: str, message: Answer) -> None:

@@ -7,6 +7,7 @@ import msgspec
 from ...requests.query import Strategy
 from ...sessions import MAX_SESSIONS, check_max_sessions
 from .client import ClientConfig
+from .worker import OPEN
 
 STRATEGIES = ("repartition", "broadcast", "colocated", "denormalised")
 
@@ -25,6 +26,8 @@ class TablesConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         chunk: rows a message.
         max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
             that is older than an evicted session is refused, and its outcome is unknown.
+        max_open: the most joins that one client may have under way. A worker drops what it has of older ones, and their
+            client retries.
     """
 
     strategy: Strategy = "repartition"
@@ -34,6 +37,7 @@ class TablesConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     width: int = 100
     chunk: int = 256
     max_sessions: int = MAX_SESSIONS
+    max_open: int = OPEN
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -42,6 +46,8 @@ class TablesConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         for name, least, most in (("rows", 1, 10**6), ("ratio", 1, 10**4), ("width", 8, 10**6), ("chunk", 1, 10**6)):
             if not least <= getattr(self, name) <= most:
                 raise ValueError(f"{name} {getattr(self, name)} is out of range: {least} to {most}")
+        if self.max_open < 1:
+            raise ValueError(f"max_open {self.max_open} is out of range: at least 1")
         if not 0 <= self.skew <= 5:
             raise ValueError(f"skew {self.skew:g} is out of range: 0 to 5")
 

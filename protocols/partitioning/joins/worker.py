@@ -22,7 +22,7 @@ from .messages import Answer, Begin, Change, Changed, Joined, Part, Row
 
 T = TypeVar("T")
 OPEN = 64
-"""Joins that a client may have under way: of older ones, nothing is kept."""
+"""The default of ``max_open``."""
 
 
 class WorkerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -33,6 +33,8 @@ class WorkerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         copies: its rows of the right table with their matches in the left one, if tables are denormalised.
         chunk: rows a message.
         max_sessions: the most client sessions for which it keeps the last change.
+        max_open: the most joins that one client may have under way. A worker drops what it has of older ones, and their
+            client retries.
     """
 
     left: tuple[Row, ...] = ()
@@ -40,6 +42,7 @@ class WorkerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     copies: tuple[Joined, ...] = ()
     chunk: int = 256
     max_sessions: int = MAX_SESSIONS
+    max_open: int = OPEN
 
 
 class Join(msgspec.Struct):
@@ -121,7 +124,8 @@ class Worker(Node):
         if self.silent:
             return
         place = (source, message.attempt)
-        for other in [each for each in self.joins if each[0] == source and each[1] < message.attempt - OPEN]:
+        oldest = message.attempt - self.config.max_open
+        for other in [each for each in self.joins if each[0] == source and each[1] < oldest]:
             del self.joins[other]  # parts that came late, or of a join that was given up
         if message.strategy == "denormalised":
             self._answer(ctx, source, message.attempt, self.copies)

@@ -1,6 +1,7 @@
 """A partitioned key-value store, one copy of each partition, which moves partitions while it serves them."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, StoreConfig
 from .invariants import invariants
@@ -35,6 +36,19 @@ family = Family(
         {"placement": "hash", "partitions": 8, "report_s": 0.1, "split_rate": 20.0, "merge_keys": 100, "even": "rate"},
         {"placement": "range", "routing": "any", "report_s": 0.05, "initial": 1, "join_at_s": 0.5, "per_node": 2},
     ),
+    knobs={
+        "max_sessions": (1, 3),
+        "chunk": (1, 2),
+        "catch_up": (0, 1),
+        "moves": (1, 4),
+        "pause_s": (0.005,),
+        "merge_keys": (1, 3),
+        "per_node": (0, 1, 2),
+        "even": ("keys", "rate"),
+        "ask_again_s": (0.05,),
+        "operation_timeout_s": (0.5,),
+    },
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "StoreConfig", "View", "family"]

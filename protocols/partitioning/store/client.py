@@ -113,8 +113,7 @@ class Client(Node):
     @on_timer("again")
     def again(self, ctx: Context, operation: int) -> None:
         """Lost, or its owner is down, or between two owners."""
-        if operation in self.pending:
-            self._try(ctx, operation)
+        self._try(ctx, operation)
 
     @on_timer("give_up")
     def give_up(self, ctx: Context, operation: int) -> None:

@@ -56,10 +56,9 @@ class Moves(Core):
     @on_timer("part")
     def part_unanswered(self, ctx: Context, partition: int) -> None:
         """Again: it, or the answer, was lost; or the target is down."""
-        out = self.outgoing.get(partition)
-        if out is not None and out.under_way is not None:
-            ctx.send(out.move.target, out.under_way)
-            ctx.set_timer("part", self.config.retry, partition)
+        out = self.outgoing[partition]
+        ctx.send(out.move.target, out.under_way)
+        ctx.set_timer("part", self.config.retry, partition)
 
     @on(Got)
     def got(self, ctx: Context, source: str, message: Got) -> None:
@@ -77,8 +76,7 @@ class Moves(Core):
     @on_timer("pause")
     def paused(self, ctx: Context, partition: int) -> None:
         """Enough of a pause."""
-        if partition in self.outgoing:
-            self._next(ctx, partition)
+        self._next(ctx, partition)
 
     @on(Lost)
     def lost(self, ctx: Context, source: str, message: Lost) -> None:

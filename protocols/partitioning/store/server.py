@@ -63,32 +63,32 @@ class Server(Moves, Shapes):
     @on_timer("decide")
     def decide(self, ctx: Context, key: Any) -> None:
         """See :class:`Coordinator`."""
-        if self.coordinator is not None:
-            self.coordinator.decide(ctx)
+        assert self.coordinator is not None  # only it sets this timer
+        self.coordinator.decide(ctx)
 
     @on_timer("reshape")
     def reshape(self, ctx: Context, key: Any) -> None:
         """See :class:`Coordinator`."""
-        if self.coordinator is not None:
-            self.coordinator.reshape(ctx)
+        assert self.coordinator is not None  # only it sets this timer
+        self.coordinator.reshape(ctx)
 
     @on_timer("urge")
     def urge(self, ctx: Context, key: Any) -> None:
         """See :class:`Coordinator`."""
-        if self.coordinator is not None:
-            self.coordinator.urge(ctx)
+        assert self.coordinator is not None  # only it sets this timer
+        self.coordinator.urge(ctx)
 
     @on_timer("shuffle")
     def shuffle(self, ctx: Context, key: Any) -> None:
         """See :class:`Coordinator`."""
-        if self.coordinator is not None:
-            self.coordinator.shuffle(ctx)
+        assert self.coordinator is not None  # only it sets this timer
+        self.coordinator.shuffle(ctx)
 
     @on_timer("join")
     def join(self, ctx: Context, key: Any) -> None:
         """All that are idle join."""
-        if self.coordinator is not None:
-            self.coordinator.join(ctx, sorted(ctx.bootstrap, key=natural))
+        assert self.coordinator is not None  # only it sets this timer
+        self.coordinator.join(ctx, sorted(ctx.bootstrap, key=natural))
 
     @on_admin(AddServer, RemoveServer)
     def membership(self, ctx: Context, request: AddServer | RemoveServer) -> None:

@@ -1,6 +1,7 @@
 """ABD: an atomic register of several writers on servers of which a minority may fail (Attiya et al. 1995)."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, atomic
 from .invariants import invariants
@@ -39,6 +40,8 @@ family = Family(
     functions=("read", "write"),
     lives_partitioned=lives_partitioned,
     variants=({}, {"fast_reads": False}, {"write_back": False}, {"operation_timeout_s": 0.4}),
+    knobs={"retry_s": (0.01, 0.04), "operation_timeout_s": (0.3, 1.0)},
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

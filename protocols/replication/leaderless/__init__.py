@@ -2,6 +2,7 @@
 
 from ...family import Family
 from . import required
+from .audits import audits
 from .claims import allows, claimed, converges, reads, remembers
 from .client import Client
 from .config import ClientConfig, ServerConfig
@@ -58,6 +59,24 @@ family = Family(
         {"conflict": "dvv", "cart": True, "read_level": "ONE", "write_level": "ONE"},
         {"deletes": 0.3, "zones": ("a", "b"), "tree_depth": 1, "hint_window_s": 0.5, "clock": "truetime"},
     ),
+    knobs={
+        "repair_batch": (4,),
+        "page_items": (2,),
+        "max_hints": (1, 3),
+        "hints": (False, True),
+        "hint_interval_s": (0.1,),
+        "hint_window_s": (0.3,),
+        "anti_entropy_s": (0.0, 0.3, 0.3),
+        "grace_s": (0.2, 0.2, 0.0),
+        "speculate_s": (0.005,),
+        "routing": ("token", "outside", "near"),
+        "zones": (("a", "b"), ("a", "a", "b")),
+        "read_level": ("QUORUM", "QUORUM", "2", "LOCAL_ONE", "LOCAL_QUORUM"),
+        "write_level": ("QUORUM", "QUORUM", "ANY", "ALL", "EACH_QUORUM"),
+        "max_offset_s": (0.005,),
+        "operation_timeout_s": (1.0,),
+    },
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -15,6 +15,8 @@ Clock = Literal["wall", "lamport", "hlc", "truetime"]
 
 REPLICAS = 3
 """Copies of a key, if nobody says otherwise."""
+BATCH, PAGE = 64, 256
+"""The defaults of ``repair_batch`` and ``page_items``."""
 
 
 class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -47,6 +49,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         write_level: W, the replicas that a write waits for, likewise; or ANY: a hint will do.
         sessions: what clients ask for; a server only needs it, as the levels, to say what it promises.
         clock: the clients'.
+        repair_batch: the most Merkle tree nodes in one message, and the most hints handed to one replica per attempt.
+        page_items: the most items in one message of anti-entropy, or of the refill of a lost disk.
     """
 
     replicas: int = REPLICAS
@@ -70,6 +74,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     write_level: str = "QUORUM"
     sessions: bool = False
     clock: Clock = "wall"
+    repair_batch: int = BATCH
+    page_items: int = PAGE
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -78,8 +84,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             raise ValueError(f"vnodes {self.vnodes} is out of range: 1 to 4096")
         if not 1 <= self.tree_depth <= 5:
             raise ValueError(f"tree_depth {self.tree_depth} is out of range: 1 to 5")
-        if self.max_hints < 1:
-            raise ValueError(f"max_hints {self.max_hints} is out of range: at least 1")
+        for name in ("max_hints", "repair_batch", "page_items"):
+            if getattr(self, name) < 1:
+                raise ValueError(f"{name} {getattr(self, name)} is out of range: at least 1")
         for name, least in (("request_timeout_s", 0.0005), ("hint_interval_s", 0.001), ("hint_window_s", 0.001)):
             if not least <= getattr(self, name) <= 1e8:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: {least:g} to 1e8 seconds")

@@ -6,14 +6,12 @@ from typing import Any
 
 from ...node import SECOND, Context, Durable, on, on_timer
 from . import items
+from .config import BATCH as BATCH
+from .config import PAGE as PAGE
 from .coordinator import Coordinator
 from .items import Item
 from .messages import Compare, Differ, Exchange, Fill, Filled, Handoff, Identity
 
-BATCH = 64
-"""Tree nodes, or hints, a message or a round at most."""
-PAGE = 256
-"""Items a message at most."""
 FILL_S = 0.2
 """Seconds after which a page that did not come is asked for again."""
 
@@ -52,7 +50,7 @@ class Repair(Coordinator):
         """Try every replica that something is kept for; it is dropped when it says that it has it, or is too old."""
         ctx.set_timer("handoff", self._about(ctx, self.config.hint_interval_s))
         for target in sorted(self.hints):
-            for kept in sorted(self.hints[target])[:BATCH]:
+            for kept in sorted(self.hints[target])[: self.config.repair_batch]:
                 hint = self.hints[target][kept]
                 age = ctx.wall() - hint.at
                 if age > self.config.hint_life:
@@ -83,11 +81,12 @@ class Repair(Coordinator):
         differing = [child for index, theirs in message.nodes for child in tree.differing(message.level, index, theirs)]
         if not differing:
             return
+        del differing[self.config.repair_batch :]
         if below < tree.depth:
-            nodes = tuple((index, tree.children(below, index)) for index in differing[:BATCH])
+            nodes = tuple((index, tree.children(below, index)) for index in differing)
             ctx.send(source, Compare(below, nodes))
             return
-        leaves = tuple((leaf, tuple(sorted(tree.leaves.get(leaf, {}).items()))) for leaf in differing[:BATCH])
+        leaves = tuple((leaf, tuple(sorted(tree.leaves.get(leaf, {}).items()))) for leaf in differing)
         ctx.send(source, Differ(leaves))
 
     @on(Differ)
@@ -101,7 +100,7 @@ class Repair(Coordinator):
             keys += [key for key in sorted(set(known) | set(mine)) if known.get(key) != mine.get(key)]
         if keys:
             ctx.mark("anti_entropy", keys=len(keys))
-            pairs = tuple((key, self.store.get(key)) for key in keys[:PAGE])
+            pairs = tuple((key, self.store.get(key)) for key in keys[: self.config.page_items])
             ctx.send(source, Exchange(pairs, True))
 
     @on(Exchange)
@@ -143,12 +142,12 @@ class Repair(Coordinator):
         every = sorted(set(self.store) | set(kept))
         keys = [key for key in every if key > message.after and source in self.replicas(key)]
         page = []
-        for key in keys[:PAGE]:
+        for key in keys[: self.config.page_items]:
             hint = kept.get(key)
             item = items.merge(self.config.conflict, self.store.get(key), None if hint is None else hint.item)
             assert item is not None
             page.append((key, item))
-        ctx.send(source, Filled(message.after, tuple(page), len(keys) <= PAGE))
+        ctx.send(source, Filled(message.after, tuple(page), len(keys) <= self.config.page_items))
 
     @on(Filled)
     def filled(self, ctx: Context, source: str, message: Filled) -> None:

@@ -70,7 +70,7 @@ class Replica:
 
     def replicas(self, key: str) -> tuple[str, ...]:
         """Who keeps the key."""
-        return self.ring.preference(key)[: self.n]
+        return self.ring.replicas(key, self.n)
 
     def note(self, *event: Any) -> None:
         """Tell the invariants."""

@@ -1,0 +1,51 @@
+"""The audits (:mod:`protocols.audit`) that the protocols with a retrying client and an audit log share."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ..audit import Audit, Servers, persisted
+from ..node import Context
+from ..tables import keyed, per_incarnation
+from .expiring import Expiring
+from .retrying import Call, Retrying
+
+KNOBS: dict[str, tuple[Any, ...]] = {"tries": (3, 6, 20), "backoff_s": (0.02,), "jitter": (0.0, 0.9)}
+"""The :attr:`protocols.family.Family.knobs` of a retrying client."""
+
+
+def expiring_on_disk(keys: Expiring) -> dict[str, Any]:
+    """What a set of expiring keys stores."""
+    return keyed(added={key: at for at, key in keys.by_age})
+
+
+def _tries() -> Audit:
+    """A client gives a request up after exactly ``tries`` tries."""
+    known: dict[str, Call] = {}
+
+    def step(ctx: Context, node: Retrying, servers: Servers) -> str | None:
+        for request in sorted(known.keys() - node.calls.keys()) if len(known) > len(node.calls) else ():
+            call, tries = known.pop(request), node.config.tries
+            if call.tried > tries or (call.given_up and call.tried < tries):
+                return f"{ctx.id} ended request {request} after {call.tried} tries, with tries={tries}"
+        if newest := next(reversed(node.calls.values()), None):  # a turn accepts one request at most
+            known[newest.id] = newest
+        return None
+
+    return Audit("tries_are_used", step, clients=True)
+
+
+def audits(
+    on_disk: Callable[[Context, Any], Mapping[str, Any]] = lambda ctx, node: {},
+    logs: Callable[[Any], Mapping[str, int]] = lambda node: {},
+) -> list[Audit]:
+    """A fresh set for one run. ``logs`` gives the length that a server's memory implies for each further log."""
+
+    def logged(ctx: Context, node: Any, servers: Servers) -> str | None:
+        for name, length in {"audit": node.effects, **logs(node)}.items():
+            if (stored := len(ctx.read_log(name))) != length:
+                return f"{ctx.id} has {length} entries of the log {name} in memory and {stored} on disk"
+        return None
+
+    return [persisted(on_disk), Audit("logs_are_persisted", logged), per_incarnation(_tries)]

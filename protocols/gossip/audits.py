@@ -1,0 +1,37 @@
+"""What the simulator checks of each node after its turns; see :mod:`protocols.audit`."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ..audit import Audit, Servers, persisted
+from ..node import Context
+from ..tables import keyed, per_incarnation
+from .messages import Item
+from .server import Server
+
+
+def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
+    return keyed(item=node.items) | {"forgotten": node.forgotten or None}
+
+
+def _certificates() -> Audit:
+    """A death certificate is dropped only when it is old, and its version is never given out again."""
+    known: dict[str, Item] = {}
+
+    def step(ctx: Context, node: Server, servers: Servers) -> str | None:
+        for key in sorted(known.keys() - node.items.keys()) if len(known) > len(node.items) else ():
+            item, lifetime_s = known.pop(key), node.config.certificate_s
+            if not lifetime_s or (ctx.wall() - item.at + 1) / 1e9 < lifetime_s:
+                return f"{ctx.id} dropped the death certificate of {key} before its time"
+            if node.forgotten < item.version:
+                return f"{ctx.id} dropped version {item.version} of {key}, and may give that version out again"
+        known.update(node.items)
+        return None
+
+    return Audit("certificates_are_kept", step)
+
+
+def audits() -> list[Audit]:
+    """A fresh set for one run."""
+    return [persisted(_on_disk), per_incarnation(_certificates)]
