@@ -11,6 +11,7 @@ from .. import setnx
 from ..guarded import guarding
 from ..setnx.config import valid_until
 from ..setnx.messages import Busy, Extend, Extended, Free, Take, Taken
+from ..setnx.server import Locks
 
 RENEWALS = 3
 """Renewals per lease duration, so that one lost renewal does not end the lease."""
@@ -37,10 +38,10 @@ class Term(msgspec.Struct):
     token: int = 0
 
 
-class Leases(setnx.Server):
+class Leases(Locks):
     """A child of every server. It grants the leases of the keys stored here, and holds leases of other keys."""
 
-    messages: ClassVar[Any] = setnx.Server.messages | Taken | Busy | Extended
+    messages: ClassVar[Any] = Locks.messages | Taken | Busy | Extended
 
     def __init__(self, ttl: int, servers: tuple[str, ...]) -> None:
         # A restart forgets the leases but not the tokens: the fence makes an early successor harmless.

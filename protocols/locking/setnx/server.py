@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 
 import msgspec
 
-from ...node import SECOND, Context, Durable, on
+from ...node import SECOND, Context, Durable, Node, on
 from ..guarded import Guarded
 from .config import RESERVED as RESERVED
 from .config import ServerConfig
@@ -30,13 +30,11 @@ class View(msgspec.Struct, frozen=True):
     keys: dict[str, Key]
 
 
-class Server(Guarded):
-    """One store, as a Redis server is one; of several, each has locks of its own."""
+class Locks(Node):
+    """The locks of a store, without the resources that they guard."""
 
-    messages: ClassVar[Any] = Guarded.messages | Take | Free | Extend
-    stored: ClassVar[Mapping[str, Any]] = MappingProxyType(
-        {**Guarded.stored, "lock:": Key, "token:": int, "booted": bool}
-    )
+    messages: ClassVar[Any] = Take | Free | Extend
+    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({"lock:": Key, "token:": int, "booted": bool})
 
     config: ServerConfig
 
@@ -119,3 +117,10 @@ class Server(Guarded):
     def inspect(self) -> View:
         """See :class:`View`."""
         return View(self.keys)
+
+
+class Server(Locks, Guarded):
+    """One store, as a Redis server is one; of several, each has locks of its own."""
+
+    messages: ClassVar[Any] = Guarded.messages | Locks.messages
+    stored: ClassVar[Mapping[str, Any]] = MappingProxyType({**Guarded.stored, **Locks.stored})

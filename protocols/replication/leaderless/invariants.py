@@ -36,7 +36,28 @@ RUN_S = 864_000.0
 """No simulated run lasts so long: tombstones that are kept for longer are never removed in one."""
 
 
-class AcknowledgedIsKept(Disks):
+class Deletions(Disks):
+    """Knows which keys were deleted."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.deleted: set[str] = set()
+
+    def _note_deletion(self, event: tuple[Any, ...]) -> None:
+        """A tombstone that arrives after its grace period is acknowledged without being kept."""
+        if event[0] in ("kept", "wrote") and items.alive(event[3 if event[0] == "kept" else 2]) == ():
+            self.deleted.add(event[1])
+
+    def _cleared(self, view: View, key: str) -> bool:
+        """Whether a server may have less of a key than it acknowledged, for it was deleted, and tombstones do not stay.
+
+        One may have gone in the turn before a crash, or before the last acknowledgement of an earlier write came to its
+        coordinator; and then an old value may come back from who missed the deletion.
+        """
+        return 0 < view.config.grace_s < RUN_S and key in self.deleted
+
+
+class AcknowledgedIsKept(Deletions):
     """Whoever a coordinator counted for a write has it on disk: at that time, and after every crash."""
 
     name = "acknowledged_is_kept"
@@ -44,7 +65,6 @@ class AcknowledgedIsKept(Disks):
     def __init__(self) -> None:
         super().__init__()
         self.owed: dict[str, dict[str, Item]] = {}
-        self.deleted: set[str] = set()
 
     def back(self, node: str, view: View) -> str | None:
         """Compare the disk with all that was acknowledged."""
@@ -57,20 +77,11 @@ class AcknowledgedIsKept(Disks):
                 return f"{node} acknowledged {items.newest(item)} of {key}, crashed, and has it no more"
         return None
 
-    def _cleared(self, view: View, key: str) -> bool:
-        """Whether a server may have less of a key than it acknowledged, for it was deleted, and tombstones do not stay.
-
-        One may have gone in the turn before a crash, or before the last acknowledgement of an earlier write came to its
-        coordinator; and then an old value may come back from who missed the deletion.
-        """
-        return 0 < view.config.grace_s < RUN_S and key in self.deleted
-
     def event(self, node: str, view: View, views: Mapping[str, View], event: tuple[Any, ...]) -> str | None:
         """Remember who acknowledged what."""
         if event[0] == "removed":
             self.owed.get(node, {}).pop(event[1], None)
-        if event[0] == "kept" and items.alive(event[3]) == ():
-            self.deleted.add(event[1])
+        self._note_deletion(event)
         if event[0] != "wrote":
             return None
         _, key, item, _, heard, _ = event
@@ -127,11 +138,11 @@ class Acknowledged:
         self.holders = holders
 
 
-class QuorumsIntersect(Disks):
+class QuorumsIntersect(Deletions):
     """R + W > N, none standing in: a read has taken account of every write acknowledged before it began.
 
     This is regularity in terms of versions (Lamport 1986), not linearizability. A write that went with the disks of all
-    who had acknowledged it is no quorum's any more.
+    who had acknowledged it is no quorum's any more. Nothing is promised of a deleted key if tombstones are removed.
     """
 
     name = "quorums_intersect"
@@ -152,10 +163,8 @@ class QuorumsIntersect(Disks):
     def event(self, node: str, view: View, views: Mapping[str, View], event: tuple[Any, ...]) -> str | None:
         """Compare what a read returns with what was acknowledged when it began."""
         how = view.config.conflict
-        if event[0] == "removed":
-            self.written.pop(event[1], None)
-            self.floors = {}
-        elif event[0] == "wrote":
+        self._note_deletion(event)
+        if event[0] == "wrote":
             _, key, item, level, heard, standing = event
             quorum = required.per_zone(level, replicas(view, key), _zones(view), node).get(None)
             if not standing and quorum is not None:
@@ -167,7 +176,7 @@ class QuorumsIntersect(Disks):
             floors = self.floors.pop((node, number), [])
             n = len(replicas(view, key))
             quorum = required.per_zone(level, replicas(view, key), _zones(view), node).get(None)
-            if quorum is None or len(heard) < quorum:
+            if quorum is None or len(heard) < quorum or self._cleared(view, key):
                 return None
             for each in floors:
                 if each.holders and quorum + each.quorum > n and not holds(how, found, each.item):
