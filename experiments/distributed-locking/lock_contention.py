@@ -11,6 +11,7 @@ from typing import Any
 
 import numpy as np
 
+from bench.durations import FromFile
 from bench.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Lognormal, Network
@@ -87,6 +88,7 @@ sweep = Sweep(
     question="Do I need a lock, or does compare-and-set or a single writer do better?",
     grid={"way": list(WAYS), "clients": [1, 2, 4, 16], "work_s": [0.005], "poll_s": [0.005]},
     named=("way",),
+    files={"work_s": FromFile("job", "mean")},
     trial=trial,
     measure=measure,
     seeds=3,

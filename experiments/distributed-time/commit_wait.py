@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 from msgspec.structs import replace
 
+from bench.durations import FromFile
 from bench.errors import UsageError
 from bench.history import OK
 from bench.history.history import WRITE
@@ -113,6 +114,7 @@ sweep = Sweep(
         "clients": [1, 8],
         "overlap": [1.0, 0.3, 0.0],
     },
+    files={"sync_s": FromFile("sync", "median")},
     trial=trial,
     measure=measure,
     seeds=2,
