@@ -64,7 +64,7 @@ class Simulation:
             codec=trial.codec,
             on_reply=self._reply,
         )
-        self.world.add_audits(family.audits() if trial.invariants else ())
+        self.world.add_audits(family.own_audits() if trial.invariants else ())
         clocks = first_clocks(trial.seed, trial.clock_offset, trial.clock_drift_ppm)
 
         def make(node: type[Node], config: Any) -> Callable[[], Node]:
@@ -224,6 +224,7 @@ class Simulation:
             if operation in self._probes or (self.trial.workload.closed and not self._probing):
                 self._probes.discard(operation)
                 self.world.at(self.world.now + 1, lambda: self._again(number))
+        self.load.client_died(number, now)
 
     # --- convergence -------------------------------------------------------------------------------------------------
 
