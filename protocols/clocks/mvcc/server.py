@@ -8,10 +8,10 @@ from typing import Any, ClassVar
 
 import msgspec
 
+from ...locking.guarded import place
 from ...node import SECOND, Context, Durable, Node, on, on_timer
 from ...partitioning.ring import natural
 from ...sessions import SessionTable
-from ...transactions.work import home
 from .config import MOST_READS as MOST_READS
 from .messages import Applied, Apply, Done, Fetch, Fetched, Get, Ping, Pong, Put, Restart, Session
 from .owner import Owner
@@ -58,7 +58,7 @@ class Server(Owner, Node):
     def put(self, ctx: Context, source: str, message: Put) -> None:
         """Forward a write to the owner of its key."""
         if self.admit(ctx, message.token):
-            ctx.send(home(message.key, self.servers), Apply(source, message, self._token(self.clock.now(ctx))))
+            ctx.send(self._owner(message.key), Apply(source, message, self._token(self.clock.now(ctx))))
 
     @on(Applied)
     def applied(self, ctx: Context, source: str, message: Applied) -> None:
@@ -66,6 +66,9 @@ class Server(Owner, Node):
         token = self._token(message.time)
         if self.admit(ctx, token):
             ctx.send(message.client, Done(message.session, message.number, token, ()))
+
+    def _owner(self, key: str) -> str:
+        return self.servers[place(key, self.servers)]
 
     def _token(self, time: int) -> int:
         return time if self.clock.carried else 0
@@ -88,7 +91,7 @@ class Server(Owner, Node):
         """Ask the owners of all its keys."""
         if (reading := self.reads.get(number)) is not None:
             for key in reading.get.keys:
-                ctx.send(home(key, self.servers), Fetch(number, key, reading.time, reading.limit))
+                ctx.send(self._owner(key), Fetch(number, key, reading.time, reading.limit))
 
     @on(Restart)
     def restart(self, ctx: Context, source: str, message: Restart) -> None:
