@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -18,6 +19,32 @@ KNOBS: dict[str, tuple[Any, ...]] = {"tries": (3, 6, 20), "backoff_s": (0.02,), 
 def expiring_on_disk(keys: Expiring) -> dict[str, Any]:
     """What a set of expiring keys stores."""
     return keyed(added={key: at for at, key in keys.by_age})
+
+
+def keys_last(keys_of: Callable[[Any], tuple[Expiring, float]]) -> Audit:
+    """A key stays for its whole lifetime, and is not added again meanwhile. ``keys_of`` gives the set and seconds."""
+
+    def make() -> Audit:
+        known: deque[tuple[int, str]] = deque()
+        names: set[str] = set()
+
+        def step(ctx: Context, node: Any, servers: Servers) -> str | None:
+            keys, lifetime_s = keys_of(node)
+            while known and not (keys.by_age and keys.by_age[0] is known[0]):
+                at, key = known.popleft()
+                names.remove(key)
+                if (ctx.wall() - at + 1) / 1e9 < lifetime_s:
+                    return f"{ctx.id} forgot {key} after {(ctx.wall() - at) / 1e9:g} of {lifetime_s:g} s"
+            while len(known) < len(keys.by_age):
+                known.append(entry := keys.by_age[len(known)])
+                if entry[1] in names:
+                    return f"{ctx.id} took {entry[1]} for new although it remembers it"
+                names.add(entry[1])
+            return None
+
+        return Audit("keys_last", step)
+
+    return per_incarnation(make)
 
 
 def _tries() -> Audit:

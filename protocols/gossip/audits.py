@@ -32,6 +32,14 @@ def _certificates() -> Audit:
     return Audit("certificates_are_kept", step)
 
 
+def _tells(ctx: Context, node: Server, servers: Servers) -> str | None:
+    """A hot rumor from an earlier round is told. Convergence cannot show that, as anti-entropy makes up for it."""
+    key = next(iter(node.hot), None)
+    if key is None or node.learnt[key] >= ctx.monotonic() // node.config.period:
+        return None
+    return None if node.items[key] in node._hot_items(ctx) else f"{ctx.id} does not tell the hot rumor about {key}"
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [persisted(_on_disk), per_incarnation(_certificates)]
+    return [persisted(_on_disk), per_incarnation(_certificates), Audit("rumors_are_told", _tells)]

@@ -101,3 +101,13 @@ def test_a_late_delete_binds_reads_only_if_tombstones_stay(grace_s: float, excus
     check.event("n1", view, {}, ("wrote", "k", tombstone, "QUORUM", ("n1", "n2"), ()))
     check.event("n1", view, {}, ("began", 1, "k"))
     assert (check.event("n1", view, {}, ("read", 1, "k", old, "QUORUM", ("n1", "n3"), ())) is None) == excused
+
+
+def test_an_id_that_is_forgotten_early_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("protocols.delivery.expiring.SECOND", 1000)
+    assert "keys_last" in failed(loaded("jobs", duration=SHORT))
+
+
+def test_rumors_that_are_never_told_are_found(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("protocols.gossip.Server._hot_items", lambda node, ctx: ())
+    assert "rumors_are_told" in failed(loaded("gossip", duration=SHORT))

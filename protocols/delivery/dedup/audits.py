@@ -19,4 +19,4 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     epoch = persisted(lambda ctx, node: {"epoch": node.epoch})._replace(name="epoch_is_persisted", clients=True)
-    return [*shared.audits(_on_disk), epoch]
+    return [*shared.audits(_on_disk), shared.keys_last(lambda node: (node.window, node.config.window_s)), epoch]

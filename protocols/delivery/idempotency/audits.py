@@ -18,4 +18,4 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return shared.audits(_on_disk)
+    return [*shared.audits(_on_disk), shared.keys_last(lambda node: (node.keys, node.config.expiry_s))]

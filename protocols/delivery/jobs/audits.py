@@ -26,8 +26,8 @@ def _queued_once() -> Audit:
             before, then = known.setdefault(job.id, (job, added))
             if before is not job:
                 known[job.id] = job, added
-                if then == added and added is not None:
-                    return f"{ctx.id} queued job {job.id} a second time within dedup_s"
+                if added in (then, None):
+                    return f"{ctx.id} queued job {job.id} a second time without waiting for its id to expire"
         return None
 
     return Audit("queued_once", step)
@@ -35,4 +35,5 @@ def _queued_once() -> Audit:
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [*shared.audits(_on_disk), per_incarnation(_queued_once)]
+    remembered = shared.keys_last(lambda node: (node.accepted, node.config.dedup_s))
+    return [*shared.audits(_on_disk), remembered, per_incarnation(_queued_once)]
