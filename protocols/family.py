@@ -176,6 +176,8 @@ class Family:
         converged: why servers differ that should not, from their views, in a few words; empty if they do not. None for
             protocols whose servers need not become equal.
         converges: whether servers with these parameters become equal, all up and connected, without another operation.
+        lagging: which server is behind the others, from the views of all, in a few words; empty if none is. After a
+            simulated trial with faults, servers must catch up without further operations. None: that is not promised.
         opinions: for protocols whose servers detect failures of each other.
         lies: what a Byzantine server may do; empty for protocols that nobody has thought about in this way.
         liars: how many of n servers may tell all these lies, the same ones throughout, with every promise kept.
@@ -199,6 +201,9 @@ class Family:
             seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
+        audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
+        stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
+            ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
         external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
             guards. A server that loses its disk keeps them.
         audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
@@ -240,6 +245,8 @@ class Family:
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
     audits: Callable[[], list[Audit]] = list
+    lagging: Callable[[Mapping[str, Any]], str] | None = None
+    stops_without_disk: bool = False
     external: tuple[str, ...] = ()
 
     def own_audits(self) -> list[Audit]:

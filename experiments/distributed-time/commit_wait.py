@@ -115,6 +115,7 @@ sweep = Sweep(
         "overlap": [1.0, 0.3, 0.0],
     },
     files={"sync_s": FromFile("sync", "median")},
+    where=lambda sync_s, overlap, **_: sync_s > 0 or overlap == 1,  # without a sync, all overlaps are one trial
     trial=trial,
     measure=measure,
     seeds=2,

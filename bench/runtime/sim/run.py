@@ -19,7 +19,7 @@ from protocols.node import Fail, Info, Node, Ok, Outcome
 from ...checkers.verdict import Verdict
 from ...faults.nemesis import generate
 from ...faults.skew import first_clocks
-from ...faults.spec import AnyFault, Idle, Partition
+from ...faults.spec import AnyFault, Idle, LoseDisk, Partition
 from ...faults.targets import zones_of
 from ...trial import Trial
 from ...trial.record import QUIET, RunRecord
@@ -27,7 +27,7 @@ from ...trial.remedies import remedy
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
-from ..phases import PROBES, end_quietly, liveness, settling
+from ..phases import CALM, PROBES, end_quietly, liveness, settling
 from .faults import Injector
 from .machine import Machine
 from .recording import messages_so_far, record_of
@@ -35,6 +35,8 @@ from .world import World
 
 CONVERGED_GRAIN = 5_000_000
 """Virtual ns between two looks at whether servers have become equal; ten times as many after the first 0.5 s."""
+CATCH_UP = 30_000_000_000
+"""Virtual ns that servers have to catch up after a trial, or the time for liveness if that is longer."""
 
 
 class Simulation:
@@ -81,6 +83,8 @@ class Simulation:
         servers, clients = ([machine.name for machine in each] for each in (self.world.servers, self.world.clients))
         zones = zones_of(trial.network, servers, clients)
         self.injector = Injector(self.world, family, trial.seed, zones)
+        if family.stops_without_disk and any(isinstance(each, LoseDisk) for each in trial.faults):
+            self.injector.wipeable = max(1, self.injector.wipeable)
         self.world.on_crash = lambda machine: None if machine.is_server else self._client_died(machine)
         self._where: dict[int, int] = {}  # operation -> client index
         self._probing = False
@@ -111,6 +115,8 @@ class Simulation:
                 self.injector.schedule(_shifted(fault, start))
         world.run(start + trial.duration)
         load_end = world.now - start
+        if len(self.injector.wiped) > self.family.tolerates(trial.nodes):
+            return self._end_unrecoverable(load_end, began)
         equal = None if world.stopped else self._converge()
         dead = "" if world.stopped else liveness(self, trial, self.family, self.server_config)
         lingers_s, settles = self.family.lingers(self.server_config), kind_of(trial.workload, self.family).settles
@@ -118,9 +124,20 @@ class Simulation:
         self.load.abandon(world.now - start)
         record = record_of(self, load_end, dead, equal, time.perf_counter() - began)
         record.rested = rested
+        if not (dead or world.stopped or world.handler_crashes) and (behind := self._lagging()):
+            record.verdicts.append(Verdict(name="catch_up", verdict="invalid", reason=behind))
         return record
 
     # --- phases ------------------------------------------------------------------------------------------------------
+
+    def _end_unrecoverable(self, load_end: int, began: float) -> RunRecord:
+        """More disks are lost than the protocol tolerates. It owes no service and no final state, only safety."""
+        self.heal()
+        self.rest(CALM)
+        self.load.abandon(self.world.now - self.started)
+        record = record_of(self, load_end, "", None, time.perf_counter() - began)
+        record.verdicts = [each for each in record.verdicts if each.name != "liveness"]
+        return record
 
     def _pending(self, within: int) -> bool:
         recent = takewhile(lambda each: each[0] > self.world.now - within, reversed(self.world.emitted))
@@ -261,6 +278,20 @@ class Simulation:
         reason = f"after {waited / 1e9:g} s without operations and faults, {apart}" if apart else ""
         reason += remedy(self.trial, self.family) if apart else ""
         return Verdict(name="convergence", verdict="invalid" if apart else "valid", reason=reason)
+
+    def _lagging(self) -> str:
+        """Which server never catches up, which no client notices. The record is complete before this wait."""
+        world, trial, lagging = self.world, self.trial, self.family.lagging
+        if lagging is None or not trial.invariants or not (trial.faults or trial.nemesis):
+            return ""
+        self._where.clear()  # the load has abandoned these operations
+        allowed = max(CATCH_UP, self.timing.liveness)
+        limit = world.now + allowed
+        while (behind := lagging(world.views)) and world.now < limit and not world.stopped:
+            world.advance(10 * CONVERGED_GRAIN, limit)
+        if world.violations:
+            return f"while a server was catching up, {world.violations[-1].reason}"
+        return behind and f"after {allowed / 1e9:g} s without operations and faults, {behind}"
 
     def _between_servers(self) -> int:
         return sum(each.sent for each in self.world.servers) + sum(
