@@ -72,6 +72,7 @@ family = Family(
         "cache_ttl_s": (0.0, 0.05),
     },
     audits=audits,
+    stops_without_disk=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "TableConfig", "View", "family"]

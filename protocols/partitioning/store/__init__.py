@@ -49,6 +49,7 @@ family = Family(
         "operation_timeout_s": (0.5,),
     },
     audits=audits,
+    stops_without_disk=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "StoreConfig", "View", "family"]
