@@ -206,7 +206,6 @@ class Family:
             ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
         external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
             guards. A server that loses its disk keeps them.
-        audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
     """
 
     name: str
