@@ -251,8 +251,12 @@ class Family:
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,
         because they read private fields of the built-in roles."""
-        audits, *roles = (each.__module__.startswith("protocols.") for each in (self.audits, self.server, self.client))
-        return [] if audits and not all(roles) else self.audits()
+        return [] if self.inherits(self.audits) else self.audits()
+
+    def inherits(self, check: Callable[..., Any]) -> bool:
+        """Whether the check is one of a built-in family, although a role is not."""
+        built_in, *roles = (each.__module__.startswith("protocols.") for each in (check, self.server, self.client))
+        return built_in and not all(roles)
 
     def models(self, server_config: Any, client_config: Any, nodes: int, kind: str = "register") -> tuple[str, ...]:
         """What histories of a kind of workload satisfy with these parameters: names of models; none for ``none``."""

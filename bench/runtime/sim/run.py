@@ -282,7 +282,9 @@ class Simulation:
     def _lagging(self) -> str:
         """Which server never catches up, which no client notices. The record is complete before this wait."""
         world, trial, lagging = self.world, self.trial, self.family.lagging
-        if lagging is None or not trial.invariants or not (trial.faults or trial.nemesis):
+        if lagging is None or self.family.inherits(lagging):
+            return ""
+        if not trial.invariants or not (trial.faults or trial.nemesis):
             return ""
         self._where.clear()  # the load has abandoned these operations
         allowed = max(CATCH_UP, self.timing.liveness)
