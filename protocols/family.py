@@ -244,7 +244,6 @@ class Family:
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
     stops_without_disk: bool = False
-    audits: Callable[[], list[Audit]] = list
     external: tuple[str, ...] = ()
     lagging: Callable[[Mapping[str, Any]], str] | None = None
 
