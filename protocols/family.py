@@ -201,6 +201,7 @@ class Family:
             seeds set a random subset of them on top of the variant, and skip values that ``validate`` refuses.
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
+        audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
         stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
             ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
         external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
@@ -243,9 +244,10 @@ class Family:
     allows: Callable[[Any, Any, int, str], Mapping[str, str]] | None = None
     knobs: Mapping[str, tuple[Any, ...]] = field(default_factory=dict)
     drift_ppm: Callable[[Any, Any], float] = lambda server, client: 0.0
+    audits: Callable[[], list[Audit]] = list
+    lagging: Callable[[Mapping[str, Any]], str] | None = None
     stops_without_disk: bool = False
     external: tuple[str, ...] = ()
-    lagging: Callable[[Mapping[str, Any]], str] | None = None
 
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,
