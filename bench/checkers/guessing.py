@@ -42,7 +42,9 @@ def model_of(history: Read | Events, path: Path | str = "history", *, test: str 
     known = {name for model in MODELS.values() for sign in model.signs for name in sign.functions}
     strange = next((each for each in history if each.function not in known), None)
     if strange is not None:
-        refuse(path, strange.line, f"unknown function {shown(strange.function)!r}; give --model")
+        having = [model.name for model in MODELS.values() if strange.function in model.functions]
+        advice = f"give --model ({', '.join(having)})" if having else "no model has it, see bench check --help"
+        refuse(path, strange.line, f"unknown function {shown(strange.function)!r}; {advice}")
     what = ", ".join(sorted(content.names)) or "none at all"
     raise UsageError(f"{path}: the model cannot be told from its functions ({what}): give --model")
 

@@ -61,6 +61,7 @@ def judge_recorded(
     path = recorded.path
     name = model or model_of(recorded.history, path, test=recorded.test)
     chosen = model_named(name)
+    name = chosen.name if name in chosen.aliases else name
     refuse_idle(options.told(), name, guessed=model is None)
     by_client = chosen.by_client or (chosen.kind == "session" and name not in _WITHOUT_SESSIONS)
     if by_client and not recorded.names_clients:
@@ -69,7 +70,11 @@ def judge_recorded(
     if timed and not recorded.clock:
         raise UsageError(f"{path} has no times: {flag(next(iter(timed)))} says nothing to it")
     operations = recorded.history if isinstance(recorded.history, list | tuple) else ()
+    if not recorded.names_clients:
+        _refuse_anonymous(recorded, operations, chosen, options)
     notes = _ignored(operations, chosen)
+    if "lease" in chosen.options and options.lease is None and any(each.function == "renew" for each in operations):
+        notes.append("renewals are ignored, because without --lease a lock never expires")
     if model is None and recorded.level in MODELS and "level" in chosen.options and options.level is None:
         options = replace(options, level=recorded.level)
         notes.append(f"the level is {recorded.level}, which the test asked for in jepsen.log; --level changes it")
@@ -83,6 +88,17 @@ def judge_recorded(
     if model is None and chosen.weaker and any(each.verdict == "invalid" for each in verdicts):
         notes.append(f"if it only has to be eventually consistent, give --model {chosen.weaker}")
     return Judged(name, verdicts if recorded.clock else list(map(_without_durations, verdicts)), notes, options)
+
+
+def _refuse_anonymous(recorded: Recorded, operations: Sequence[Operation], model: Model, options: Options) -> None:
+    """Without clients, all calls count as those of one, and some checks would pass whatever happened."""
+    words = f"{recorded.path} does not say which client did what"
+    if options.reentrant and all(each.argument is None for each in operations):
+        raise UsageError(f"{words}, which --reentrant needs: call that column client or owner")
+    by_last_reads = "final" in model.reads and "quiescence" in model.options and options.quiescence is None
+    if by_last_reads and not any(names.is_marked(each, "final") for each in operations):
+        advice = "call that column client, add a column final, or give --quiescence"
+        raise UsageError(f"{words}, so its final reads are not known: {advice}")
 
 
 def _ignored(operations: Sequence[Operation], model: Model) -> list[str]:

@@ -127,8 +127,10 @@ def amounts(content: Content) -> bool:
 
 
 def final_sums(content: Content) -> bool:
-    """Reads of a counter are marked as final."""
-    return content.names == {"add", "read"} and amounts(content) and _has_final_reads(content)
+    """Reads of a counter are marked as final, or it is Maelstrom's, whose ``jepsen.log`` leaves the marks out."""
+    if content.names != {"add", "read"} or not amounts(content):
+        return False
+    return content.test in ("g-counter", "pn-counter") or _has_final_reads(content)
 
 
 def growing(content: Content) -> bool:

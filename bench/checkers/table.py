@@ -43,6 +43,7 @@ class Model:
         keyed: whether it uses the key of an operation.
         by_client: whether it needs to know which client did what.
         weaker: the model for the same operations where they only have to be eventually consistent.
+        aliases: other names that mean it, such as those of Maelstrom's workloads.
     """
 
     name: str
@@ -59,6 +60,7 @@ class Model:
     keyed: bool = True
     by_client: bool = False
     weaker: str = ""
+    aliases: tuple[str, ...] = ()
 
 
 def _check(place: str, **fixed: Any) -> Callable[..., Verdict]:
@@ -90,7 +92,7 @@ _MODELS = (
           signs=(only("read", "write"),)),
     Model("cas-register", "linearizable: read, write, cas [expected, new]", "object", "operations", _REGISTER,
           functions=shapes.REGISTER, check=_check("object.checks:registers"), prepare=preparing.by_key,
-          signs=(only("read", "write", "cas"),)),
+          signs=(only("read", "write", "cas"),), aliases=("lin-kv",)),
     Model("versioned-register", "linearizable: the same, every value being [version value]", "object", "operations",
           functions=dict.fromkeys(("read", "write", "cas"), (shapes.VERSIONED, shapes.VERSIONED)),
           check=_check("object.checks:plain", model="versioned_register"), signs=(Sign(signs.versions),)),
@@ -121,18 +123,19 @@ _MODELS = (
           functions={"push": (THING, ANY), "pop": (ANY, ANY)}, check=_check("object.checks:plain", model="stack"),
           signs=(only("push", "pop"),)),
     Model("mutex", "linearizable: acquire, release, by one owner at a time; fencing tokens increase", "object",
-          "operations", ("lease", "reentrant"), functions={"acquire": (ANY, ANY), "release": (ANY, ANY)},
-          check=_check("object.mutex:check"), signs=(only("acquire", "release"),), reads=("token",)),
+          "operations", ("lease", "reentrant"), functions=dict.fromkeys(("acquire", "renew", "release"), (ANY, ANY)),
+          check=_check("object.mutex:check"), signs=(only("acquire", "renew", "release"),), reads=("token",),
+          aliases=("lock",)),
     Model("set-full", "Jepsen's: no element that was there is lost", "workload", "operations",
           functions=_GROWING, check=_per_key("object.jepsen:check_set_full"), prepare=preparing.broadcasts_as_adds,
-          signs=(only("broadcast", "read"), Sign(signs.growing, signs.STATED)), reads=("final",)),
+          signs=(only("broadcast", "read"), Sign(signs.growing, signs.STATED)), reads=("final",), aliases=("g-set",)),
     Model("set-final", "Jepsen's: the last read has every element added", "workload", "operations",
           functions=_GROWING, check=_per_key("object.jepsen:check_set"), prepare=preparing.broadcasts_as_adds),
     Model("counter-bounds", "Jepsen's: reads are within what additions allow", "workload", "operations",
           functions=_COUNTER, check=_per_key("object.jepsen:check_counter")),
     Model("counter-eventual", "Maelstrom's g-counter and pn-counter: final reads return the sum", "workload",
           "operations", ("initial", "quiescence"), functions=_COUNTER, check=_per_key("object.eventual:check"),
-          signs=(Sign(signs.final_sums, signs.STATED),), reads=("final",)),
+          signs=(Sign(signs.final_sums, signs.STATED),), reads=("final",), aliases=("g-counter", "pn-counter")),
     Model("kafka", "Jepsen's and Maelstrom's: send, poll; no message is lost, duplicated, skipped or reordered",
           "workload", "operations", ("closed",), functions=shapes.KAFKA, check=_check("object.kafka:check"),
           prepare=preparing.as_log_steps, signs=(only(*shapes.KAFKA.keys() - {"txn"}), Sign(signs.log_steps)),
@@ -166,9 +169,9 @@ _MODELS = (
           functions={"read": (ANY, shapes.KEYED), "write": (ANY, ANY), "txn": (MICRO, MICRO)},
           check=_check("transactions.longfork:check"), signs=(Sign(signs.named_transactions),), keyed=False),
     Model("list-append", "transactions that append to lists and read them; see --level", "isolation", "transactions",
-          ("level", "closed"), signs=(steps("append"),)),
+          ("level", "closed"), signs=(steps("append"),), aliases=("txn-list-append",)),
     Model("rw-register", "transactions that write registers and read them; see --level", "isolation", "transactions",
-          ("level", *_WRITTEN), signs=(steps("w"),)),
+          ("level", *_WRITTEN), signs=(steps("w"),), aliases=("txn-rw-register",)),
     *(
         Model(name, about, "level", "transactions", (*_WRITTEN, "failed_cas"))
         for name, about in (
@@ -242,6 +245,8 @@ def model_named(name: str) -> Model:
         return replace(MODELS[plain], asked=tuple(each.strip() for each in asked.split(",")))
     check = plugins.checker(name)
     if check is None:
+        if meant := next((each for each in _MODELS if name in each.aliases), None):
+            return meant
         raise unknown_name("model", name, (*MODELS, *plugins.names("checkers")))
     about = (check.__doc__ or "").strip().partition("\n")[0]
     return Model(name, about or "a checker that says nothing of itself", "plug-in", "operations")

@@ -42,8 +42,8 @@ def check(history: Sequence[Operation], budget_s: float, *, initial: Any, quiesc
         if len(allowed) > _MOST_RANGES or findings.is_late(budget_s):
             return findings.verdict("unknown", f"{len(doubtful):,} additions in doubt allow too many sums", figures)
         allowed = _merged([*allowed, *((low + amount, high + amount) for low, high in allowed)])
-    sums = ", ".join(f"{low}" if low == high else f"{low} to {high}" for low, high in allowed[:6])
-    sums += ", ..." * (len(allowed) > 6)
+    sums = " or ".join(f"{low}" if low == high else f"{low} to {high}" for low, high in allowed[:6])
+    sums += " or more" * (len(allowed) > 6) + ", depending on those in doubt" * bool(doubtful)
     for row in finals:
         seen = history[row].result
         if not any(low <= seen <= high for low, high in allowed):

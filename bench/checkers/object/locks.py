@@ -16,6 +16,8 @@ are beyond this.
 may have begun to run that early. Then this is a necessary condition (each owner could choose when its lease began, and
 they cannot all have chosen the worst), and nothing is demanded of the order in which one owner acts.
 
+A renewal that is answered within the lease lets it begin again from the renewal's call; a later one begins a new hold.
+
 **Reentrant locks.** A hold lasts from the outermost acquire to its release. An inner acquire is not taken to renew a
 lease; once the lease may have run out, an acquire begins a new hold.
 """
@@ -94,23 +96,30 @@ def _turns(
 ) -> Decision | None:
     """The minimal holds of one owner go into ``holds``; what is returned is wrong with the turns it takes."""
     held, inner = -1, 0
+    since = 0  # the earliest that the present lease can have begun
     before: tuple[int, ...] = ()  # the last turn
 
     def note(release: int) -> None:
         begin = operations[held].completed
         end = operations[release].invoked if release >= 0 else NEVER
         if lease_ns is not None:
-            end = min(end, operations[held].invoked + lease_ns)
+            end = min(end, since + lease_ns)
         if end >= begin:
             holds.append((begin, end, held, release))
 
     for row in own:
         operation = operations[row]
-        if operation.function == "acquire":
+        if operation.function == "renew":
+            if held >= 0 and lease_ns is not None and operation.outcome != INFO:
+                if operation.completed >= since + lease_ns:
+                    note(-1)
+                    held = row
+                since = operation.invoked
+        elif operation.function == "acquire":
             if operation.outcome == INFO:
                 continue
             if held >= 0:
-                if reentrant and (lease_ns is None or operation.completed < operations[held].invoked + lease_ns):
+                if reentrant and (lease_ns is None or operation.completed < since + lease_ns):
                     inner += 1
                     continue
                 if lease_ns is None:
@@ -118,7 +127,7 @@ def _turns(
                         "invalid", f"{describe(row)} was granted what {describe(held)} held already", (held, row)
                     )
                 note(-1)
-            held, inner = row, 0
+            held, inner, since = row, 0, operation.invoked
         elif inner:
             inner -= 1
         elif held >= 0:

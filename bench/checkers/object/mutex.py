@@ -30,13 +30,21 @@ def check(operations: Sequence[Operation], budget_s: float, *, lease: float | No
     """Whether the operations are those of locks, each key being one.
 
     Args:
-        operations: ``acquire`` and ``release``; a fencing token is the extra field ``token`` of an acquire.
+        operations: ``acquire``, ``renew`` and ``release``; a fencing token is the extra field ``token`` of an acquire.
         budget_s: seconds after which the verdict is ``unknown``.
         lease: seconds after which a lock expires; None: never.
         reentrant: whether an owner may acquire what it holds, and then has to release it as often.
     """
+    if lease is None:  # nothing expires, so renewals say nothing; they keep their rows
+        operations = [
+            replace(each, function="release", outcome=FAIL) if each.function == "renew" else each for each in operations
+        ]
     model = sequential.mutex(lease, reentrant=bool(reentrant))
     verdict = models.check(operations, model, budget_s)
+    if verdict.verdict == "invalid" and not reentrant and not _nested(operations).isdisjoint(verdict.rows):
+        # Two owners at once are the graver fault, and --reentrant would not excuse it.
+        overlap = models.check(operations, sequential.mutex(lease or _FOREVER_S, reentrant=True), budget_s)
+        verdict = overlap if overlap.verdict == "invalid" else verdict
     if verdict.verdict == "invalid" and "no order of" in verdict.reason:
         # Calls in doubt left it to the search. Two holds that overlap, if there are any, show it far better.
         overlap = models.check(operations, sequential.mutex(_FOREVER_S, reentrant=bool(reentrant)), budget_s)
@@ -76,7 +84,7 @@ def _nested(operations: Sequence[Operation]) -> set[int]:
             if depth[holder] and each.outcome == OK:
                 found.add(row)
             depth[holder] += 1
-        elif each.outcome == OK:
+        elif each.function == "release" and each.outcome == OK:
             depth[holder] = max(0, depth[holder] - 1)
     return found
 

@@ -181,6 +181,18 @@ class _Store:
         for key in self.keys if step.end else [step.key]:
             if key not in seen and step.covers(key, result):
                 self._check_absent(row, key, revision)
+        if result.count and not written:
+            self._check_count(row, step, result.count, revision)
+
+    def _check_count(self, row: int, step: Step, count: int, revision: int) -> None:
+        keys = [key for key in self.keys if step.covers(key, Result())] if step.end else [step.key]
+        certain = [key for key in keys if self._is_certain(key, revision)]
+        least = sum(self._last(key, revision).value is not None for key in certain)
+        most = least + len(keys) - len(certain)
+        if not least <= count <= most:
+            held = f"{least}" if least == most else f"{least} to {most}"
+            words = f"{self.who(row)} returned the count {count} at revision {revision}, when the range held {held}"
+            self.findings.add("wrong-count", words, row)
 
     def _check_absent(self, row: int, key: str, revision: int) -> None:
         last = self._last(key, revision)

@@ -450,7 +450,7 @@ def mutex(lease_s: float | None = None, *, reentrant: bool = False) -> Model:
         name="mutex",
         initial=(),
         step=_reentrant_step if reentrant else _mutex_step,
-        functions=frozenset({"acquire", "release"}),
+        functions=frozenset({"acquire", "release", *(() if lease_s is None else ("renew",))}),
         kind=lambda operation: (operation.function, owner(operation)),
         shortcut="mutex",
         lease_ns=None if lease_s is None else round(lease_s * 1e9),

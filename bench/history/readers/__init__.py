@@ -119,7 +119,7 @@ def read(
         if format in (None, "etcd-report") and (report := folders.report_of(found)):
             notes.append(f"{found} is one client of several, and the whole report is read")
             found = report
-        elif found.is_dir() and (inside := folders.locate(found)):
+        elif inside := folders.locate(found) if found.is_dir() else folders.beside(found):
             notes += [] if inside == found else [f"read from {inside}"]
             found = inside
         source = Source(found, encoding, time_unit)

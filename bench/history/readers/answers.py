@@ -9,7 +9,9 @@ from . import names
 from .decimals import whole
 from .text import Source
 
-_GRANTS: Final = names.OK_WORDS | {"t", "y", "granted", "acquired", "obtained", "got", "won", "released", "unlocked"}
+_GRANTS: Final = names.OK_WORDS | {
+    "t", "y", "granted", "acquired", "obtained", "got", "won", "released", "unlocked", "renewed", "extended",
+}  # fmt: skip
 _REFUSALS: Final = frozenset({"f", "false", "0", "no", "n", "nil", "null", "none", "409", "412", "423"})
 _REFUSAL: Final = re.compile(
     r"busy|denied|declined|refused|rejected|conflict|contend|wouldblock|^e?again$|^miss|^fail$|^already|^skip|"
@@ -53,6 +55,8 @@ def gather(source: Source, records: list[tuple[int, dict[str, Any]]], *, calls: 
             _refuse_number(source, line, fields)
         return
     for fields in rows:
+        if fields.get("result") == -1 and fields.get("error") in ("EAGAIN", "EWOULDBLOCK", "EBUSY", "EACCES"):
+            del fields["error"]  # flock and fcntl refuse a lock so, and nothing is in doubt
         status = fields.get("status")
         if status is None or not (calls or "type" in fields) or names.plain(str(status)) in names.FAIL_WORDS:
             continue

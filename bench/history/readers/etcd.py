@@ -71,10 +71,14 @@ class Request(msgspec.Struct, frozen=True):
 
 
 class Result(msgspec.Struct, frozen=True):
-    """Of a step: (key, value, revision of its last change or 0) of a range; how many keys a delete removed."""
+    """Of a step: (key, value, revision of its last change or 0) of a range; how many keys a delete removed.
+
+    ``count`` is how many keys a range found, also beyond its limit; 0 if none or not recorded.
+    """
 
     keys: tuple[tuple[str, str, int], ...] = ()
     deleted: int | None = None
+    count: int = 0
 
 
 class Response(msgspec.Struct, frozen=True):
@@ -154,7 +158,7 @@ def _result(told: Mapping[str, Any]) -> Result:
         (str(each["Key"]), _value(each.get("Value")), int(each.get("ModRevision") or 0))
         for each in told.get("KVs") or ()
     )
-    return Result(keys, None if told.get("Deleted") is None else int(told["Deleted"]))
+    return Result(keys, None if told.get("Deleted") is None else int(told["Deleted"]), int(told.get("Count") or 0))
 
 
 def _value(told: Any) -> str:

@@ -14,6 +14,7 @@ from .text import Source
 _HISTORIES: Final = ("history.edn", "history.jsonl", "history.json", "jepsen.log", "history.txt")
 """The best first: ``history.edn`` has times and marks, ``jepsen.log`` times, ``history.txt`` neither."""
 PACKED: Final = (".gz", ".bz2", ".xz", ".zst", ".lz4", ".zip")
+_BINARY: Final = ("test.jepsen", "test.fressian")
 _CLIENT: Final = re.compile(r"client-(\d+)")
 _LEVEL: Final = re.compile(
     r"--consistency-models[ =]['\"]?([a-z-]+)(?![\w,-])|:consistency-models\s+[\[(]:([a-z-]+)[\])]"
@@ -51,9 +52,14 @@ def locate(folder: Path) -> Path | None:
         if runs:
             words = f"{folder} holds {len(runs)} runs: name one, or check all with {folder / pattern}"
             raise UsageError(words)
-    if binary := next((name for name in ("test.jepsen", "test.fressian") if (folder / name).is_file()), None):
+    if binary := next((name for name in _BINARY if (folder / name).is_file()), None):
         raise UsageError(f"{folder} holds no history.edn or jepsen.log, and Jepsen's binary {binary} cannot be read")
     return None
+
+
+def beside(file: Path) -> Path | None:
+    """The history of the Jepsen run to which this file of results, or this binary file, belongs."""
+    return _in(file.parent) if file.name in ("results.edn", *_BINARY) and file.is_file() else None
 
 
 def _in(folder: Path) -> Path | None:

@@ -25,13 +25,17 @@ from .events import shown
 from .text import Source
 
 _FIELDS: Final = {
-    "name": "lock lockname lockid lockkey lockpath mutex name path resourcename",
+    "name": "lock lockname lockid lockkey lockpath mutex mutexname leasename lockfile name path resourcename",
     "owner": "owner ownerid holder holderid lockowner client clientid clientname",
     "token": "token fence fencing fencetoken fencingtoken fencingnumber fencingid fenceid locktoken sequencer",
     "answer": "status result answer reply response granted acquired got gotlock obtained locked success ok released",
     "mode": "mode lockmode type locktype",
 }
 _ROLES: Final = {name: role for role, some in _FIELDS.items() for name in some.split()}
+_ANSWER: Final = re.compile(r"(?:is|was|has|got)?(?:lock)?(?:acquired|granted|obtained|locked|result|status)|haslock")
+_MAY_BE_TOKENS: Final = frozenset({"epoch", "generation", "term", "version", "revision", "rev", "zxid", "sequence"})
+"""These may also stay the same from one holder to the next, so the user has to say that they are fencing tokens."""
+_NODES: Final = ("node", "nodeid", "host", "hostname", "instance", "instanceid", "pod")
 _SHARED: Final = frozenset({"shared", "share", "read", "readlock", "s", "r", "sh"})
 _OWNER: Final = re.compile(r"(?:node|client|worker|pod|proc|process|owner|holder|host|thread|[ncpw])(?:[-_ ]\w+|\d+)")
 
@@ -70,18 +74,21 @@ def as_locks(source: Source, operations: list[Operation]) -> list[Operation]:
     Raises:
         UsageError: a lock is shared or spelled in two ways, a token is no number, or an answer of 0 may mean either.
     """
-    if not operations or not all(names.lock_function(each.function) for each in operations):
+    functions = [names.lock_function(each.function) for each in operations]
+    if not all(functions) or set(functions) <= {"renew"}:
         return operations
-    calls = [_taken_apart(source, each) for each in operations]
-    _refuse_broken_tokens(source, calls)
+    every = [_taken_apart(source, each) for each in operations]
+    _name_owners_by_node(source, every)
+    calls = [call for call, function in zip(every, functions, strict=True) if function != "renew"]
+    _check_tokens(source, calls)
     _place_results(source, calls)
     _place_values(source, calls)
     _refuse_other_spellings(source, calls)
     _complete_releases(calls)
     _complete_owners(calls)
-    _refuse_exit_codes(source, calls)
+    _read_exit_codes(source, calls)
     _decide(source, calls)
-    return _operations(calls)
+    return _with_renewals(every, dict(zip(map(id, calls), _operations(calls), strict=True)))
 
 
 def _taken_apart(source: Source, operation: Operation) -> _Call:
@@ -96,6 +103,9 @@ def _taken_apart(source: Source, operation: Operation) -> _Call:
     call.value, call.told = bare[0], bare[1] if whole(bare[1]) is None else whole(bare[1])
     for name, value in fields.items():
         role = _ROLES.get(names.plain(name)) or ("name" if names.role(name)[0] == "key" else None)
+        role = "answer" if _ANSWER.fullmatch(names.plain(name)) else role
+        if role == "token" and isinstance(value, str) and re.fullmatch(r"0[xX][\da-fA-F]{1,16}", value):
+            value = int(value, 16)  # as ZooKeeper prints a zxid
         if role == "mode" and names.plain(str(value)) in _SHARED:
             words = f"its {name} is {shown(value)!r}, and only exclusive locks can be checked"
             source.refuse(operation.line, f"{words}: leave out the calls of shared locks")
@@ -115,12 +125,33 @@ def _is_map(value: Any) -> bool:
     return pairs and all(isinstance(name, str) for name, _ in value)
 
 
-def _refuse_broken_tokens(source: Source, calls: list[_Call]) -> None:
+def _name_owners_by_node(source: Source, calls: list[_Call]) -> None:
+    """A table without clients and owners may say on which node each call was made."""
+    if source.names_clients or any(each.owner is not None for each in calls):
+        return
+    for name in calls[0].rest:
+        if names.plain(name) in _NODES and all(name in each.rest for each in calls):
+            source.notes.append(f"no column names the client, so {name!r} is taken as the owner of the lock")
+            for call in calls:
+                call.owner = call.rest.pop(name)
+            return
+
+
+def _check_tokens(source: Source, calls: list[_Call]) -> None:
     """Random strings are no fencing tokens, and are left out. But a rounded number must not hide a violation."""
+    notes: dict[str, str] = {}
+    fenced = any(each.token is not None for each in calls)
     for call in calls:
-        for name, value in call.rest.items():
-            if _ROLES.get(names.plain(name)) == "token" and re.fullmatch(r"\d+[.,]\d+(?:[eE]\+\d+)?", str(value)):
-                source.refuse(call.operation.line, f"its {name} is {shown(value)}: a fencing token is a whole number")
+        for name, value in list(call.rest.items()):
+            if _ROLES.get(names.plain(name)) == "token":
+                if re.fullmatch(r"\d+[.,]\d+(?:[eE]\+\d+)?", str(value)):
+                    words = f"its {name} is {shown(value)}: a fencing token is a whole number"
+                    source.refuse(call.operation.line, words)
+                words = f"{name} {shown(call.rest.pop(name))!r} in line {call.operation.line} is not a whole number"
+                notes.setdefault(name, f"{words}; such values are not checked as fencing tokens")
+            elif not fenced and call.acquires and names.plain(name) in _MAY_BE_TOKENS and whole(value) is not None:
+                notes[name] = f"if {name!r} is a fencing token, call the field token to have it checked"
+    source.notes.extend(notes.values())
 
 
 def _refuse_other_spellings(source: Source, calls: list[_Call]) -> None:
@@ -228,8 +259,11 @@ def _complete_owners(calls: list[_Call]) -> None:
             return
 
 
-def _refuse_exit_codes(source: Source, calls: list[_Call]) -> None:
-    """``flock`` and ``pthread_mutex_trylock`` answer 0 for success; then every release is answered 0."""
+def _read_exit_codes(source: Source, calls: list[_Call]) -> None:
+    """``flock`` and ``pthread_mutex_trylock`` answer 0 for success; then every release is answered 0.
+
+    Only a negative answer, as of ``flock`` or ``sp_getapplock``, shows that 0 is no refusal.
+    """
 
     def zero(call: _Call) -> bool:
         return any(whole(each) == 0 for each in call.answers.values())
@@ -237,8 +271,12 @@ def _refuse_exit_codes(source: Source, calls: list[_Call]) -> None:
     releases = [each for each in calls if not each.acquires and each.answers]
     tried = {each.holder for each in calls if each.acquires and zero(each)}
     if releases and all(zero(each) and each.holder in tried for each in releases):
-        words = "every release is answered 0: is 0 success, as of programs, or a refusal? Write true and false"
-        source.refuse(releases[0].operation.line, words)
+        if not any((whole(each) or 0) < 0 for call in calls if call.acquires for each in call.answers.values()):
+            words = "every release is answered 0: is 0 success, as of programs, or a refusal? Write true and false"
+            source.refuse(releases[0].operation.line, words)
+        source.notes.append("an answer of 0 is taken as success, and a negative one as a refusal")
+        for call in calls:
+            call.answers = {name: whole(each) == 0 or each for name, each in call.answers.items()}
 
 
 def _decide(source: Source, calls: list[_Call]) -> None:
@@ -308,6 +346,37 @@ def _drop_idle_releases(calls: list[_Call]) -> None:
             depth[call.holder] -= call.outcome == OK
         elif refused.get(call.holder) and not any(granted(call.answers[name]) for name in results):
             call.outcome = FAIL
+
+
+def _with_renewals(calls: list[_Call], others: dict[int, Operation]) -> list[Operation]:
+    """All calls as operations. A renewal is for the lock that it names, or that its owner was granted last.
+
+    One that is not clearly a success counts as failed, which only shortens the hold.
+    """
+    answered = any(each.told is not None or each.answers for each in calls if id(each) not in others)
+    locks = {each.key for each in others.values()}
+    grants: dict[Hashable, Operation] = {}
+    found = []
+    for call in calls:
+        if operation := others.get(id(call)):
+            if call.acquires and operation.outcome == OK:
+                for who in (("client", call.client), ("owner", call.owner)):
+                    grants[who, call.name] = grants[who, None] = operation
+            found.append(operation)
+            continue
+        name = call.value if call.name is None and call.value in locks else call.name
+        grant = grants.get((("client", call.client) if call.owner is None else ("owner", call.owner), name))
+        answers = [each for each in (call.told, *call.answers.values()) if each is not None]
+        clear = all(granted(each) or (granted(each) is None and whole(each)) for each in answers)
+        renewed = grant is not None and call.outcome == OK and clear and (bool(answers) or not answered)
+        own = grant or replace(call.operation, key=name, argument=call.owner)
+        found.append(
+            replace(
+                call.operation, function="renew", process=own.process, key=own.key, argument=own.argument,
+                result=MISSING, outcome=OK if renewed else FAIL, extra=tuple(call.rest.items()),
+            )
+        )  # fmt: skip
+    return found
 
 
 def _operations(calls: list[_Call]) -> list[Operation]:

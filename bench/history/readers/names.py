@@ -41,6 +41,7 @@ ROLES: Final = {name: role for role, names in _ROLES.items() for name in names.s
 """Name of a column, in small letters and without what stands between its words -> what it holds."""
 
 _RETURNED: Final = frozenset({"return", "returned", "ret"})
+_CONNECTIONS: Final = frozenset({"conn", "connid", "connection", "connectionid", "backendpid", "caller"})
 UNIT_WORDS: Final = {
     **UNITS, "nanos": 1, "nanoseconds": 1, "\u00b5s": 1_000, "\u03bcs": 1_000, "micros": 1_000, "microseconds": 1_000,
     "millis": 1_000_000, "milliseconds": 1_000_000, "sec": 1_000_000_000, "secs": 1_000_000_000,
@@ -58,7 +59,7 @@ FUNCTIONS: Final[dict[str, str]] = {
 """What people call functions that the models know by another name."""
 _LOCKS: Final = re.compile(
     r"(?:pg)?(?:try)?(?:advisory)?(?:(lock|acquire|acquirelock|getlock|obtain|obtainlock|lockacquire|locktry)"
-    r"|unlock|release|releaselock|lockrelease)"
+    r"|unlock|release|releaselock|lockrelease|((?:renew|extend|refresh)(?:lock|lease)?|(?:lease)?keepalive))"
 )
 MARKS: Final = frozenset({"final", "token", "offset", "partition", "seektobeginning", "rebalancelog"})
 """Extra fields that some model reads; its row in the checkers' table says which."""
@@ -134,8 +135,17 @@ def object_in(record: Mapping[str, Any]) -> Any:
 
 
 def roles(columns: Iterable[str]) -> dict[str, tuple[str | None, int | None]]:
-    """The same of several columns. What was returned is a time, unless another column says when that was."""
+    """The same of several columns, where some names depend on the others.
+
+    ``return`` and ``call`` are times, unless other columns give those times. A connection is the client, unless another
+    column names one.
+    """
     found = {name: role(name) for name in columns}
+    taken = [held for held, _ in found.values()]
+    if "function" not in taken and taken.count("start") > 1:
+        found |= {name: ("function", None) for name in found if plain(name) == "call"}
+    if "process" not in taken:
+        found |= {name: ("process", None) for name in found if plain(name) in _CONNECTIONS}
     ends = [name for name, (held, _) in found.items() if held == "end"]
     returned = [name for name in ends if plain(name) in _RETURNED]
     if len(ends) > len(returned):
@@ -166,9 +176,9 @@ def unplaced(record: Mapping[str, Any], placed: Collection[str]) -> dict[str, An
 
 @lru_cache(4096)
 def lock_function(name: str) -> str | None:
-    """``acquire`` or ``release``, if that is what a function such as ``tryLock`` or ``pg_advisory_unlock`` does."""
+    """``acquire``, ``renew`` or ``release``, if a function such as ``tryLock`` or ``pg_advisory_unlock`` does that."""
     found = _LOCKS.fullmatch(plain(name))
-    return None if found is None else "acquire" if found[1] else "release"
+    return None if found is None else "acquire" if found[1] else "renew" if found[2] else "release"
 
 
 def function(name: str) -> str:

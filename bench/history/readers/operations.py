@@ -16,7 +16,7 @@ import msgspec
 
 from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
-from . import answers, etcd, names, table
+from . import answers, etcd, messages, names, table
 from .decimals import whole
 from .events import shown
 from .fields import Fields, Roles, fields_of
@@ -26,10 +26,11 @@ from .recording import Line, Recording, finished, note_short, numbered
 from .text import Source
 from .unread import ASKS, check_unread, set_aside
 
-_ANSWERED: Final = frozenset({"contains", "fetch-add", "cas", "acquire", "release", etcd.FUNCTION})
+_ANSWERED: Final = frozenset({"contains", "fetch-add", "cas", "acquire", "renew", "release", etcd.FUNCTION})
 """Functions that are given something, and answer with something else."""
-_COUNTED: Final = frozenset({"incr", "incrby"})
+_COUNTED: Final = frozenset({"incr", "incrby", "decr", "decrby"})
 """Additions that are answered with the sum, as by Redis and memcached."""
+_DECREMENTS: Final = frozenset({"dec", "decr", "decrby", "decrement", "sub", "subtract"})
 _FROM_START: Final = "its one time is taken as the start of each operation, which lasts as long as it says"
 _BY_KEY: Final = "etcd's requests are judged key by key; --format etcd-report also checks revisions and transactions"
 _PORCUPINE: Final = ("get", "put", "append")
@@ -165,11 +166,13 @@ def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
     """
     _name_status(records)
     answers.gather(source, records, calls=True)
-    of_log = _is_log(records)
+    of_log = messages.is_log(records)
     set_aside(records)
+    functions = {names.function(str(fields.get("function"))) for _, fields in records}
     if of_log:
-        _read_places(source, records)
-    elif {names.function(str(fields.get("function"))) for _, fields in records} <= {"add", "fetch-add", "read"}:
+        messages.name_columns(records)
+        messages.read_places(source, records)
+    elif functions <= {"add", "fetch-add", "read", *_DECREMENTS}:
         for _, fields in records:  # pandas writes 3.0 in a column that has empty cells
             fields |= {name: whole(fields[name]) for name in ("value", "result") if _is_padded(fields.get(name))}
     has_result = any("result" in fields for _, fields in records)
@@ -214,31 +217,8 @@ def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
     return operations
 
 
-def _is_log(records: list[tuple[int, Fields]]) -> bool:
-    """Whether messages are sent: then ``poll`` reads a log, and does not take from a queue."""
-    return any(str(fields.get("function", fields.get("type"))).lower() == "send" for _, fields in records)
-
-
 def _is_padded(value: Any) -> bool:
     return isinstance(value, str) and re.fullmatch(r"-?\d{1,18}\.0", value) is not None
-
-
-def _read_places(source: Source, records: list[tuple[int, Fields]]) -> None:
-    """Offsets and partitions are whole numbers, and a message with an offset has a partition if any has."""
-    told = [{names.plain(name): name for name in fields.get("others", ())} for _, fields in records]
-    partitioned = any("partition" in each for each in told)
-    for (line, fields), columns in zip(records, told, strict=True):
-        if partitioned and "offset" in columns and "partition" not in columns:
-            source.refuse(line, "it has an offset and no partition, as others have")
-        if "offset" in columns and whole(offset := fields["others"][columns["offset"]]) is None:
-            source.refuse(line, f"its offset is {shown(offset)!r}, which is no whole number")
-        for name in (columns[each] for each in ("offset", "partition") if each in columns):
-            if (number := whole(fields["others"][name])) is not None:
-                fields["others"][name] = number
-
-
-def _function(name: str, of_log: bool) -> str:
-    return "poll" if of_log and names.plain(name) == "poll" else names.function(name)
 
 
 def _refuse_other_units(source: Source, line: int, fields: Fields, first: str, last: str) -> None:
@@ -280,9 +260,9 @@ def _asked(source: Source, line: int, fields: Fields, has_result: bool, of_log: 
     """The function, what it was given, and what it saw."""
     name = fields.get("function", fields.get("type"))
     if not isinstance(name, str) or not name:
-        what = "it does not say what was done" if name is None else f"its function is {shown(name)}"
+        what = "it does not say what was done" if name in (None, "") else f"its function is {shown(name)}"
         source.refuse(line, f"{what}: write its name, such as read, write, cas, get or put")
-    function = _function(name, of_log)
+    function = messages.function(name, of_log)
     value, result = fields.get("value"), fields.get("result", MISSING)
     if function in ASKS:
         return function, None, result if has_result else value
@@ -295,10 +275,12 @@ def _asked(source: Source, line: int, fields: Fields, has_result: bool, of_log: 
         value = fields["new"]
     if function in ("txn", "poll") or (function == "send" and (has_result or type(value) is tuple)):
         return function, value, result if has_result else value
-    if function == "add" and names.plain(name) in _COUNTED and type(result) is int:
-        by = 1 if value is None else value
-        if type(by) is int:
-            return "fetch-add", by, result - by
+    if function in _DECREMENTS and (value is None or type(value) is int):
+        function, value = "add", -1 if value is None else -value
+    elif function == "add" and value is None and names.plain(name) != "add":
+        value = 1  # an increment
+    if function == "add" and names.plain(name) in _COUNTED and type(result) is int and type(value) is int:
+        return "fetch-add", value, result - value
     return function, value, result if function in _ANSWERED else MISSING
 
 
@@ -358,7 +340,9 @@ def _events(
     recording = Recording(source, in_ns=source.in_seconds or any(fields.get("exact") for _, fields in records))
     _name_status(records)
     answers.gather(source, records, calls=False)
-    of_log = _is_log(records)
+    of_log = messages.is_log(records)
+    if of_log:
+        messages.name_columns(records)
     has_result = any("result" in fields for _, fields in records)
     clients = [fields.get("process") for _, fields in records if fields.get("process") != "nemesis"]
     processes = numbered(source, clients)
@@ -369,7 +353,7 @@ def _events(
             words = f"its type is {shown(fields.get('type'))!r} (allowed: invoke, ok, fail, info)"
             source.refuse(number, f"{words}; or give each operation a row with its start and its end")
         name, process, index = fields.get("function"), fields.get("process"), fields.get("index")
-        function = None if name is None else _function(str(name), of_log)
+        function = None if name is None else messages.function(str(name), of_log)
         if function == "cas" and fields.get("expected") is not None:
             fields["value"] = (fields["expected"], fields.get("new", fields.get("value")))
         if kind == "ok" and word != "ok":  # a call that returns may return an error

@@ -138,7 +138,7 @@ def _rows(
 def _header(text: Sheet) -> tuple[int, list[str], str] | None:
     """(line, names, separator) of the first line that names a function and a time, or the type of events."""
     for number, cells, separator in text.headers():
-        roles = {names.role(each)[0] for each in cells}
+        roles = {role for role, _ in names.roles(cells).values()}
         if {"function", "type"} & roles and (
             {"start"} <= roles or {"type", "process"} <= roles or {"time", "duration"} <= roles
         ):

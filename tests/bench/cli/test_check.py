@@ -246,7 +246,7 @@ class TestWrongInput:
         ("text", "sentence"),
         [
             ('{"type": "ok", "process": 0, "f": "read", "value": 1}', "line 1: ok of process 0, 'read', without"),
-            ('{"type": "invoke", "process": 0, "f": "fly"}', "line 1: unknown function 'fly'; give --model"),
+            ('{"type": "invoke", "process": 0, "f": "fly"}', "line 1: unknown function 'fly'; no model has it"),
             ('{"type": "invoke", "process": 0, "f": "cas", "value": 7}', "line 1: cas needs a pair: [expected, new]"),
             ('{"type": "invoke", "process": 0, "value": ' + "[" * 100_000, "line 1: it is nested too deeply"),
             ("w 1 2\nr 1", "line 2: "),
