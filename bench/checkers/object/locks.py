@@ -19,7 +19,8 @@ they cannot all have chosen the worst), and nothing is demanded of the order in 
 A renewal that is answered within the lease lets it begin again from the renewal's call; a later one begins a new hold.
 
 **Reentrant locks.** A hold lasts from the outermost acquire to its release. An inner acquire is not taken to renew a
-lease; once the lease may have run out, an acquire begins a new hold.
+lease. So once the lease may have run out, an acquire may still be an inner one, and it is credited with a lease of its
+own only if the earlier one has surely run out or was released.
 """
 
 from __future__ import annotations
@@ -97,6 +98,8 @@ def _turns(
     """The minimal holds of one owner go into ``holds``; what is returned is wrong with the turns it takes."""
     held, inner = -1, 0
     since = 0  # the earliest that the present lease can have begun
+    latest = -1  # the latest that a lease of this owner can end
+    unsure = False  # whether it may hold the lock more often than counted
     before: tuple[int, ...] = ()  # the last turn
 
     def note(release: int) -> None:
@@ -109,14 +112,18 @@ def _turns(
 
     for row in own:
         operation = operations[row]
+        answered = operation.outcome != INFO
         if operation.function == "renew":
-            if held >= 0 and lease_ns is not None and operation.outcome != INFO:
+            if lease_ns is None:
+                continue
+            latest = max(latest, operation.completed + lease_ns) if answered else latest + lease_ns
+            if held >= 0 and answered:
                 if operation.completed >= since + lease_ns:
                     note(-1)
                     held = row
                 since = operation.invoked
         elif operation.function == "acquire":
-            if operation.outcome == INFO:
+            if not answered:
                 continue
             if held >= 0:
                 if reentrant and (lease_ns is None or operation.completed < since + lease_ns):
@@ -127,13 +134,17 @@ def _turns(
                         "invalid", f"{describe(row)} was granted what {describe(held)} held already", (held, row)
                     )
                 note(-1)
-            held, inner, since = row, 0, operation.invoked
+            unsure = reentrant and operation.invoked < latest
+            held, inner, since = row, 0, since if unsure else operation.invoked
+            latest = -1 if lease_ns is None else max(latest, operation.completed + lease_ns)
         elif inner:
             inner -= 1
+            unsure |= not answered
         elif held >= 0:
             note(row)
             held, before = -1, (held, row)
-        elif lease_ns is None and operation.outcome != INFO:
+            latest = latest if unsure or not answered else -1
+        elif lease_ns is None and answered:
             return Decision("invalid", f"{describe(row)} released a lock that its owner did not hold", (*before, row))
     if held >= 0:
         note(-1)

@@ -74,6 +74,11 @@ class TestLocks:
             text = events((0, "lock", "a", True), (1, "lock", "a", True), (0, "renew", "a", renewed))
             assert checked(tmp_path, text.replace("5000000000", "4100000000"), lease=2.5).verdict == expected
 
+    @pytest.mark.parametrize(("again", "expected"), [(95, "valid"), (115, "invalid")])
+    def test_an_inner_acquire_at_the_end_of_a_lease(self, tmp_path: Path, again: int, expected: str) -> None:
+        text = f"client,op,start_ms,end_ms\n1,lock,0,10\n1,lock,{again},{again + 10}\n2,lock,130,140\n"
+        assert checked(tmp_path, text, lease=0.1, reentrant=True).verdict == expected
+
     def test_renewals_without_a_lease(self, tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
         rows = ("1,lock,a", "1,keepalive,a", "1,unlock,a", "2,lock,a")
         assert checked(tmp_path, table("lease_name", *rows)).verdict == "valid"
