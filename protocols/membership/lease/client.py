@@ -92,7 +92,7 @@ class Client(Node):
 
     @on(Elsewhere)
     def elsewhere(self, ctx: Context, source: str, message: Elsewhere) -> None:
-        """Follow the hint in a moment."""
+        """Ask a random server in a moment. The hint is not used."""
         asked = self.asked.get(message.operation)
         if asked is not None:
             self._look(ctx, message.operation, self.backoff + int(ctx.rng.random() * self.backoff))

@@ -51,6 +51,14 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         return round((self.renew_s or self.term_s / 3) * SECOND)
 
     @property
+    def attempt(self) -> int:
+        """The shortest time that a candidate waits for its election, and the range of the jitter before it, in ns.
+
+        An election takes two round trips, so frequent renewals must not shorten it.
+        """
+        return max(self.renew, round(self.term_s / 3 * SECOND))
+
+    @property
     def held(self) -> int:
         """How long a holder takes its lease to be valid, by its own clock, in ns.
 

@@ -14,6 +14,7 @@ of its clock after it got the first one's request, which was no sooner than that
 from __future__ import annotations
 
 from collections.abc import Mapping
+from itertools import takewhile
 from types import MappingProxyType
 from typing import Any, ClassVar
 
@@ -99,7 +100,7 @@ class Server(Node):
 
     def _campaign_later(self, ctx: Context, now: int) -> None:
         """When the grant given here has run out, and a random time later: not all at once."""
-        jitter = 1 + int(ctx.rng.random() * self.config.renew)
+        jitter = 1 + int(ctx.rng.random() * self.config.attempt)
         ctx.set_timer("campaign", max(0, self.busy_until - now) + jitter)
 
     @on_timer("campaign")
@@ -122,7 +123,7 @@ class Server(Node):
         self.grants, self.denials, self.restored, self.newest = set(), set(), set(), {}
         ctx.broadcast(Acquire(self.ballot))
         self._ask_ourselves(ctx)
-        ctx.set_timer("campaign", self.config.renew + int(ctx.rng.random() * self.config.renew))
+        ctx.set_timer("campaign", self.config.attempt + int(ctx.rng.random() * self.config.attempt))
 
     def _ask_ourselves(self, ctx: Context) -> None:
         """Last, when one grant is missing: else whoever is denied the lease has promised more than its holder asks for,
@@ -237,7 +238,9 @@ class Server(Node):
         """Ask for another term, well before this one ends."""
         self.renewal += 1
         self.renewals[self.renewal] = (ctx.monotonic(), set())
-        self.renewals.pop(self.renewal - 16, None)
+        # Forget those that cannot extend the term any more. A fixed number of them may span less than a round trip.
+        for number in list(takewhile(lambda n: self.renewals[n][0] + self.config.held < self.until, self.renewals)):
+            del self.renewals[number]
         for server in ctx.bootstrap:
             ctx.send(server, Renew(self.ballot, self.renewal))
         ctx.set_timer("renew", self.config.renew)

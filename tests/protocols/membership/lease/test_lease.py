@@ -117,6 +117,20 @@ def test_a_holder_stops_at_its_renew_deadline() -> None:
     assert calm(term_s=0.6, deadline_s=0.4, renew_s=0.1).leader_changes == 0
 
 
+@pytest.mark.parametrize("renew_s", [0.02, 0.002])
+def test_renewals_may_be_more_frequent_than_round_trips(renew_s: float) -> None:
+    trial = Trial(
+        protocol="lease",
+        duration=SECOND,
+        network=Network(latency=Constant(20 * MS)),
+        params={"renew_s": renew_s},
+        workload=Workload(clients=2, rate=50.0, keys=2),
+    )
+    result = run_trial(trial)[0]
+    assert (result.verdict, result.coverage["committed"]) == ("valid", 1)
+    assert result.operations.ok > 10 and "expired" not in result.coverage
+
+
 def test_a_ballot_that_is_asked_for_in_two_lives_is_found() -> None:
     def view(ballot: Ballot, promised: Ballot = NOBODY) -> View:
         return View(False, ballot, NOBODY, promised, 0, False, {}, {})
