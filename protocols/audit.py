@@ -21,11 +21,13 @@ class Audit(NamedTuple):
     Attributes:
         step: (context, node, servers) -> a sentence describing the violation, or None. It must change none of them.
         clients: whether it looks at clients; otherwise it looks at servers.
+        received: (context, node, sender, message) -> the same, after a turn that handled a message and before ``step``.
     """
 
     name: str
-    step: Callable[[Context, Any, Servers], str | None]
+    step: Callable[[Context, Any, Servers], str | None] = lambda ctx, node, servers: None
     clients: bool = False
+    received: Callable[[Context, Any, str, Any], str | None] | None = None
 
 
 def is_majority(ctx: Context, names: Collection[str]) -> bool:

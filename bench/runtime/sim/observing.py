@@ -58,7 +58,7 @@ class Observer:
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
         if self.audits:
-            self._audit(machine)
+            self._audit(machine, kind, a, b)
         if self.invariants and machine.is_server and machine.engine is not None:
             view = self.views[machine.name] = machine.engine.node.inspect()
             for invariant in self.invariants:
@@ -74,13 +74,16 @@ class Observer:
         self.audits += audits
         self.observing = self.observing or bool(audits)
 
-    def _audit(self, machine: Machine) -> None:
+    def _audit(self, machine: Machine, kind: int, a: Any, b: Any) -> None:
         if (engine := machine.engine) is None:
             return
         if machine.is_server:
             self.nodes[machine.name] = engine.node
         for audit in self.audits:
-            if audit.clients != machine.is_server and (problem := audit.step(engine, engine.node, self.nodes)):
+            if audit.clients == machine.is_server:
+                continue
+            problem = audit.received(engine, engine.node, a, b) if audit.received and kind == MESSAGE else None
+            if problem := problem or audit.step(engine, engine.node, self.nodes):
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)
                 self.audits = [each for each in self.audits if each is not audit]

@@ -8,7 +8,7 @@ from typing import Any
 from ...audit import Audit, Servers, persisted
 from ...node import Context
 from ..audits import behind, on_change, stays_silent, supporters
-from .messages import NO_BALLOT
+from .messages import NO_BALLOT, Prepare
 from .proposer import LEADER, SILENT, Proposer
 from .server import View
 
@@ -30,7 +30,19 @@ def _promised(ctx: Context, node: Proposer, servers: Servers) -> str | None:
     config, n = node.config, len(ctx.bootstrap)
     needed = config.phase1_quorum or (n - config.phase2_quorum + 1 if config.phase2_quorum else n // 2 + 1)
     count = supporters(ctx, servers, lambda each: each.silent or each.promised >= node.ballot)
+    count = min(count, len(node.promises))  # a promise that has not arrived tells the proposer of no votes
     return f"{ctx.id} proposes with the promises of {count} acceptors, not {needed}" if count < needed else None
+
+
+def _prepared(ctx: Context, node: Proposer, source: str, message: Any) -> str | None:
+    """An acceptor withholds a promise only if it has forgotten the votes, or in Multi-Paxos for a live leader."""
+    if type(message) is not Prepare or node.silent or node.promised >= message.ballot:
+        return None
+    forgotten = message.first <= node.chosen and message.first not in node.votes
+    led = node.leader not in ("", source) and ctx.monotonic() - node.heard_at < node.config.election_timeout[0]
+    if forgotten or (led and node.config.mode == "multi" and not message.named):
+        return None
+    return f"{ctx.id} did not promise ballot {message.ballot.round} of {source}, although nothing forbids it"
 
 
 def audits() -> list[Audit]:
@@ -40,6 +52,7 @@ def audits() -> list[Audit]:
         persisted(lambda ctx, node: {f"vote:{slot}": vote for slot, vote in node.votes.items()}),
         stays_silent(lambda node: node.role == SILENT, lambda node: (node.promised, node.last)),
         on_change("quorum_reached", lambda node: (node.role, node.ballot), _promised),
+        Audit("prepares_answered", received=_prepared),
     ]
 
 

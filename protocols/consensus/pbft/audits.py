@@ -9,7 +9,7 @@ from typing import Any
 from ...audit import Audit, Servers, persisted
 from ...node import Context
 from ..audits import stays_silent, supporters
-from .core import Certificate, Core
+from .core import PRIMARY, Certificate, Core
 from .messages import Standing
 
 
@@ -65,7 +65,16 @@ def _certified() -> Audit:
     return Audit("quorum_reached", step)
 
 
+def _queued(ctx: Context, node: Core, servers: Servers) -> str | None:
+    """A primary has ordered or queued the request that has waited longest. A retry would not queue it."""
+    if node.role == PRIMARY:
+        for key, waiting in islice(node.waiting.items(), 1):
+            if not waiting.ordered and key not in node.queue and not node.machine.executed(*key):
+                return f"{ctx.id}, primary of view {node.view}, has neither ordered nor queued a request of {key[0]}"
+    return None
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     silent = stays_silent(lambda node: node.silent, lambda node: (node.view, node.executed, len(node.slots)))
-    return [persisted(_stored), persisted(_tables), silent, _certified()]
+    return [persisted(_stored), persisted(_tables), silent, _certified(), Audit("requests_ordered", _queued)]

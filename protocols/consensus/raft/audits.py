@@ -1,15 +1,16 @@
-"""What the simulator checks of Raft besides its invariants: disks, silence, and that followers catch up."""
+"""What the simulator checks of Raft besides its invariants: disks, silence, stale messages, retries and lag."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, persisted
+from ...audit import Audit, Servers, persisted
 from ...node import Context
 from ..audits import behind, stays_silent
-from .core import AMNESIAC, LEADER, Core, View
-from .messages import HardState, Position
+from .client import Client, Pending
+from .core import AMNESIAC, CANDIDATE, LEADER, Core, View
+from .messages import HardState, Position, Vote
 
 
 def _stored(ctx: Context, node: Core) -> dict[str, Any]:
@@ -21,10 +22,51 @@ def _stored(ctx: Context, node: Core) -> dict[str, Any]:
     }
 
 
+def _stale_ignored() -> Audit:
+    """A message of an earlier term changes nothing (figure 2), and neither does a vote in an election that is over."""
+    before: dict[str, tuple[Any, ...]] = {}
+
+    def state(node: Core) -> tuple[Any, ...]:
+        answers = (len(node.votes), *node.matches.values(), *node.rounds.values())
+        active = [each.active for each in node.progress.values()]
+        return (node.term, node.role, node.voted_for, node.leader, node.log.last, node.commit, answers, active)
+
+    def step(ctx: Context, node: Core, servers: Servers) -> None:
+        before[ctx.id] = state(node)
+
+    def received(ctx: Context, node: Core, source: str, message: Any) -> str | None:
+        term, role = before[ctx.id][:2]
+        sent_in = getattr(message, "term", term)
+        late_vote = type(message) is Vote and not message.pre and sent_in == term and role != CANDIDATE
+        if (sent_in < term or late_vote) and state(node) != before[ctx.id]:
+            return f"{ctx.id}, {role} in term {term}, acted on {source}'s {type(message).__name__} of term {sent_in}"
+        return None
+
+    return Audit("stale_messages_ignored", step, received=received)
+
+
+def _retries() -> Audit:
+    """A client extends its wait for an answer only while the leader answers others. Its oldest request is checked."""
+    before: dict[str, tuple[Pending, int, int]] = {}
+
+    def step(ctx: Context, node: Client, servers: Servers) -> str | None:
+        oldest = next(iter(node.pending.values()), None)
+        if oldest is None:
+            return None
+        same, sent, due = before.get(ctx.id, (None, 0, 0))
+        before[ctx.id] = (oldest, oldest.sent, oldest.due)
+        extended = same is oldest and sent == oldest.sent and due < oldest.due
+        if extended and oldest.server not in ("", *node.silent) and ctx.monotonic() - node.heard > node.retry:
+            return f"{ctx.id} goes on waiting for {oldest.server}, although no leader has answered within retry_s"
+        return None
+
+    return Audit("retries_when_unanswered", step, clients=True)
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     silent = stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.term, node.log.last))
-    return [persisted(_stored), silent]
+    return [persisted(_stored), silent, _stale_ignored(), _retries()]
 
 
 def lagging(views: Mapping[str, View]) -> str:
