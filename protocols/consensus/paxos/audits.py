@@ -29,6 +29,8 @@ def _promised(ctx: Context, node: Proposer, servers: Servers) -> str | None:
         return None
     config, n = node.config, len(ctx.bootstrap)
     needed = config.phase1_quorum or (n - config.phase2_quorum + 1 if config.phase2_quorum else n // 2 + 1)
+    if config.phase1_quorum not in (0, node.phase1) or config.phase2_quorum not in (0, node.phase2):
+        return f"{ctx.id} uses quorums of {node.phase1} and {node.phase2}, which are not the configured ones"
     count = supporters(ctx, servers, lambda each: each.silent or each.promised >= node.ballot)
     count = min(count, len(node.promises))  # a promise that has not arrived tells the proposer of no votes
     return f"{ctx.id} proposes with the promises of {count} acceptors, not {needed}" if count < needed else None

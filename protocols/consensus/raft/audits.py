@@ -27,9 +27,8 @@ def _stale_ignored() -> Audit:
     before: dict[str, tuple[Any, ...]] = {}
 
     def state(node: Core) -> tuple[Any, ...]:
-        answers = (len(node.votes), *node.matches.values(), *node.rounds.values())
-        active = [each.active for each in node.progress.values()]
-        return (node.term, node.role, node.voted_for, node.leader, node.log.last, node.commit, answers, active)
+        answers = (sum(node.matches.values()), sum(node.rounds.values())) if node.role == LEADER else len(node.votes)
+        return (node.term, node.role, node.voted_for, node.leader, node.log.last, node.commit, answers)
 
     def step(ctx: Context, node: Core, servers: Servers) -> None:
         before[ctx.id] = state(node)

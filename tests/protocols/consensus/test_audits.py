@@ -13,6 +13,7 @@ from bench.run import run_trial
 from bench.trial import Trial
 from bench.workload.spec import Workload
 from protocols.node import MILLISECOND as MS
+from tests.protocols.planting import plant
 
 
 def failed(protocol: str, *faults: str, nodes: int = 3, **params: Any) -> set[str]:
@@ -62,6 +63,44 @@ def test_a_short_quorum_is_caught_before_it_does_harm(
 ) -> None:
     monkeypatch.setattr(f"protocols.consensus.{function}", mistake)
     assert "quorum_reached" in failed(protocol, nodes=5, **({"thrifty": True} if protocol == "epaxos" else {}))
+
+
+@pytest.mark.parametrize(
+    ("function", "right", "wrong", "check", "setting"),
+    [
+        ("raft.election:Elections.vote", "self.role == CANDIDATE and", "", "stale_messages_ignored", {}),
+        (
+            "raft.client:Client._again",
+            "now < self.heard",
+            "now >= self.heard",
+            "retries_when_unanswered",
+            {"fault": "pause leader at 100ms for 190ms", "retry_s": 0.03},
+        ),
+        (
+            "paxos.acceptor:Acceptor._has_leader",
+            'self.config.mode == "basic" or',
+            "",
+            "prepares_answered",
+            {"mode": "basic"},
+        ),
+        ("paxos.synod:quorums", " and not phase2", "", "quorum_reached", {"nodes": 5, "phase2_quorum": 2}),
+        (
+            "pbft.views:Views._open",
+            "self.queue = list(self.waiting)",
+            "pass",
+            "requests_ordered",
+            {"fault": "crash n1 at 50ms for 240ms", "nodes": 4, "view_timeout_s": 0.05, "retry_s": 0.03},
+        ),
+    ],
+)
+def test_a_step_that_is_out_of_turn_or_missing_is_caught(
+    monkeypatch: pytest.MonkeyPatch, function: str, right: str, wrong: str, check: str, setting: dict[str, Any]
+) -> None:
+    params = dict(setting)
+    protocol, fault = function.partition(".")[0], params.pop("fault", "pause n3 at 290ms for 1ms")
+    assert not failed(protocol, fault, **params)
+    plant(monkeypatch, f"consensus.{function}", right, wrong)
+    assert check in failed(protocol, fault, **params)
 
 
 def test_a_follower_that_never_catches_up_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:
