@@ -9,7 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Mapping
 from typing import Any, NamedTuple
 
-from .node import Context
+from .node import Context, Drain
+
+OPERATOR = "operator"
 
 Servers = Mapping[str, Any]
 """The node of every server that is up, by name."""
@@ -22,6 +24,7 @@ class Audit(NamedTuple):
         step: (context, node, servers) -> a sentence describing the violation, or None. It must change none of them.
         clients: whether it looks at clients; otherwise it looks at servers.
         received: (context, node, sender, message) -> the same, after a turn that handled a message and before ``step``.
+            A request of the operator, such as ``Drain``, counts as a message from :data:`OPERATOR`.
     """
 
     name: str
@@ -33,6 +36,15 @@ class Audit(NamedTuple):
 def is_majority(ctx: Context, names: Collection[str]) -> bool:
     """Whether these are more than half of the servers. No protocol uses this, so none can share a mistake with it."""
     return 2 * len(names) > len(ctx.bootstrap)
+
+
+def hands_over(stays: Callable[[Context, Any], bool]) -> Audit:
+    """The audit of a planned stop. ``stays`` says whether a server goes on leading although it could hand over."""
+
+    def received(ctx: Context, node: Any, source: str, message: Any) -> str | None:
+        return f"{ctx.id} was drained and does not hand over" if type(message) is Drain and stays(ctx, node) else None
+
+    return Audit("hands_over", received=received)
 
 
 def persisted(expected: Callable[[Context, Any], Mapping[str, Any]]) -> Audit:

@@ -9,12 +9,12 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import Audit
+from protocols.audit import OPERATOR, Audit
 from protocols.family import Invariant
 
 from ...checkers.verdict import Verdict
 from ...trial.record import TraceEvent, one_line
-from .machine import MESSAGE, REQUEST, SYNCED, TIMER, Machine
+from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, Machine
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
@@ -79,10 +79,11 @@ class Observer:
             return
         if machine.is_server:
             self.nodes[machine.name] = engine.node
+        arrived = (a, b) if kind == MESSAGE else (OPERATOR, a) if kind == ADMIN else None
         for audit in self.audits:
             if audit.clients == machine.is_server:
                 continue
-            problem = audit.received(engine, engine.node, a, b) if audit.received and kind == MESSAGE else None
+            problem = audit.received(engine, engine.node, *arrived) if audit.received and arrived else None
             if problem := problem or audit.step(engine, engine.node, self.nodes):
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)

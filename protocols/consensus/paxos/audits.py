@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, persisted
+from ...audit import Audit, Servers, hands_over, persisted
 from ...node import Context
 from ..audits import behind, on_change, stays_silent, supporters
 from .messages import NO_BALLOT, Prepare
@@ -55,6 +55,7 @@ def audits() -> list[Audit]:
         stays_silent(lambda node: node.role == SILENT, lambda node: (node.promised, node.last)),
         on_change("quorum_reached", lambda node: (node.role, node.ballot), _promised),
         Audit("prepares_answered", received=_prepared),
+        hands_over(lambda ctx, node: node.role == LEADER and node.size > 1 and not (node.basic or node.leaving)),
     ]
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, persisted
+from ...audit import Audit, Servers, hands_over, persisted
 from ...node import Context
 from ..audits import behind, stays_silent
 from .client import Client, Pending
@@ -62,10 +62,14 @@ def _retries() -> Audit:
     return Audit("retries_when_unanswered", step, clients=True)
 
 
+def _stays(ctx: Context, node: Core) -> bool:
+    return node.role == LEADER and not node.transferee and not node.progress.keys().isdisjoint(node.log.members.voters)
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     silent = stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.term, node.log.last))
-    return [persisted(_stored), silent, _stale_ignored(), _retries()]
+    return [persisted(_stored), silent, _stale_ignored(), _retries(), hands_over(_stays)]
 
 
 def lagging(views: Mapping[str, View]) -> str:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, is_majority, persisted
+from ...audit import Audit, Servers, hands_over, is_majority, persisted
 from ...node import Context
 from ..audits import behind, compaction, lacks_majority, on_change
 from .core import RECOVERING, Core, View
-from .messages import Promise
+from .messages import PrepareOk, Promise
 
 
 def _stored(ctx: Context, node: Core) -> dict[str, Any]:
@@ -34,10 +34,35 @@ def _forgot(node: Core) -> bool:
     return node.status == RECOVERING or any(node.crashes)
 
 
+def _recovers(ctx: Context, node: Any, servers: Servers) -> str | None:
+    """A replica without its memory takes no part in a view, and trusts a log only after two rounds with a majority."""
+    if not hasattr(node, "nonce"):  # it has not had to recover in this incarnation
+        return None
+    if node.status == RECOVERING and (node.active or node.wishes or node.offers):
+        return f"{ctx.id} takes part in view {node.view} before it has recovered"
+    trusts = node.status != RECOVERING or node.arrival is not None
+    if trusts and not (is_majority(ctx, node.told) and is_majority(ctx, node.answers)):
+        return f"{ctx.id} recovers with {len(node.told)} crash vectors and {len(node.answers)} answers"
+    return None
+
+
+def _pushed(ctx: Context, node: Core, source: str, message: Any) -> str | None:
+    """A primary sends each request to its backups at once. They must not have to fetch it after a heartbeat."""
+    if type(message) is PrepareOk and node.leads and message.view == node.view and message.op > node.prepared:
+        return f"{source} has request {message.op}, for which {ctx.id} has sent no Prepare"
+    return None
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     decided = on_change("quorum_reached", lambda node: (node.leads, node.view, node.commit, node.confirmed), _supported)
-    return [persisted(_stored), decided]
+    return [
+        persisted(_stored),
+        decided,
+        Audit("recovers_from_majority", _recovers),
+        Audit("requests_prepared", received=_pushed),
+        hands_over(lambda ctx, node: node.leads and len(ctx.bootstrap) > 1),
+    ]
 
 
 def lagging(views: Mapping[str, View]) -> str:

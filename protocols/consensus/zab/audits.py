@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, persisted
+from ...audit import Audit, Servers, hands_over, persisted
 from ...node import Context
 from ..audits import behind, compaction, lacks_majority, on_change, stays_silent
 from .core import AMNESIAC, BROADCAST, LEADING, Core, View, leads
@@ -39,6 +39,7 @@ def audits() -> list[Audit]:
         persisted(_stored),
         stays_silent(lambda node: node.status == AMNESIAC, lambda node: (node.promised, node.history.last)),
         on_change("quorum_reached", lambda node: (node.current, node.phase, node.delivered), _supported),
+        hands_over(lambda ctx, node: (node.status, node.phase) == (LEADING, BROADCAST) and len(node.active) > 1),
     ]
 
 

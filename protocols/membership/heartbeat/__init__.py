@@ -2,6 +2,7 @@
 
 from ...family import Family, Opinions
 from ..asking import ClientConfig
+from .audits import audits
 from .client import Client
 from .config import DetectorConfig
 from .invariants import invariants
@@ -31,6 +32,7 @@ family = Family(
         settles=lambda config, nodes: config.longest() + 2 * config.period_s + 2.0,
     ),
     lies=LIES,
+    audits=audits,
     variants=(
         {},
         {"detector": "fixed"},

@@ -51,7 +51,7 @@ class TwoSamples:
 
 
 @cache
-def _deviations(detector: str, threshold: float) -> float:
+def deviations(detector: str, threshold: float) -> float:
     """How many deviations beyond the mean phi reaches the threshold: in closed form, not by the detectors' solver."""
     if detector == "phi-normal":
         return -NormalDist().inv_cdf(10.0**-threshold)
@@ -77,7 +77,7 @@ class Patient:
         if config.detector == "fixed":
             least = config.timeout_s
         elif config.detector in ("phi-normal", "phi-akka"):
-            least = config.pause_s + _deviations(config.detector, config.threshold) * config.floor_s
+            least = config.pause_s + deviations(config.detector, config.threshold) * config.floor_s
         else:
             return None
         for peer in view.peers:

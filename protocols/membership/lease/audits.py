@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...audit import Audit, Servers, is_majority, persisted
+from ...audit import Audit, Servers, hands_over, is_majority, persisted
 from ...node import Context
 from ..margins import drift_margin
 from .messages import Ballot
@@ -43,4 +43,5 @@ def _backed_by_majority() -> Audit:
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [persisted(_on_disk), _backed_by_majority(), drift_margin()]
+    drained = hands_over(lambda ctx, node: node.holding and not (node.leaving and node.changes))
+    return [persisted(_on_disk), _backed_by_majority(), drift_margin(), drained]

@@ -1,0 +1,89 @@
+"""An audit that computes deadlines again from the arrivals, by the published formulas and without the estimators."""
+
+from __future__ import annotations
+
+from itertools import pairwise
+from math import log, sqrt
+from statistics import fmean
+from typing import Any
+
+from ...audit import Audit
+from ...node import MILLISECOND, SECOND, Context
+from .config import DetectorConfig
+from .invariants import deviations
+from .server import Server
+
+FIRST_ARRIVALS = 20
+"""How many arrivals of each incarnation are checked. Each check starts from the first, so its cost grows."""
+FIRST_SERVERS = 3
+"""How many servers are watched, so that the cost in a large cluster stays small."""
+
+Arrivals = list[tuple[int, int]]
+"""The number and the time of each heartbeat."""
+
+
+def _expected(config: DetectorConfig, arrivals: Arrivals) -> float:
+    """When the next heartbeat is due (Chen et al., equation 6.3)."""
+    return fmean(at + (arrivals[-1][0] + 1 - number) * config.period for number, at in arrivals[-config.window :])
+
+
+def _bertier_margin(config: DetectorConfig, arrivals: Arrivals) -> float:
+    """Only a heartbeat that follows its predecessor was expected, so only it has an error."""
+    delay = variation = 0.0
+    for place, (number, at) in enumerate(arrivals[1:], 1):
+        if number == arrivals[place - 1][0] + 1:
+            error = at - _expected(config, arrivals[:place]) - delay
+            delay, variation = delay + error / 10, variation + (abs(error) - variation) / 10
+    return max(config.floor, delay + 4 * variation)
+
+
+def _phi_timeout(config: DetectorConfig, gaps: list[float]) -> float:
+    recent = gaps[-config.window :]
+    mean = fmean(recent)
+    if config.detector == "phi-exponential":
+        return config.threshold * log(10) * mean
+    sigma = max(config.floor, sqrt(fmean([(gap - mean) ** 2 for gap in recent])))
+    return mean + config.pause_s * SECOND + deviations(config.detector, config.threshold) * sigma
+
+
+def _deadline(config: DetectorConfig, arrivals: Arrivals) -> float:
+    last = arrivals[-1][1]
+    if config.detector == "fixed":
+        return last + config.timeout_s * SECOND
+    if config.detector == "chen":
+        return _expected(config, arrivals) + config.alpha_s * SECOND
+    if config.detector == "bertier":
+        return _expected(config, arrivals) + _bertier_margin(config, arrivals)
+    gaps = [0.75 * config.first_gap, 1.25 * config.first_gap]
+    for (_, earlier), (_, later) in pairwise(arrivals):
+        gap = later - earlier
+        if gap <= config.cap and (config.detector != "phi-akka" or gap < _phi_timeout(config, gaps)):
+            gaps.append(gap)
+    return last + max(0.0, _phi_timeout(config, gaps))
+
+
+def _estimates() -> Audit:
+    seen: dict[tuple[str, str], tuple[object, Arrivals]] = {}
+
+    def received(ctx: Context, node: Server, source: str, message: Any) -> str | None:
+        watched = ctx.bootstrap[:FIRST_SERVERS]
+        peer = node.peers.get(source) if ctx.id in watched and source in watched else None
+        if peer is None or peer.estimator is None:
+            return None
+        estimator, arrivals = seen.get((ctx.id, source), (None, []))
+        if estimator is not peer.estimator:  # one of the two has restarted
+            seen[ctx.id, source] = (peer.estimator, arrivals := [])
+        if len(arrivals) >= FIRST_ARRIVALS or (arrivals and arrivals[-1][0] == peer.number):
+            return None
+        arrivals.append((peer.number, peer.heard))
+        wait, due = peer.deadline - peer.heard, _deadline(node.config, arrivals) - peer.heard
+        if abs(wait - due) > MILLISECOND / 10 + abs(due) / 1e6:
+            return f"{ctx.id} waits {wait / SECOND:g} s for {source}, but the arrivals give {due / SECOND:g} s"
+        return None
+
+    return Audit("deadline_follows_arrivals", received=received)
+
+
+def audits() -> list[Audit]:
+    """A fresh set for one run."""
+    return [_estimates()]
