@@ -15,10 +15,14 @@ from protocols.node import MILLISECOND as MS
 from protocols.registry import load
 from tests.protocols.planting import plant
 
-FAST = {"period_s": 0.02, "floor_s": 0.001, "grace_s": 0.1}
+FAST = {"period_s": 0.02, "floor_s": 0.001, "grace_s": 0.1, "cap_s": 1.0}
 TOTAL = {"order": "timestamps"}
+PROBES = {"probe_interval_s": 0.01, "probe_timeout_s": 0.005}
+GROUPS = {"groups": 1, "replicas": 2}
+FEW = {"read_from": "quorum", "request_timeout_s": 0.15}
+COORDINATOR = "replication.leaderless.coordinator:Coordinator"
 DRAIN = "drain leader at 50ms grace 20ms for 50ms"
-PAUSE = "pause n2 at 100ms for 100ms"
+PAUSE = "pause n2 at 60ms for 220ms"
 ESTIMATE = "deadline_follows_arrivals"
 
 # function, right, wrong, audit, fault, parameters
@@ -48,6 +52,12 @@ CASES: list[tuple[str, str, str, str, str, dict[str, Any]]] = [
     ),
     ("broadcast.server:Server._deliver", "message.sender == ctx.id and", "", "answers_on_delivery", PAUSE, TOTAL),
     ("broadcast.buffer:Buffer.deliver", "turn != ctx.turn", "True", "held_back_counted", PAUSE, {}),
+    ("membership.swim.order:Order.next", "self._left == 0", "True", "probes_in_turn", "", PROBES),
+    ("membership.swim.server:Server.probe", "target in self.suspicions", "True", "accusations_are_founded", "", PROBES),
+    ("partitioning.replicated.server:Server.start", "ctx.id in members", "True", "groups_are_placed", "", GROUPS),
+    (f"{COORDINATOR}._count", "== len(work.replicas)", "== 2", "writes_await_replicas", "", {}),
+    (f"{COORDINATOR}.get", "< len(replicas)", "< 2", "reads_speculate", PAUSE, FEW | {"speculate_s": 0.01}),
+    (f"{COORDINATOR}.get", "!= here", "== here", "reads_nearby", "", FEW | {"zones": ("a", "b")}),
 ]
 
 
@@ -58,11 +68,11 @@ def test_an_audit_finds_the_mistake(
     protocol = function.partition(":")[0].split(".")[-2]
     trial = Trial(
         protocol=protocol,
-        nodes=3,
+        nodes=5 if protocol == "swim" else 3,
         params=params,
         duration=300 * MS,
         liveness=1000 * MS,
-        faults=(parse_fault(fault),),
+        faults=(parse_fault(fault),) if fault else (),
         network=Network(latency=Constant(2 * MS)),
         workload=Workload(clients=3, rate=100.0, kind=load(protocol).kind),
     )

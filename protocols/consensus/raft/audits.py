@@ -62,14 +62,15 @@ def _retries() -> Audit:
     return Audit("retries_when_unanswered", step, clients=True)
 
 
-def _stays(ctx: Context, node: Core) -> bool:
+def stays(ctx: Context, node: Core) -> bool:
+    """Whether the server leads and has named no successor, although there is another voter."""
     return node.role == LEADER and not node.transferee and not node.progress.keys().isdisjoint(node.log.members.voters)
 
 
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     silent = stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.term, node.log.last))
-    return [persisted(_stored), silent, _stale_ignored(), _retries(), hands_over(_stays)]
+    return [persisted(_stored), silent, _stale_ignored(), _retries(), hands_over(stays)]
 
 
 def lagging(views: Mapping[str, View]) -> str:

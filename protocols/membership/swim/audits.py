@@ -1,10 +1,12 @@
-"""Audits of a member's disk and tables."""
+"""Audits of a member's disk, tables and probes."""
 
 from __future__ import annotations
 
+from typing import Any
+
 from ...audit import Audit, Servers, persisted
 from ...node import Context
-from .messages import SUSPECT
+from .messages import SUSPECT, Ping, Update
 from .server import Server
 
 
@@ -31,10 +33,46 @@ def _load_is_bounded(ctx: Context, node: Server, servers: Servers) -> str | None
     return None
 
 
+def _probes_in_turn() -> Audit:
+    """In round-robin order a member is probed at least once in two rounds (section 4.3). One member is watched."""
+    seen: dict[str, tuple[Any, int, int]] = {}
+
+    def step(ctx: Context, node: Server, servers: Servers) -> str | None:
+        members, watched = node.members, ctx.bootstrap[-1 if ctx.id == ctx.bootstrap[0] else 0]
+        group, probe, missed = seen.get(ctx.id, (None, 0, 0))
+        if probe == node.probing or node.config.probe_order != "round-robin":
+            return None
+        due = watched not in (ctx.id, node.target) and watched not in members.down and members.get(watched) is not None
+        missed = missed + 1 if due and group == (members, members.size) else 0
+        seen[ctx.id] = ((members, members.size), node.probing, missed)
+        return f"{ctx.id} has not probed {watched} in {missed} periods" if missed > 2 * members.size else None
+
+    return Audit("probes_in_turn", step)
+
+
+def _buddy_is_founded() -> Audit:
+    """A ping accuses its target in the sender's name only if the sender has ever suspected it."""
+    suspected: set[tuple[str, str]] = set()
+
+    def step(ctx: Context, node: Server, servers: Servers) -> None:
+        suspected.update((ctx.id, name) for name in (*node.suspicions, *node.members.down))
+
+    def received(ctx: Context, node: Server, source: str, message: Any) -> str | None:
+        first: Update | None = message.updates[0] if type(message) is Ping and message.updates else None
+        accuses = first is not None and (first.subject, first.status, first.origin) == (ctx.id, SUSPECT, source)
+        if accuses and (source, ctx.id) not in suspected:
+            return f"{source} tells {ctx.id} that it is suspected, although it has never suspected it"
+        return None
+
+    return Audit("accusations_are_founded", step, received=received)
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         persisted(lambda ctx, node: {"incarnation": node.incarnation, "amnesiac": node.amnesiac or None}),
         Audit("suspicions_are_timed", _suspicions_are_timed),
         Audit("load_is_bounded", _load_is_bounded),
+        _probes_in_turn(),
+        _buddy_is_founded(),
     ]

@@ -75,6 +75,7 @@ family = Family(
         "write_level": ("QUORUM", "QUORUM", "ANY", "ALL", "EACH_QUORUM"),
         "max_offset_s": (0.005,),
         "operation_timeout_s": (1.0,),
+        "read_from": ("quorum",),
     },
     audits=audits,
 )

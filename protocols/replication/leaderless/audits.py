@@ -2,13 +2,18 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections import deque
+from collections.abc import Callable
+from itertools import islice
+from typing import Any, NamedTuple
 
 from ...audit import Audit, Servers, persisted
-from ...node import Context
+from ...node import SECOND, Context
 from ...tables import bounded, keyed
 from .client import Client
-from .messages import Identity
+from .coordinator import Reading, Writing
+from .items import Version
+from .messages import Get, Identity
 from .server import Server
 
 
@@ -32,6 +37,81 @@ def _rejoins(ctx: Context, node: Server, servers: Servers) -> str | None:
     return None
 
 
+class _Past(NamedTuple):
+    """What is known of a read or write that its coordinator has forgotten.
+
+    Attributes:
+        age: ns since it began.
+        awake: its age at the coordinator's last turn before this moment, which is low if the coordinator was paused.
+        asked: the length of its ``asked`` after the first turn.
+    """
+
+    age: int
+    awake: int
+    asked: int
+
+
+def _when_forgotten(name: str, kind: type, judge: Callable[[Context, Server, Any, _Past], str | None]) -> Audit:
+    watched: dict[str, tuple[Server, deque[tuple[int, Any, int, int]], deque[int]]] = {}
+
+    def step(ctx: Context, node: Server, servers: Servers) -> str | None:
+        now = ctx.monotonic()
+        if ctx.id not in watched or watched[ctx.id][0] is not node:
+            watched[ctx.id] = (node, deque(), deque([now], maxlen=2))
+        _, begun, turns = watched[ctx.id]
+        if turns[-1] != now:
+            turns.append(now)
+        newest = node.rounds.get(node.last_round)
+        if newest is not None and type(newest) is kind and (not begun or begun[-1][1] is not newest):
+            begun.append((node.last_round, newest, now, len(newest.asked)))
+        while begun and begun[0][0] not in node.rounds:
+            _, work, at, asked = begun.popleft()
+            if problem := judge(ctx, node, work, _Past(now - at, turns[0] - at, asked)):
+                return problem
+        return None
+
+    return Audit(name, step)
+
+
+def _awaited(ctx: Context, node: Server, work: Writing, past: _Past) -> str | None:
+    """A replica that misses a write gets a hint only if the coordinator waits for it until the timeout."""
+    if past.age < node.config.request_timeout and not set(work.replicas) <= set(work.heard):
+        return f"{ctx.id} forgot a write of {work.key} before the timeout, although a replica had not answered"
+    return None
+
+
+def _speculated(ctx: Context, node: Server, work: Reading, past: _Past) -> str | None:
+    """A read does not time out without asking one replica more, if one is left and there was time."""
+    had_time = 0 < 2 * node.config.speculate_s * SECOND < past.awake < node.config.request_timeout
+    if had_time and not work.decided and past.asked == len(work.asked) < len(work.replicas):
+        return f"{ctx.id} let a read of {work.key} time out without the retry that speculate_s asks for"
+    return None
+
+
+def _reads_nearby(ctx: Context, node: Server, source: str, message: Any) -> str | None:
+    """A read that does not ask all replicas prefers those in the coordinator's zone, unless they are suspected."""
+    work = node.rounds.get(node.last_round) if type(message) is Get else None
+    if work is None or len(work.asked) >= len(work.replicas):
+        return None
+    near = {each for each in work.replicas if node.zone(each) == node.zone(ctx.id)}
+    if (passed := near.difference(node.suspects, work.asked)) and set(work.replicas).intersection(work.asked) - near:
+        return f"{ctx.id} reads {work.key} from another zone, and not from {min(passed)} in its own"
+    return None
+
+
+def _tokens_rise() -> Audit:
+    """A session's token of a key never falls. The first few keys of each client are checked."""
+    before: dict[str, tuple[Client, list[tuple[str, Version]]]] = {}
+
+    def step(ctx: Context, node: Client, servers: Servers) -> str | None:
+        same, tokens = before.get(ctx.id, (None, []))
+        before[ctx.id] = (node, list(islice(node.floors.items(), 8)))
+        fallen = [key for key, token in tokens if same is node and node.floors[key] < token]
+        return f"{ctx.id}'s session forgot what it has seen of {fallen[0]}" if fallen else None
+
+    return Audit("session_tokens_rise", step, clients=True)
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
@@ -39,4 +119,8 @@ def audits() -> list[Audit]:
         bounded(lambda node: {"hints": (sum(map(len, node.hints.values())), node.config.max_hints)}),
         Audit("clock_is_persisted", _clock_on_disk, clients=True),
         Audit("rejoins_when_filled", _rejoins),
+        _when_forgotten("writes_await_replicas", Writing, _awaited),
+        _when_forgotten("reads_speculate", Reading, _speculated),
+        Audit("reads_nearby", received=_reads_nearby),
+        _tokens_rise(),
     ]
