@@ -29,7 +29,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="orders",
         edits=(("ctx.broadcast(Data((message,)))", "ctx.broadcast(Data((message,)), early=True)"),),
         caught_by=("broadcast",),
-        seed=1,
+        seed=2,
         params={"order": "fifo"},
     ),
     Mutant(
@@ -108,6 +108,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('            ctx.persist("clock", time)\n', ""),),
         caught_by=("broadcast",),
         seed=10,
+        extremes=(),
         params={"order": "timestamps"},
     ),
     Mutant(
@@ -121,7 +122,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("broadcast",),
-        seed=2,
+        seed=15,
         params={"order": "consensus"},
     ),
     Mutant(

@@ -80,7 +80,13 @@ class Observer:
         if machine.is_server:
             self.nodes[machine.name] = engine.node
         for audit in self.audits:
-            if audit.clients != machine.is_server and (problem := audit.step(engine, engine.node, self.nodes)):
+            if audit.clients == machine.is_server:
+                continue
+            try:
+                problem = audit.step(engine, engine.node, self.nodes)
+            except (LookupError, AttributeError, TypeError) as error:  # a mistake can leave a state that is impossible
+                problem = f"the state of {machine.name} is inconsistent: the audit met {type(error).__name__}: {error}"
+            if problem:
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)
                 self.audits = [each for each in self.audits if each is not audit]

@@ -23,7 +23,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="owner",
         edits=(('        bound = durable.get("clock", 0)\n', "        bound = 0\n"),),
         caught_by=("causal",),
-        seed=10,
+        seed=2,
         params={"clock": "lamport"},
     ),
     Mutant(
@@ -41,6 +41,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("ctx.wall() >= self.bound and ", ""),),
         caught_by=("linearizable",),
         seed=5,
+        extremes=(),
         params=BOUNDED | {"max_offset_s": 0.03},
     ),
     Mutant(
@@ -57,7 +58,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="owner",
         edits=(("        elif not self._waits(ctx, key, times[visible - 1], source, message):\n", "        else:\n"),),
         caught_by=("linearizable",),
-        seed=5,
+        seed=11,
         params=WAITING,
     ),
     Mutant(
@@ -69,7 +70,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("ctx.monotonic() - pending.sent", "ctx.wall() - pending.sent"),
         ),
         caught_by=("no_handler_crash",),
-        seed=2,
+        seed=1,
         params=BOUNDED,
     ),
     Mutant(

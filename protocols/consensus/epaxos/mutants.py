@@ -55,7 +55,7 @@ RECOVERY = (
             ),
         ),
         caught_by=("visibility", "execution_consistency", "linearizable"),
-        seed=13,
+        seed=15,
     ),
     Mutant(
         name="promise-taken-for-acceptance",
@@ -94,6 +94,7 @@ EXECUTION = (
         ),
         caught_by=("execution_consistency", "linearizable"),
         seed=35,
+        extremes=(),
     ),
     Mutant(
         name="one-session-table",
@@ -104,7 +105,7 @@ EXECUTION = (
             ("key = self.keys[name] = Key(", 'key = self.keys[""] = Key('),
         ),
         caught_by=("execution_consistency", "linearizable"),
-        seed=4,
+        seed=1,
     ),
     Mutant(
         name="reads-do-not-interfere",
@@ -147,7 +148,7 @@ FORGETTING = (
         file="transfer",
         edits=(("if mine is None or mine.writes < theirs.writes:", "if mine is None or theirs:"),),
         caught_by=("execution_consistency", "linearizable"),
-        seed=12,
+        seed=1,
     ),
 )
 

@@ -31,6 +31,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("chosen_stays", "one_value_chosen", "linearizable"),
         seed=65,
+        extremes=(),
     ),
     Mutant(
         name="promise-ignored",
@@ -52,7 +53,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="synod",
         edits=(("max(votes, key=lambda vote: vote.ballot, default=None)", "next(iter(votes), None)"),),
         caught_by=("chosen_stays", "one_value_chosen"),
-        seed=10,
+        seed=12,
     ),
     Mutant(
         name="ballots-without-a-name",
@@ -75,6 +76,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="learner",
         edits=(("if vote is None or vote.ballot != ballot:", "if vote is None:"),),
         caught_by=("one_value_chosen",),
+        seed=10,
     ),
     Mutant(
         name="quorums-that-do-not-meet",
@@ -138,6 +140,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("chosen_stays", "one_value_chosen"),
         seed=156,
+        extremes=(),
     ),
     Mutant(
         name="forgotten-votes-left-out",

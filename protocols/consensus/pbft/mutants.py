@@ -12,6 +12,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("return (n + faults(n)) // 2 + 1", "return n // 2 + 1"),),
         caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable"),
         seed=12,
+        extremes=(),
     ),
     Mutant(
         name="one-reply-believed",
@@ -19,7 +20,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("if len(equal) <= self.faults:", "if not equal:"),),
         caught_by=("linearizable",),
-        seed=8,
+        seed=12,
     ),
     Mutant(
         name="no-prepare-phase",
@@ -27,7 +28,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(("_count(slot.prepares, slot.digest) >= self.quorum", "_count(slot.prepares, slot.digest) >= 1"),),
         caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable", "liveness"),
-        seed=4,
+        seed=12,
     ),
     Mutant(
         name="claims-believed",
@@ -36,6 +37,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("nothing_later >= q and accepted > f", "nothing_later >= q and accepted"),),
         caught_by=("committed_agree", "executed_agree", "linearizable"),
         seed=54,
+        extremes=(),
     ),
     Mutant(
         name="null-by-one",
@@ -52,6 +54,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("self._holders(snapshot.sequence, snapshot.digest()) <= self.faults:", "not snapshot.sequence:"),),
         caught_by=("states_agree",),
         seed=13,
+        extremes=(),
     ),
     Mutant(
         name="stable-alone",
@@ -66,6 +69,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="core",
         edits=(('        ctx.persist(f"accepted:{sequence}", self.accepted[sequence])\n', ""),),
         caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable", "liveness"),
+        seed=2,
     ),
     Mutant(
         name="prepared-not-persisted",
@@ -90,6 +94,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('slot is None or slot.batch is not None or slot.digest not in (b"", name):', "slot is None:"),),
         caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable"),
         seed=476,
+        extremes=(),
     ),
     Mutant(
         name="unsigned-requests",

@@ -17,6 +17,7 @@ CORE: tuple[Mutant, ...] = (
         ),
         caught_by=("election_safety",),
         seed=383,
+        extremes=(),
     ),
     Mutant(
         name="term-not-persisted",
@@ -24,6 +25,7 @@ CORE: tuple[Mutant, ...] = (
         file="core",
         edits=(("HardState(self.term, self.voted_for))", "HardState(0, self.voted_for))"),),
         caught_by=("election_safety",),
+        seed=4,
     ),
     Mutant(
         name="double-vote",
@@ -45,6 +47,7 @@ CORE: tuple[Mutant, ...] = (
         ),
         caught_by=("election_safety", "leader_completeness"),
         seed=430,
+        extremes=(),
     ),
     Mutant(
         name="old-term-committed-by-counting",
@@ -58,6 +61,7 @@ CORE: tuple[Mutant, ...] = (
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
         seed=11,
+        extremes=(),
         params={"max_entries": 1},
     ),
     Mutant(
@@ -67,6 +71,7 @@ CORE: tuple[Mutant, ...] = (
         edits=(("return (last_term, last_index) >= (my_term, my_index)", "return last_index >= my_index"),),
         caught_by=("leader_completeness", "state_machine_safety"),
         seed=199,
+        extremes=(),
     ),
     Mutant(
         name="commit-beyond-match",
@@ -75,6 +80,7 @@ CORE: tuple[Mutant, ...] = (
         edits=(("min(message.commit, match))", "min(message.commit, log.last))"),),
         caught_by=("state_machine_safety",),
         seed=34,
+        extremes=(),
     ),
     Mutant(
         name="truncates-matching-entries",
@@ -82,7 +88,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("if log.term(index) != entry.term:", "if index > 0:"),),
         caught_by=("leader_completeness", "state_machine_safety"),
-        seed=4,
+        seed=8,
     ),
     Mutant(
         name="no-consistency-check",
@@ -90,7 +96,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("if prev >= log.base and log.term(prev) != message.prev_term:", "if prev < 0:"),),
         caught_by=("log_matching",),
-        seed=31,
+        seed=4,
     ),
     Mutant(
         name="stale-read-by-deposed-leader",
@@ -107,6 +113,7 @@ CORE: tuple[Mutant, ...] = (
         edits=(("if not self.term_committed or not self.reads:", "if not self.reads:"),),
         caught_by=("linearizable",),
         seed=25,
+        extremes=(),
     ),
     Mutant(
         name="sessions-not-replicated",
@@ -134,6 +141,7 @@ CORE: tuple[Mutant, ...] = (
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
         seed=31,
+        extremes=(),
     ),
     Mutant(
         name="leader-counts-unsynced",
@@ -148,6 +156,7 @@ CORE: tuple[Mutant, ...] = (
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
         seed=76,
+        extremes=(),
     ),
     Mutant(
         name="half-is-a-majority",
@@ -155,6 +164,7 @@ CORE: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("return n // 2 + 1", "return max(1, n // 2)"),),
         caught_by=("election_safety", "leader_completeness"),
+        seed=6,
     ),
     Mutant(
         name="deposed-taken-as-failed",
@@ -189,6 +199,7 @@ CORE: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable",),
         seed=27,
+        extremes=(),
         params={"operation_timeout_s": 0.3},
     ),
     Mutant(
@@ -198,6 +209,7 @@ CORE: tuple[Mutant, ...] = (
         edits=(("if durable.lost or durable.corrupt or", "if durable.lost or"),),
         caught_by=("leader_completeness",),
         seed=142,
+        extremes=(),
     ),
     Mutant(
         name="prevote-without-checkquorum",

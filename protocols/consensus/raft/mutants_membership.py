@@ -15,6 +15,7 @@ MEMBERSHIP: tuple[Mutant, ...] = (
         edits=(("if not self.term_committed or self.log.changed_at > self.commit:", "if False:"),),
         caught_by=("election_safety", "leader_completeness", "state_machine_safety", "linearizable"),
         seed=188,
+        extremes=(),
         params=_SINGLE,
     ),
     Mutant(
@@ -24,6 +25,7 @@ MEMBERSHIP: tuple[Mutant, ...] = (
         edits=(("if not self.term_committed or self.log.changed_at > self.commit:", "if not self.term_committed:"),),
         caught_by=("election_safety", "leader_completeness", "state_machine_safety", "linearizable"),
         seed=188,
+        extremes=(),
         params=_SINGLE,
     ),
     Mutant(
@@ -62,6 +64,7 @@ MEMBERSHIP: tuple[Mutant, ...] = (
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable", "liveness"),
         seed=295,
+        extremes=(),
     ),
     Mutant(
         name="change-without-joint-consensus",

@@ -21,6 +21,7 @@ READS: tuple[Mutant, ...] = (
         edits=(("lease(self.low,", "lease(2 * self.high,"),),
         caught_by=("linearizable", "lease_safety"),
         seed=25,
+        extremes=(),
         params={"reads": "lease", "election_timeout_s": (0.2, 0.25)},
     ),
     Mutant(
@@ -35,6 +36,7 @@ READS: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable", "lease_safety"),
         seed=92,
+        extremes=(),
         params=_HASTY,
     ),
     Mutant(
@@ -44,6 +46,7 @@ READS: tuple[Mutant, ...] = (
         edits=(("            self.leasable = False  #", "            pass  #"),),
         caught_by=("linearizable", "lease_safety"),
         seed=373,
+        extremes=(),
         params={"reads": "lease", "election_timeout_s": (0.3, 0.36), "max_entries": 64, "retry_s": 0.1},
     ),
     Mutant(
@@ -71,6 +74,7 @@ READS: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable",),
         params={"reads": "follower"},
+        seed=11,
     ),
     Mutant(
         name="follower-read-joins-late",
@@ -79,6 +83,7 @@ READS: tuple[Mutant, ...] = (
         edits=(("        self.batch += 1\n", ""),),
         caught_by=("linearizable",),
         seed=6,
+        extremes=(),
         params={"reads": "follower"},
     ),
 )

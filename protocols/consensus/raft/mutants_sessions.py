@@ -40,7 +40,7 @@ SESSIONS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
-        seed=25,
+        seed=3,
         params=_FEW,
     ),
     Mutant(

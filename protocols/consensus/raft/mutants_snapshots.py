@@ -33,6 +33,7 @@ SNAPSHOTS: tuple[Mutant, ...] = (
         ),
         caught_by=("leader_completeness", "state_machine_safety", "snapshot_safety", "linearizable", "liveness"),
         seed=54,
+        extremes=(),
         params=_ALWAYS,
     ),
     Mutant(

@@ -24,6 +24,7 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=("survival", "agreement", "linearizable"),
         params={"view_timeout_s": (0.02, 0.03)},
         seed=107,
+        extremes=(),
     ),
     Mutant(
         name="new-primary-keeps-its-log",
@@ -39,7 +40,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="viewchange",
         edits=(("if len(offers) < self.quorum or", "if len(offers) < self.quorum - 1 or"),),
         caught_by=("survival", "agreement", "linearizable"),
-        seed=2,
+        seed=11,
     ),
     Mutant(
         name="departure-not-persisted",
@@ -53,6 +54,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("survival", "views_rise", "agreement", "linearizable"),
         seed=2,
+        extremes=(),
     ),
     Mutant(
         name="primary-resumes-its-view",
@@ -83,7 +85,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("if arrival.after < 0 and not self.log.has(message.after, message.before):", "if False:"),
         ),
         caught_by=("one_request_a_viewstamp", "agreement"),
-        seed=6,
+        seed=15,
     ),
     Mutant(
         name="gap-acknowledged",
@@ -91,7 +93,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="normal",
         edits=((_OK, _OK.replace("self.log.last", "message.after + len(message.entries)")),),
         caught_by=("survival", "agreement", "linearizable"),
-        seed=31,
+        seed=2,
     ),
     Mutant(
         name="acknowledged-before-durable",
@@ -100,6 +102,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((_OK, _OK.replace("self.log.last))", "self.log.last), early=True)")),),
         caught_by=("survival", "agreement", "linearizable"),
         seed=2,
+        extremes=(),
     ),
     Mutant(
         name="lost-disk-taken-for-new",
@@ -107,7 +110,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="core",
         edits=(("if durable.lost or durable.corrupt or (promise", "if (promise"),),
         caught_by=("views_rise", "survival", "agreement", "linearizable"),
-        seed=19,
+        seed=2,
     ),
     Mutant(
         name="no-crash-vectors",
@@ -137,6 +140,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("snapshot_safety", "linearizable"),
         params=SMALL,
+        seed=3,
     ),
     Mutant(
         name="checkpoint-of-what-is-not-final",

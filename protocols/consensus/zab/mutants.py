@@ -31,6 +31,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("if len(self.histories) < self.quorum or", "if len(self.histories) < self.quorum - 1 or"),),
         caught_by=_LOST,
         seed=24,
+        extremes=(),
     ),
     Mutant(
         name="promise-not-persisted",
@@ -40,6 +41,7 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=_LOST,
         params={"timeout_s": (0.02, 0.03)},
         seed=32,
+        extremes=(),
     ),
     Mutant(
         name="own-tail-kept",
@@ -52,7 +54,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("one_history_an_epoch", "total_order"),
-        seed=6,
+        seed=3,
     ),
     Mutant(
         name="old-epoch-led-again",
@@ -61,6 +63,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("self.status == LEADING and self.phase != DISCOVERY and epoch", "self.status == LEADING and epoch"),),
         caught_by=("primary_order", "primary_integrity", "one_history_an_epoch", "total_order"),
         seed=61,
+        extremes=(),
     ),
     Mutant(
         name="gap-acknowledged",
@@ -69,6 +72,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((_ACK, _ACK.replace("self.history.last", "message.after + len(message.transactions)")),),
         caught_by=_LOST,
         seed=47,
+        extremes=(),
     ),
     Mutant(
         name="acknowledged-before-durable",
@@ -77,6 +81,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((_ACK, _ACK.replace("self.history.last))", "self.history.last), early=True)")),),
         caught_by=_LOST,
         seed=49,
+        extremes=(),
     ),
     Mutant(
         name="new-leader-acknowledged-before-durable",
@@ -97,7 +102,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=_LOST,
-        seed=6,
+        seed=16,
     ),
     Mutant(
         name="delivered-before-synchronized",
@@ -110,7 +115,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("total_order", "linearizable"),
-        seed=22,
+        seed=16,
     ),
     Mutant(
         name="led-on-after-handing-over",
@@ -134,7 +139,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("snapshot_safety", "linearizable"),
-        seed=3,
+        seed=4,
         params=SMALL,
     ),
     Mutant(
@@ -153,6 +158,7 @@ MUTANTS: tuple[Mutant, ...] = (
         caught_by=_LOST,
         params=SMALL,
         seed=133,
+        extremes=(),
     ),
     Mutant(
         name="page-of-another-epoch",

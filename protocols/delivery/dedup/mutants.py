@@ -47,7 +47,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("queue.append(call)", "pass"),
         ),
         caught_by=("effects",),
-        seed=1,
+        seed=2,
         params={"dedup": "sequence", "operation": "increment", "acks": True},
     ),
     Mutant(
@@ -69,7 +69,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("self.config.window_s)", "self.config.window_s / 1000)"),
         ),
         caught_by=("effects",),
-        seed=1,
+        seed=2,
         params={"dedup": "window", "window_s": 150.0, "operation": "increment", "acks": True},
     ),
     Mutant(

@@ -42,7 +42,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("    def _store(", '    @on_timer("store")\n    def _store('),
         ),
         caught_by=("effects",),
-        seed=1,
+        seed=5,
         params={"expiry_s": 86400.0},
     ),
     Mutant(

@@ -48,6 +48,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("if len(waiting) == 1:", "if True:"), ("self._insert(ctx, waiting[0])", "pass")),
         caught_by=("effects",),
         params=PENDING,
+        seed=3,
     ),
     Mutant(
         name="marked-before-confirmed",
@@ -74,6 +75,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("effects",),
         params=PENDING,
+        seed=2,
     ),
     Mutant(
         name="inbox-in-memory",
@@ -82,5 +84,6 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('                ctx.append("inbox", [row.request])\n', ""),),
         caught_by=("effects",),
         params=PENDING,
+        seed=2,
     ),
 )

@@ -29,6 +29,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("message.sequence <= last.sequence:\n", "message.sequence < last.sequence:\n"),),
         caught_by=("counted_once",),
         params={"way": "idempotent"},
+        seed=2,
     ),
     Mutant(
         name="last-write-wins",

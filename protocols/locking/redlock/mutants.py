@@ -20,6 +20,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         params=KEPT,
+        seed=3,
     ),
     Mutant(
         name="half-of-the-stores",

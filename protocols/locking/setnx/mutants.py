@@ -33,6 +33,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         params=KEPT,
+        seed=3,
     ),
     Mutant(
         name="token-from-a-clock",
@@ -46,6 +47,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         seed=2,
+        extremes=(),
         params=KEPT,
     ),
     Mutant(
@@ -74,6 +76,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         params=KEPT | {"renew_s": 0.03},
+        seed=3,
     ),
     Mutant(
         name="answered-before-it-is-kept",

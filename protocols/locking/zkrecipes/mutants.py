@@ -37,6 +37,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("liveness",),
         params=DISCONNECTING,
+        seed=10,
     ),
     Mutant(
         name="retry-behind-its-own-node",
@@ -57,6 +58,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("liveness",),
         params=DISCONNECTING,
+        seed=11,
     ),
     Mutant(
         name="create-retried-without-guid",
@@ -64,7 +66,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("if child.name.startswith(prefix):", "if False:"),),
         caught_by=("liveness",),
-        seed=2,
+        seed=3,
         params=DISCONNECTING,
     ),
     Mutant(

@@ -35,6 +35,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("if message.number <= peer.number or peer.estimator is None:", "if peer.estimator is None:"),),
         caught_by=("numbers_rise",),
+        seed=2,
     ),
     Mutant(
         name="never-trusted-again",
@@ -57,7 +58,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="estimators",
         edits=(("if self.last and gap <= self.config.cap and not suspected:", "if self.last:"),),
         caught_by=("timely",),
-        seed=3,
+        seed=4,
         params={"detector": "phi-akka", "window": 10},
     ),
     Mutant(

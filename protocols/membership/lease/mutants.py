@@ -17,6 +17,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("one_holder", "linearizable"),
         seed=1448,
+        extremes=(),
     ),
     Mutant(
         name="grant-forgotten",
@@ -25,6 +26,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("now + self.config.waited if self.promised != NOBODY else 0", "0"),),
         caught_by=("one_holder", "linearizable"),
         seed=10,
+        extremes=(),
     ),
     Mutant(
         name="ballot-of-an-earlier-life",
@@ -32,6 +34,8 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(('durable.get("life", 0) + 1', "0"),),
         caught_by=("fresh_ballots", "one_holder", "linearizable"),
+        seed=1,
+        extremes=(),
     ),
     Mutant(
         name="granted-twice",
@@ -39,7 +43,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("message.ballot <= self.promised or now < self.busy_until:", "message.ballot <= self.promised:"),),
         caught_by=("one_holder", "linearizable", "promises_rise"),
-        seed=11,
+        seed=13,
     ),
     Mutant(
         name="renewed-by-one",
@@ -48,6 +52,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("if len(answered) >= self.majority and", "if len(answered) >= 1 and"),),
         caught_by=("one_holder", "linearizable"),
         seed=18,
+        extremes=(),
     ),
     Mutant(
         name="timer-trusted",
@@ -63,7 +68,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if len(self.restored) < self.majority or", "        if"),),
         caught_by=("served_is_kept", "linearizable"),
-        seed=2,
+        seed=15,
     ),
     Mutant(
         name="old-ballot-stored",
@@ -81,6 +86,6 @@ MUTANTS: tuple[Mutant, ...] = (
             ("if asked.sent is not None and asked.sent.ballot != message.ballot:", "if asked is None:"),
         ),
         caught_by=("linearizable",),
-        seed=4,
+        seed=3,
     ),
 )

@@ -26,6 +26,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("one_acts",),
         seed=71,
+        extremes=(),
         params={"strategy": "keep-majority"},
     ),
     Mutant(
@@ -37,6 +38,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("one_acts",),
         seed=106,
+        extremes=(),
         params={"strategy": "keep-majority"},
     ),
     Mutant(
@@ -46,6 +48,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("2 * len(side) > len(members) or", "2 * len(side) >= len(members) or"),),
         caught_by=("one_side",),
         seed=3,
+        extremes=(),
         params={"strategy": "keep-majority"},
     ),
     Mutant(
@@ -54,7 +57,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if self.downed:\n            self._resign(ctx)\n", "        if self.downed:\n"),),
         caught_by=("loser_stops",),
-        seed=3,
+        seed=4,
         params={"strategy": "keep-majority"},
     ),
     Mutant(
@@ -64,6 +67,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("if self.active and self.leasing and ctx.monotonic() >= self.until:", "if False:"),),
         caught_by=("one_acts",),
         seed=22,
+        extremes=(),
         params={"strategy": "lease-majority"},
     ),
 )

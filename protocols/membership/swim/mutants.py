@@ -109,6 +109,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("key=told.__getitem__)", "key=lambda subject: -told[subject])"),),
         caught_by=("least_told_first",),
         params={**QUICK, "piggyback_max": 1},
+        seed=3,
     ),
     Mutant(
         name="never-reconnects",
@@ -116,7 +117,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if buried:\n", "        if not ctx.id:\n"),),
         caught_by=("opinions",),
-        seed=3,
+        seed=6,
         params=QUICK,
     ),
 )

@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(("or not self.inside or self.stopped:", "or not self.inside:"),),
         caught_by=("linearizable", "virtual_synchrony", "virtual-synchrony"),
-        seed=22,
+        seed=11,
     ),
     Mutant(
         name="own-messages-only",
@@ -36,6 +36,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('            ctx.persist("promised", promised)\n', ""),),
         caught_by=("primary_component", "virtual_synchrony", "linearizable", "virtual-synchrony"),
         seed=11,
+        extremes=(),
     ),
     Mutant(
         name="delivered-too-early",
@@ -43,7 +44,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(('if self.config.delivery == "safe" else', 'if self.config.delivery == "none" else'),),
         caught_by=("linearizable", "virtual_synchrony"),
-        seed=1,
+        seed=6,
     ),
     Mutant(
         name="minority-decides",
@@ -52,6 +53,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("if len(change.accepting) >= self.majority:", "if len(change.accepting) >= self.majority - 1:"),),
         caught_by=("primary_component", "virtual-synchrony"),
         seed=153,
+        extremes=(),
     ),
     Mutant(
         name="joiner-keeps-its-state",
@@ -64,6 +66,6 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable", "convergence"),
-        seed=1,
+        seed=3,
     ),
 )

@@ -63,7 +63,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("            applied = number\n", "            applied = max(applied, number)\n"),
         ),
         caught_by=("nothing_missing", "nothing_left_over", "convergence"),
-        seed=12,
+        seed=2,
         params={**ASYNC, "attributes": 2},
     ),
     Mutant(
@@ -107,6 +107,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('        ctx.persist("change:" + request.key, self.changes[request.key])\n', ""),),
         caught_by=("nothing_left_over", "convergence"),
         params=SYNC,
+        seed=2,
     ),
     Mutant(
         name="changes-overlap",
@@ -129,7 +130,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("convergence", "liveness"),
-        seed=29,
+        seed=6,
         params={**ASYNC, "attributes": 2, "retry_s": 0.05},
     ),
     Mutant(
@@ -139,6 +140,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("        everybody = self.placing.servers\n", "        everybody = self.placing.servers[:-1]\n"),),
         caught_by=("linearizable", "liveness"),
         params=LOCAL,
+        seed=2,
     ),
     Mutant(
         name="first-answer-is-all",
@@ -147,6 +149,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("        del state.waiting[source]\n", "        state.waiting = {}\n"),),
         caught_by=("linearizable", "liveness"),
         params=LOCAL,
+        seed=2,
     ),
     Mutant(
         name="no-sessions",
@@ -159,6 +162,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
+        seed=3,
     ),
     Mutant(
         name="evicted-session-taken-for-new",

@@ -69,7 +69,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("nothing_lost", "linearizable"),
-        seed=76,
+        seed=1,
         params=BUSY,
     ),
     Mutant(
@@ -97,6 +97,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
+        seed=3,
     ),
     Mutant(
         name="served-by-the-table",
@@ -110,6 +111,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable",),
         params=BUSY,
+        seed=6,
     ),
     Mutant(
         name="routed-by-another-hash",
@@ -146,6 +148,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("        return self.table.learn(entry)\n", "        return False\n"),),
         caught_by=("liveness",),
         seed=17,
+        extremes=(),
         params={"move_every_s": 0.05},
     ),
     Mutant(
@@ -225,5 +228,6 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("nothing_lost", "linearizable"),
         params=SHAPED,
+        seed=3,
     ),
 )

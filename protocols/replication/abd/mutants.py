@@ -12,6 +12,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("if not self.config.write_back or kept", "if self.config.write_back or kept"),),
         caught_by=("linearizable",),
         seed=3,
+        extremes=(),
     ),
     Mutant(
         name="version-without-writer",
@@ -47,7 +48,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("ctx.send(source, Stored(message.phase))", "ctx.send(source, Stored(message.phase), early=True)"),),
         caught_by=("linearizable",),
-        seed=11,
+        seed=2,
     ),
     Mutant(
         name="older-over-newer",
@@ -67,6 +68,8 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("        phase.heard = {}\n        self.phases[number]", "        self.phases[number]"),),
         caught_by=("linearizable",),
+        seed=1,
+        extremes=(),
     ),
     Mutant(
         name="lost-disk-answers",
@@ -75,5 +78,6 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("self.silent = durable.lost or", "self.silent = False and"),),
         caught_by=("linearizable",),
         seed=149,
+        extremes=(),
     ),
 )

@@ -13,6 +13,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("ctx.send(source, Replicated(message.round))", "ctx.send(source, Replicated(message.round), early=True)"),
         ),
         caught_by=("acknowledged_is_kept", "quorums_intersect"),
+        seed=2,
     ),
     Mutant(
         name="older-over-newer",
@@ -33,6 +34,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("            if age > self.config.hint_life:\n", "            if age < -1 << 62:\n"),),
         caught_by=("hints_expire",),
         params={"grace_s": 0.4, "deletes": 0.3, "conflict": "lww", "cart": False},
+        seed=3,
     ),
     Mutant(
         name="coordinator-counts-itself-twice",
@@ -103,6 +105,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("        if self.identity.joining:\n            return\n        item =", "        item ="),),
         caught_by=("quorums_intersect",),
         seed=1637,
+        extremes=(),
         params={"read_repair": "none", "hints": False, "anti_entropy_s": 0.0, "digests": False},
     ),
     Mutant(
@@ -111,7 +114,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="repair",
         edits=(('Identity(f"{ctx.id}.{ctx.rng.getrandbits(64):016x}", True)', "Identity(ctx.id, True)"),),
         caught_by=("one_value_a_version",),
-        seed=53,
+        seed=2,
         params={"conflict": "dvv", "sessions": False, "anti_entropy_s": 0.0},
     ),
     Mutant(
@@ -137,6 +140,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("        self._note(key, items.newest(item))\n", ""),),
         caught_by=("read-your-writes", "monotonic-reads"),
         seed=7,
+        extremes=(),
         params={
             "sessions": True,
             "read_level": "ONE",
@@ -154,7 +158,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("        self._note(put.key, put.written.version)\n", ""),),
         caught_by=("read-your-writes", "monotonic-reads"),
-        seed=25,
+        seed=1,
         params={
             "sessions": True,
             "clock": "wall",

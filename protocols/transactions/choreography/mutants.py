@@ -11,6 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(('            ctx.persist(f"event:{job.number}/{event}/{name}", self.events[told])\n', ""),),
         caught_by=("liveness", "shop", "conserved"),
+        seed=2,
     ),
     Mutant(
         name="refusal-not-passed-on",

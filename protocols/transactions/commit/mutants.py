@@ -31,7 +31,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=2,
+        seed=1,
     ),
     Mutant(
         name="decides-alone",
@@ -58,7 +58,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="participant",
         edits=(("            self.locks.ask(name, held.age, *keys_of(held.steps))\n", ""),),
         caught_by=("list-append", "locks_exclude"),
-        seed=0,
+        seed=13,
         params={"retry_s": 0.2},
     ),
     Mutant(
@@ -72,7 +72,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "liveness"),
-        seed=0,
+        seed=1,
         params={"coordinator": "any"},
     ),
     Mutant(
@@ -94,7 +94,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=0,
+        seed=1,
     ),
     Mutant(
         name="members-not-on-disk",
@@ -107,7 +107,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=0,
+        seed=4,
         params={"presume": "commit"},
     ),
     Mutant(
@@ -116,7 +116,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="participant",
         edits=(('if not held.writes and self.config.readers == "leave":', "if not held.writes:"),),
         caught_by=("list-append",),
-        seed=0,
+        seed=3,
         params={"work": "at-once", "readers": "stay"},
     ),
 )

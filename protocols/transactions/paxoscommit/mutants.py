@@ -16,7 +16,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=0,
+        seed=1,
         params={"vote_s": 0.02},
     ),
     Mutant(
@@ -30,7 +30,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "committed_by_quorum", "list-append"),
-        seed=0,
+        seed=2,
     ),
     Mutant(
         name="accepted-ignored",
@@ -43,6 +43,6 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "committed_by_quorum", "list-append"),
-        seed=0,
+        seed=1,
     ),
 )

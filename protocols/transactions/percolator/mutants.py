@@ -16,7 +16,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=0,
+        seed=1,
     ),
     Mutant(
         name="secondary-decides",
@@ -24,7 +24,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if primary == ctx.id:\n", "        if primary:\n"),),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=0,
+        seed=1,
     ),
     Mutant(
         name="reads-past-locks",
@@ -32,7 +32,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if any(lock.start <= message.time for lock in locked):\n", "        if False:\n"),),
         caught_by=("list-append",),
-        seed=0,
+        seed=1,
     ),
     Mutant(
         name="timestamps-given-twice",
@@ -40,6 +40,6 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(('            ctx.persist("reserved", self.reserved)\n', ""),),
         caught_by=("one_decision", "list-append"),
-        seed=0,
+        seed=1,
     ),
 )

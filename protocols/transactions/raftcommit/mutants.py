@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("-group - 1, primary, Finish(", "-group - 1, group, Finish("),),
         caught_by=("list-append",),
-        seed=0,
+        seed=1,
         params={"abandoned_s": 0.02, "groups": 3},
     ),
     Mutant(
@@ -20,7 +20,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("question.running, commit=bool(value))", "question.running, commit=finish.commit)"),),
         caught_by=("list-append",),
-        seed=0,
+        seed=1,
         params={"abandoned_s": 0.02, "groups": 3},
     ),
     Mutant(

@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        self.recovered[name] = {}\n", ""),),
         caught_by=("atomic-commitment", "one_decision_if_synchronous", "split_only_by_timeout", "list-append"),
-        seed=0,
+        seed=5,
         params={"synchronous": True},
     ),
 )
