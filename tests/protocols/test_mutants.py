@@ -18,7 +18,6 @@ from protocols.registry import MODULES, load
 from tests.effort import OVER_CONSENSUS
 from tests.protocols.locking.test_services import MISTAKES
 from tests.protocols.test_restarts import RESTARTED
-from tests.protocols.transactions.test_mistakes import ROUGHLY
 
 FIRST = 2
 
@@ -87,7 +86,6 @@ BY_HAND = {
         "test_mvcc.test_a_scenario_catches_it_and_passes_the_real_protocol",
     ),
     **dict.fromkeys(MISTAKES, "test_services.test_a_schedule_catches_it_and_passes_the_real_recipe"),
-    **dict.fromkeys(ROUGHLY, "test_mistakes.test_a_rough_trial_catches_it_and_passes_the_real_protocol"),
     **dict.fromkeys(RESTARTED, "test_restarts.test_restarts_catch_it_and_pass_the_real_protocol"),
 }
 """Mistakes too rare for a search, or caught sooner by trials of their own, and the test that shows each."""

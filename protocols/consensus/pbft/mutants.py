@@ -36,7 +36,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("nothing_later >= q and accepted > f", "nothing_later >= q and accepted"),),
         caught_by=("committed_agree", "executed_agree", "linearizable"),
-        seed=54,
+        seed=59,
         extremes=(),
     ),
     Mutant(
@@ -93,7 +93,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(('slot is None or slot.batch is not None or slot.digest not in (b"", name):', "slot is None:"),),
         caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable"),
-        seed=476,
+        seed=2120,
         extremes=(),
     ),
     Mutant(

@@ -66,7 +66,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("if self.active and self.leasing and ctx.monotonic() >= self.until:", "if False:"),),
         caught_by=("one_acts",),
-        seed=22,
+        seed=235,
         extremes=(),
         params={"strategy": "lease-majority"},
     ),
