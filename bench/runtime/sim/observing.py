@@ -9,12 +9,12 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import Audit
+from protocols.audit import OPERATOR, Audit
 from protocols.family import Invariant
 
 from ...checkers.verdict import Verdict
 from ...trial.record import TraceEvent, one_line
-from .machine import MESSAGE, REQUEST, SYNCED, TIMER, Machine
+from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, Machine
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
@@ -58,7 +58,7 @@ class Observer:
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
         if self.audits:
-            self._audit(machine)
+            self._audit(machine, kind, a, b)
         if self.invariants and machine.is_server and machine.engine is not None:
             view = self.views[machine.name] = machine.engine.node.inspect()
             for invariant in self.invariants:
@@ -74,19 +74,25 @@ class Observer:
         self.audits += audits
         self.observing = self.observing or bool(audits)
 
-    def _audit(self, machine: Machine) -> None:
+    def _audit(self, machine: Machine, kind: int, a: Any, b: Any) -> None:
         if (engine := machine.engine) is None:
             return
         if machine.is_server:
             self.nodes[machine.name] = engine.node
+        arrived = (a, b) if kind == MESSAGE else (OPERATOR, a) if kind == ADMIN else None
         for audit in self.audits:
             if audit.clients == machine.is_server:
                 continue
+<<<<<<< HEAD
             try:
                 problem = audit.step(engine, engine.node, self.nodes)
             except (LookupError, AttributeError, TypeError) as error:  # a mistake can leave a state that is impossible
                 problem = f"the state of {machine.name} is inconsistent: the audit met {type(error).__name__}: {error}"
             if problem:
+=======
+            problem = audit.received(engine, engine.node, *arrived) if audit.received and arrived else None
+            if problem := problem or audit.step(engine, engine.node, self.nodes):
+>>>>>>> ta
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)
                 self.audits = [each for each in self.audits if each is not audit]
