@@ -83,16 +83,12 @@ class Observer:
         for audit in self.audits:
             if audit.clients == machine.is_server:
                 continue
-<<<<<<< HEAD
             try:
-                problem = audit.step(engine, engine.node, self.nodes)
+                problem = audit.received(engine, engine.node, *arrived) if audit.received and arrived else None
+                problem = problem or audit.step(engine, engine.node, self.nodes)
             except (LookupError, AttributeError, TypeError) as error:  # a mistake can leave a state that is impossible
                 problem = f"the state of {machine.name} is inconsistent: the audit met {type(error).__name__}: {error}"
             if problem:
-=======
-            problem = audit.received(engine, engine.node, *arrived) if audit.received and arrived else None
-            if problem := problem or audit.step(engine, engine.node, self.nodes):
->>>>>>> ta
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)
                 self.audits = [each for each in self.audits if each is not audit]
