@@ -21,6 +21,8 @@ PROBES = {"probe_interval_s": 0.01, "probe_timeout_s": 0.005}
 GROUPS = {"groups": 1, "replicas": 2}
 FEW = {"read_from": "quorum", "request_timeout_s": 0.15}
 COORDINATOR = "replication.leaderless.coordinator:Coordinator"
+REFEREE = "crash n1 at 10ms for 280ms"
+SIDES = {"strategy": "keep-referee", "timeout_s": 0.12, "stable_s": 0.02}
 DRAIN = "drain leader at 50ms grace 20ms for 50ms"
 PAUSE = "pause n2 at 60ms for 220ms"
 ESTIMATE = "deadline_follows_arrivals"
@@ -55,6 +57,9 @@ CASES: list[tuple[str, str, str, str, str, dict[str, Any]]] = [
     ("membership.swim.order:Order.next", "self._left == 0", "True", "probes_in_turn", "", PROBES),
     ("membership.swim.server:Server.probe", "target in self.suspicions", "True", "accusations_are_founded", "", PROBES),
     ("partitioning.replicated.server:Server.start", "ctx.id in members", "True", "groups_are_placed", "", GROUPS),
+    ("membership.splitbrain.server:Server.do", "self.epoch > 0", "self.epoch <= 0", "holder_is_named", "", {}),
+    ("membership.splitbrain.server:Server.tick", "if self._mine(ctx)", "if False", "holder_is_followed", "", {}),
+    ("membership.splitbrain.strategy:survives", "referee in side", "True", "strategy_is_followed", REFEREE, SIDES),
     (f"{COORDINATOR}._count", "== len(work.replicas)", "== 2", "writes_await_replicas", "", {}),
     (f"{COORDINATOR}.get", "< len(replicas)", "< 2", "reads_speculate", PAUSE, FEW | {"speculate_s": 0.01}),
     (f"{COORDINATOR}.get", "!= here", "== here", "reads_nearby", "", FEW | {"zones": ("a", "b")}),
