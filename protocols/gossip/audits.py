@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import Any
 
 from ..audit import Audit, Servers, persisted
 from ..node import Context
+from ..requests import Read
 from ..tables import keyed, per_incarnation
-from .messages import Item
+from .messages import Do, Item
 from .server import Server
 
 
@@ -40,6 +42,34 @@ def _tells(ctx: Context, node: Server, servers: Servers) -> str | None:
     return None if node.items[key] in node._hot_items(ctx) else f"{ctx.id} does not tell the hot rumor about {key}"
 
 
+def _spreads(ctx: Context, node: Server, servers: Servers) -> str | None:
+    """Rounds go on while there is a rumor to push, and always where rumors are pulled."""
+    if node.others and not node.ticking and (node.hot or node.config.rumors == "pull"):
+        return f"{ctx.id} has no round scheduled, although rumors={node.config.rumors}"
+    return None
+
+
+def _requests() -> Audit:
+    """A read changes nothing, and a write becomes a hot rumor unless rumors are off."""
+    known: dict[str, dict[str, Item]] = {}
+
+    def step(ctx: Context, node: Server, servers: Servers) -> None:
+        known[ctx.id] = dict(islice(node.items.items(), 8))
+
+    def received(ctx: Context, node: Server, source: str, message: Any) -> str | None:
+        if type(message) is not Do or (before := known[ctx.id].get(key := message.request.key)) is None:
+            return None
+        changed = node.items.get(key) != before
+        if changed and type(message.request) is Read:
+            return f"a read changed {key} at {ctx.id}"
+        if changed and node.others and (key in node.hot) == (node.config.rumors == "off"):
+            return f"{ctx.id} does not treat a write of {key} as rumors={node.config.rumors} asks"
+        return None
+
+    return Audit("requests_take_effect", step, received=received)
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [persisted(_on_disk), per_incarnation(_certificates), Audit("rumors_are_told", _tells)]
+    rumors = [Audit("rumors_are_told", _tells), Audit("rounds_go_on", _spreads), _requests()]
+    return [persisted(_on_disk), per_incarnation(_certificates), *rumors]

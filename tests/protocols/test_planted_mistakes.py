@@ -60,6 +60,9 @@ CASES: list[tuple[str, str, str, str, str, dict[str, Any]]] = [
     ("membership.splitbrain.server:Server.do", "self.epoch > 0", "self.epoch <= 0", "holder_is_named", "", {}),
     ("membership.splitbrain.server:Server.tick", "if self._mine(ctx)", "if False", "holder_is_followed", "", {}),
     ("membership.splitbrain.strategy:survives", "referee in side", "True", "strategy_is_followed", REFEREE, SIDES),
+    ("gossip.server:Server.do", "type(request) is not Read", "True", "requests_take_effect", "", {}),
+    ("gossip.server:Server.start", 'rumors == "pull"', "k < 0", "rounds_go_on", "", {"rumors": "pull"}),
+    ("partitioning.joins.worker:Worker.begin", "right if self", "right if not self", "join_is_complete", "", {}),
     (f"{COORDINATOR}._count", "== len(work.replicas)", "== 2", "writes_await_replicas", "", {}),
     (f"{COORDINATOR}.get", "< len(replicas)", "< 2", "reads_speculate", PAUSE, FEW | {"speculate_s": 0.01}),
     (f"{COORDINATOR}.get", "!= here", "== here", "reads_nearby", "", FEW | {"zones": ("a", "b")}),
@@ -79,7 +82,7 @@ def test_an_audit_finds_the_mistake(
         liveness=1000 * MS,
         faults=(parse_fault(fault),) if fault else (),
         network=Network(latency=Constant(2 * MS)),
-        workload=Workload(clients=3, rate=100.0, kind=load(protocol).kind),
+        workload=Workload(clients=3, keys=4, rate=100.0, kind=load(protocol).kind),
     )
     assert not run_trial(trial)[0].violations
     plant(monkeypatch, function, right, wrong)
