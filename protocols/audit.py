@@ -6,13 +6,32 @@ without the rare schedule that would turn it into harm. It appears among a run's
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from .node import Context
+from .node import Context, Outcome
 
 Servers = Mapping[str, Any]
 """The node of every server that is up, by name."""
+
+
+class Turn(NamedTuple):
+    """What a node was given in one turn, and what it said, whether or not that still waits for the disk.
+
+    Attributes:
+        source, message: the message that it received; None in any other turn.
+        request: the operation and the request that a client was given; None in any other turn.
+        timer: whether a timer fired.
+        sends: (recipient, message), without those that were sent with ``early=True``.
+        replies: a client's outcomes, by operation.
+    """
+
+    source: str | None
+    message: Any
+    request: tuple[int, Any] | None
+    timer: bool
+    sends: Sequence[tuple[str, Any]]
+    replies: Mapping[int, Outcome]
 
 
 class Audit(NamedTuple):
@@ -21,11 +40,13 @@ class Audit(NamedTuple):
     Attributes:
         step: (context, node, servers) -> a sentence describing the violation, or None. It must change none of them.
         clients: whether it looks at clients; otherwise it looks at servers.
+        turns: whether ``step`` gets the :class:`Turn` in place of the :data:`Servers`.
     """
 
     name: str
-    step: Callable[[Context, Any, Servers], str | None]
+    step: Callable[[Context, Any, Any], str | None]
     clients: bool = False
+    turns: bool = False
 
 
 def is_majority(ctx: Context, names: Collection[str]) -> bool:

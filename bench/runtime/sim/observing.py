@@ -9,11 +9,13 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import Audit
+from protocols.audit import Audit, Turn
 from protocols.family import Invariant
 
 from ...checkers.verdict import Verdict
 from ...trial.record import TraceEvent, one_line
+from ..engine import Engine
+from ..root import REPLY
 from .machine import MESSAGE, REQUEST, SYNCED, TIMER, Machine
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -42,6 +44,7 @@ class Observer:
         self.audits: list[Audit] = []
         self.findings: list[Verdict] = []
         self.nodes: dict[str, Any] = {}
+        self._held: dict[str, object] = {}  # each node's latest effects that waited for its disk
         self.stopped = False
         self.invariants = list(invariants)
         self.observing = bool(self.invariants) or hashing or tracing
@@ -58,7 +61,7 @@ class Observer:
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
         if self.audits:
-            self._audit(machine)
+            self._audit(machine, kind, a, b)
         if self.invariants and machine.is_server and machine.engine is not None:
             view = self.views[machine.name] = machine.engine.node.inspect()
             for invariant in self.invariants:
@@ -74,16 +77,31 @@ class Observer:
         self.audits += audits
         self.observing = self.observing or bool(audits)
 
-    def _audit(self, machine: Machine) -> None:
+    def _audit(self, machine: Machine, kind: int, a: Any, b: Any) -> None:
         if (engine := machine.engine) is None:
             return
         if machine.is_server:
             self.nodes[machine.name] = engine.node
+        turn = None
         for audit in self.audits:
-            if audit.clients != machine.is_server and (problem := audit.step(engine, engine.node, self.nodes)):
+            if audit.clients == machine.is_server:
+                continue
+            if audit.turns and turn is None:
+                turn = self._turn(engine, kind, a, b)
+            if problem := audit.step(engine, engine.node, turn if audit.turns else self.nodes):
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)
                 self.audits = [each for each in self.audits if each is not audit]
+
+    def _turn(self, engine: Engine, kind: int, a: Any, b: Any) -> Turn:
+        sends, outs = engine.sends[engine.mark_send :], engine.outs[engine.mark_out :]
+        if engine.held and engine.held[-1] is not self._held.get(engine.id):
+            self._held[engine.id] = _, sends, outs = engine.held[-1]
+        elif kind == SYNCED:
+            sends, outs = [], []  # what a sync releases was shown with the turn that produced it
+        source, message = (a, b) if kind == MESSAGE else (None, None)
+        replies = {operation: outcome for what, operation, outcome in outs if what == REPLY}
+        return Turn(source, message, (a, b) if kind == REQUEST else None, kind == TIMER, sends, replies)
 
     def _trace_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int) -> None:
         if kind == MESSAGE:

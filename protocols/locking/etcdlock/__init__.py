@@ -2,9 +2,9 @@
 
 from ...consensus.raft import family as log
 from ...family import Family
-from ..audits import DRIFT_MARGIN, audits
 from ..claims import allows
 from ..guarded import Guarded
+from ..service.audits import audits
 from ..service.config import KNOBS, VARIANTS, ClientConfig, ServerConfig, drift_ppm, promises
 from ..service.server import RECOVERY
 from .client import Client
@@ -33,7 +33,7 @@ family = Family(
     variants=VARIANTS,
     knobs=KNOBS | {"history_versions": (1, 2, 3)},
     drift_ppm=drift_ppm,
-    audits=lambda: [*audits(), DRIFT_MARGIN],
+    audits=audits,
     external=tuple(Guarded.stored),
 )
 

@@ -3,7 +3,7 @@
 from ...family import Family
 from .. import setnx
 from ..claims import allows
-from .audits import held_by_majority
+from .audits import gives_up_if_outvoted, held_by_majority
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises
 from .mutants import MUTANTS
@@ -34,9 +34,9 @@ family = Family(
         {"agree": True, "fence": True, "recheck": False, "ttl_s": 0.15, "work_s": 0.01},
     ),
     # An attempt must end within answer_s, so a short one would starve every client on a slow network.
-    knobs={**setnx.family.knobs, "answer_s": (0.06,), "agree": (True, True, False)},
+    knobs={**setnx.STORE_KNOBS, "answer_s": (0.06,), "agree": (True, True, False)},
     drift_ppm=setnx.family.drift_ppm,
-    audits=lambda: [*setnx.family.audits(), held_by_majority()],
+    audits=lambda: [*setnx.family.audits(), held_by_majority(), gives_up_if_outvoted()],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -1,9 +1,10 @@
-"""The audit of Redlock's quorums."""
+"""The audits of Redlock's quorums."""
 
 from __future__ import annotations
 
-from ...audit import Audit, Servers, is_majority
+from ...audit import Audit, Servers, Turn, is_majority
 from ...node import Context
+from ..setnx.messages import Busy, Free
 from .client import Client
 
 
@@ -25,3 +26,23 @@ def held_by_majority() -> Audit:
         return None
 
     return Audit("held_by_majority", step, clients=True)
+
+
+def gives_up_if_outvoted() -> Audit:
+    """Refusals end an attempt exactly when the other stores are no majority: a minority cannot block a lock."""
+    refused: dict[str, set[str]] = {}  # by the owner's name, which is that of one attempt
+
+    def step(ctx: Context, node: Client, turn: Turn) -> str | None:
+        freed = {sent.owner for _, sent in turn.sends if isinstance(sent, Free)}
+        if isinstance(busy := turn.message, Busy) and turn.source is not None:
+            stores = refused.setdefault(busy.owner, set())
+            stores.add(turn.source)
+            possible = is_majority(ctx, set(ctx.bootstrap) - stores)
+            task = node.tasks.get(busy.lock)
+            goes_on = task is not None and task.stage == "taking" and node.owner(task) == busy.owner
+            if busy.owner in freed if possible else goes_on:
+                verb = "gave up" if possible else "still waits for"
+                return f"{ctx.id} {verb} {busy.lock} after {len(stores)} of {len(ctx.bootstrap)} stores refused it"
+        return None
+
+    return Audit("gives_up_if_outvoted", step, clients=True, turns=True)

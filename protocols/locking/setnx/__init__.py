@@ -1,13 +1,23 @@
 """A lock that is a key of one store: set if absent, with a time to live."""
 
 from ...family import Family
-from ..audits import DRIFT_MARGIN, audits
+from ..audits import DRIFT_MARGIN
+from ..audits import audits as lock_audits
 from ..claims import KNOBS, allows
+from .audits import ANSWERS_MATCH_KEYS
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
 from .disk import store_on_disk
 from .mutants import MUTANTS
 from .server import Server, View
+
+STORE_KNOBS = KNOBS | {
+    "reserved_tokens": (0, 1, 3),
+    "drift_factor": (0.15, 0.3),
+    "renew_s": (0.01, 0.03),
+    "answer_s": (0.02,),
+}
+"""The knobs of every lock that is built on such stores."""
 
 family = Family(
     name="setnx",
@@ -33,10 +43,9 @@ family = Family(
         {"clock": "monotonic", "quiet_s": 0.3, "ttl_s": 0.25, "fence": True},
         {"fence": True, "recheck": False, "ttl_s": 0.15, "work_s": 0.01},
     ),
-    knobs=KNOBS
-    | {"reserved_tokens": (0, 1, 3), "drift_factor": (0.15, 0.3), "renew_s": (0.01, 0.03), "answer_s": (0.02,)},
+    knobs=STORE_KNOBS | {"keeps": ("nothing", "all")},
     drift_ppm=lambda server, client: tolerated_ppm(getattr(client, "drift_factor", 0)),  # derived families may lack it
-    audits=lambda: [*audits(store_on_disk), DRIFT_MARGIN],
+    audits=lambda: [*lock_audits(store_on_disk), DRIFT_MARGIN, ANSWERS_MATCH_KEYS],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -12,10 +12,12 @@ from .server import Server
 
 
 def store_on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    """What ``keeps`` names. A counter on disk may be ahead, and a restart gives a key another expiry time."""
+    """What ``keeps`` names, and no more. A counter on disk may be ahead, and a restart changes a key's expiry time."""
     expected = resource_on_disk(ctx, node) | {"booted": True}
-    for lock, token in node.tokens.items() if node.config.keeps != "nothing" else ():
-        expected["token:" + lock] = max(token, ctx.read("token:" + lock, 0))
-    for lock, key in node.keys.items() if node.config.keeps == "all" else ():
-        expected["lock:" + lock] = replace(key, expires=ctx.read("lock:" + lock, key).expires)
+    keeps = node.config.keeps
+    for lock, token in node.tokens.items():
+        expected["token:" + lock] = None if keeps == "nothing" else max(token, ctx.read("token:" + lock, 0))
+    for lock, key in node.keys.items():
+        stored = ctx.read("lock:" + lock, key)
+        expected["lock:" + lock] = replace(key, expires=stored.expires) if keeps == "all" else None
     return expected

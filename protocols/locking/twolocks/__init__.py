@@ -27,7 +27,7 @@ family = replace(
         {"fence": True, "recheck": False, "ttl_s": 0.1, "answer_s": 0.015},
     ),
     # Two locks take twice as long to get, so the margin leaves more of the short time to live.
-    knobs={**setnx.family.knobs, "drift_factor": (0.2,), "work_s": (0.005,)},
+    knobs={**setnx.STORE_KNOBS, "drift_factor": (0.2,), "work_s": (0.005,)},
     audits=lambda: [*audits(store_on_disk, lambda lock: (lock, partner(lock))), DRIFT_MARGIN],
 )
 

@@ -2,9 +2,9 @@
 
 from ...consensus.zab import family as log
 from ...family import Family
-from ..audits import DRIFT_MARGIN, audits
 from ..claims import allows
 from ..guarded import Guarded
+from ..service.audits import audits
 from ..service.config import KNOBS, VARIANTS, ServerConfig, drift_ppm, promises
 from ..service.server import RECOVERY
 from .client import Client
@@ -38,7 +38,7 @@ family = Family(
     ),
     knobs=KNOBS | {"grace_s": (0.0, 0.2)},
     drift_ppm=drift_ppm,
-    audits=lambda: [*audits(), DRIFT_MARGIN],
+    audits=audits,
     external=tuple(Guarded.stored),
 )
 

@@ -3,6 +3,7 @@
 from ...family import Family
 from ..asking import KNOBS
 from ..waits import lingering
+from .audits import audits
 from .client import Client, ClientConfig
 from .config import ServerConfig
 from .invariants import invariants
@@ -20,6 +21,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
+    audits=audits,
     mutants=MUTANTS,
     model="none",
     functions=(),

@@ -2,6 +2,7 @@
 
 from ...family import Family
 from ..claims import allows
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import invariants, unsettled
@@ -17,6 +18,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
+    audits=audits,
     mutants=MUTANTS,
     model="none",
     functions=(),

@@ -6,6 +6,7 @@ from typing import Any, ClassVar
 
 from ...node import SECOND, Context, Durable, Fail, on, on_timer
 from ..saga.client import Client as SagaClient
+from ..saga.messages import Ended, Forgotten
 from .config import ClientConfig
 from .messages import Buy, Reserved
 
@@ -27,6 +28,16 @@ class Client(SagaClient):
         if self.config.abandons and number in self.ordered:
             self.asked[number] = self.asked.get(number, 0) + 1
         super().again(ctx, number)
+
+    def ended(self, ctx: Context, source: str, message: Ended | Forgotten) -> None:
+        """Report it, and forget its attempts."""
+        self.asked.pop(message.number, None)
+        super().ended(ctx, source, message)
+
+    def give_up(self, ctx: Context, number: int) -> None:
+        """Report it, and forget its attempts."""
+        self.asked.pop(number, None)
+        super().give_up(ctx, number)
 
     @on(Reserved)
     def reserved(self, ctx: Context, source: str, message: Reserved) -> None:

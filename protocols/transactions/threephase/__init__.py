@@ -4,6 +4,7 @@ from typing import Any
 
 from ...family import Family
 from ..asking import KNOBS
+from ..commit.audits import shared_audits
 from ..waits import lingering
 from .client import Client, ClientConfig
 from .config import ServerConfig
@@ -32,6 +33,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
+    audits=shared_audits,
     mutants=MUTANTS,
     model="none",
     functions=(),

@@ -1,0 +1,46 @@
+"""Audits of the log of two-phase commit, and of the protocols that extend it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from ...audit import Audit, Servers
+from ...node import Context
+from ..audits import asking_audits
+from .server import Server
+
+
+def _promises_are_logged(ctx: Context, node: Server, servers: Servers) -> str | None:
+    for name, held in node.held.items():
+        if held.prepared and held.steps and not _logged(ctx, node, f"prepared:{name}"):
+            return f"{ctx.id} has voted yes on {name} and has no record of that"
+    for name, telling in node.telling.items():
+        record = _logged(ctx, node, f"running:{name}")
+        if record is None or record.commit != telling.commit or not set(telling.left) <= set(record.participants):
+            return f"{ctx.id} waits for acknowledgements of {name}, but a restart would find the record {record}"
+    for name in node.running if node.config.lists_members else ():
+        if not _logged(ctx, node, f"running:{name}"):
+            return f"{ctx.id} has asked for votes on {name} without a record of its participants"
+    return None
+
+
+def _logged(ctx: Context, node: Server, key: str) -> Any:
+    """What is on disk and stays there with the next write."""
+    return None if key in node.later else ctx.read(key)
+
+
+def _presumed_abort_logs_commits(ctx: Context, node: Server, servers: Servers) -> str | None:
+    key = next(reversed(node.later), "")
+    if node.config.presume == "abort" and key.startswith("running:") and ctx.read(key) is None:
+        return f"{ctx.id} has queued a write of {key}, although presumed abort logs only the commits of writers"
+    return None
+
+
+def shared_audits() -> list[Audit]:
+    """A fresh set for one run: those that also hold of three-phase commit and Paxos Commit."""
+    return [*asking_audits(), Audit("promises_are_logged", _promises_are_logged)]
+
+
+def audits() -> list[Audit]:
+    """A fresh set for one run."""
+    return [*shared_audits(), Audit("presumed_abort_logs_commits", _presumed_abort_logs_commits)]
