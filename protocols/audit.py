@@ -21,7 +21,7 @@ class Turn(NamedTuple):
     Attributes:
         source, message: the message that it received; None in any other turn.
         request: the operation and the request that a client was given; None in any other turn.
-        timer: whether a timer fired.
+        timer, key: the timer that fired, with a child's path before it (``log/retry``); empty in any other turn.
         sends: (recipient, message), without those that were sent with ``early=True``.
         replies: a client's outcomes, by operation.
     """
@@ -29,7 +29,8 @@ class Turn(NamedTuple):
     source: str | None
     message: Any
     request: tuple[int, Any] | None
-    timer: bool
+    timer: str
+    key: Any
     sends: Sequence[tuple[str, Any]]
     replies: Mapping[int, Outcome]
 

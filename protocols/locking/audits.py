@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any
 
-from ..audit import Audit, Servers, persisted
+from ..audit import Audit, Servers, Turn, persisted
 from ..node import Context
 from ..sessions import NONE
-from .guarded import NOTHING, Changed, Guarded, Kept
-from .holder import Holder
+from .guarded import NOTHING, Change, Changed, Guarded, Kept, Look
+from .holder import Holder, Task
 
 
 def resource_on_disk(ctx: Context, node: Guarded) -> dict[str, Any]:
@@ -96,6 +96,23 @@ def writes_while_held(needs: Callable[[str], Iterable[str]]) -> Audit:
     return Audit("writes_while_held", step, clients=True)
 
 
+def retries_in_time(needs: Callable[[str], Iterable[str]]) -> Audit:
+    """A read or write without an answer is repeated while the operation and its locks last, and no longer."""
+    before: dict[str, dict[str, Task]] = {}
+
+    def step(ctx: Context, node: Holder, turn: Turn) -> str | None:
+        tasks, before[ctx.id] = before.get(ctx.id, {}), dict(node.tasks)
+        if turn.timer != "answer":
+            return None
+        ends = [tasks[lock].until for lock in needs(turn.key) if node.config.recheck]
+        due = ctx.monotonic() < min([tasks[turn.key].deadline, *ends])
+        if due == any(isinstance(sent, Look | Change) for _, sent in turn.sends):
+            return None
+        return f"{ctx.id} gave up on {turn.key} too early" if due else f"{ctx.id} retried {turn.key} too late"
+
+    return Audit("retries_in_time", step, clients=True, turns=True)
+
+
 def _leaves_margin(ctx: Context, node: Any, servers: Servers) -> str | None:
     for task in node.tasks.values():
         left = task.until - ctx.monotonic()
@@ -118,4 +135,5 @@ def audits(
         _each_incarnation("applied_once", AppliedOnce),
         _each_incarnation("fences_rise", FencesRise),
         writes_while_held(needs),
+        retries_in_time(needs),
     ]

@@ -101,7 +101,9 @@ class Observer:
             sends, outs = [], []  # what a sync releases was shown with the turn that produced it
         source, message = (a, b) if kind == MESSAGE else (None, None)
         replies = {operation: outcome for what, operation, outcome in outs if what == REPLY}
-        return Turn(source, message, (a, b) if kind == REQUEST else None, kind == TIMER, sends, replies)
+        path, name, key = ("", "", None) if kind != TIMER else ("", a, None) if isinstance(a, str) else a
+        timer = f"{path.rstrip('/')}/{name}" if path else name
+        return Turn(source, message, (a, b) if kind == REQUEST else None, timer, key, sends, replies)
 
     def _trace_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int) -> None:
         if kind == MESSAGE:

@@ -1,6 +1,7 @@
 """A model of Kafka's exactly-once semantics, on partitions that Raft groups replicate."""
 
 from ...family import Family
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import invariants
@@ -32,6 +33,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
+    audits=audits,
     mutants=MUTANTS,
     model="none",
     functions=(),

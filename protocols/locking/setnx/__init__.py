@@ -43,7 +43,7 @@ family = Family(
         {"clock": "monotonic", "quiet_s": 0.3, "ttl_s": 0.25, "fence": True},
         {"fence": True, "recheck": False, "ttl_s": 0.15, "work_s": 0.01},
     ),
-    knobs=STORE_KNOBS | {"keeps": ("nothing", "all")},
+    knobs={"keeps": ("nothing",)} | STORE_KNOBS,  # before the fence, which excludes it
     drift_ppm=lambda server, client: tolerated_ppm(getattr(client, "drift_factor", 0)),  # derived families may lack it
     audits=lambda: [*lock_audits(store_on_disk), DRIFT_MARGIN, ANSWERS_MATCH_KEYS],
 )

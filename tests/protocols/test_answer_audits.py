@@ -1,0 +1,84 @@
+"""Audits find mistakes that only refuse work, leak memory or report too little. The real code passes."""
+
+from __future__ import annotations
+
+import inspect
+import sys
+import textwrap
+from dataclasses import dataclass, field
+from pkgutil import resolve_name
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from bench.trial import Trial
+from protocols.transactions import tcc
+
+from .test_audits import MS, failed, loaded
+
+
+@dataclass
+class Case:
+    """A mistake as an edit of one function, and a short trial in which that audit finds it."""
+
+    protocol: str
+    audit: str
+    function: str
+    old: str
+    new: str
+    params: dict[str, Any] = field(default_factory=dict)
+    faults: tuple[str, ...] = ()
+    mix: tuple[tuple[str, float], ...] = ()
+
+    def trial(self) -> Trial:
+        trial = loaded(self.protocol, *self.faults, duration=300 * MS, **self.params)
+        workload = replace(trial.workload, rate=150.0)
+        if self.mix:
+            workload = replace(workload, kind="transactions", functions=self.mix)
+        return replace(trial, workload=workload)
+
+    def plant(self, monkeypatch: pytest.MonkeyPatch) -> None:
+        function = resolve_name(f"protocols.{self.function}")
+        source = textwrap.dedent(inspect.getsource(function))
+        assert source.count(self.old) == 1
+        scope = dict(vars(sys.modules[function.__module__]))
+        exec("from __future__ import annotations\n" + source.replace(self.old, self.new), scope)
+        monkeypatch.setattr(function, "__code__", scope[function.__name__].__code__)
+
+
+BANK = (("transfer", 0.6), ("balances", 0.4))
+COORDINATOR = "transactions.commit.coordinator.Coordinator"
+CASES = [
+    Case("commit", "results_are_well_formed", "transactions.work.told", 'b"1"', 'b"yes"', mix=BANK),
+    Case("commit", "outcomes_follow_answers", "transactions.asking.AskingClient.answer", '== "stale"', '!= "stale"'),
+    Case("commit", "promises_are_logged", f"{COORDINATOR}._commit", '== "abort"', '!= "abort"'),
+    Case("commit", "presumed_abort_logs_commits", f"{COORDINATOR}._commit", '== "commit"', '!= ""',
+         {"work": "first", "readers": "leave"}),
+    Case("tcc", "refused_if_short", "transactions.tcc.participant.Participant._reserve", "< 0", ">= 0"),
+    Case("setnx", "state_is_persisted", "locking.setnx.server.Locks.count", '!= "nothing"', '!= ""',
+         {"keeps": "nothing"}),
+    Case("setnx", "answers_match_keys", "locking.setnx.server.Locks.extend", "key.owner ==", "key.owner !=",
+         {"renew_s": 0.002, "work_s": 0.005}),
+    Case("setnx", "retries_in_time", "locking.holder.Holder.unanswered", "< task.deadline", ">= task.deadline",
+         faults=("crash n2 at 40ms for 150ms",)),
+    Case("redlock", "gives_up_if_outvoted", "locking.redlock.client.Client.busy", "(refused) >", "(refused) <="),
+    Case("etcdlock", "reconnects_after_loss", "locking.service.session.SessionClient.link_answered",
+         '== "lost"', '!= "lost"'),
+    Case("kafka", "aborts_at_timeout", "delivery.kafka.server.Server.scan", "> timeout", "<= timeout",
+         {"scan_s": 0.05, "groups": 1}),
+]  # fmt: skip
+
+
+@pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.protocol}-{case.audit}")
+def test_a_mistake_that_no_history_shows_is_found(monkeypatch: pytest.MonkeyPatch, case: Case) -> None:
+    assert not failed(case.trial())
+    case.plant(monkeypatch)
+    assert case.audit in failed(case.trial())
+
+
+def test_a_tcc_client_forgets_the_attempts_of_an_order_that_has_ended(monkeypatch: pytest.MonkeyPatch) -> None:
+    trial = loaded("tcc", duration=300 * MS, basket=True, abandons=0.2)
+    assert not failed(trial)
+    monkeypatch.delattr(tcc.Client, "ended")
+    assert "forgets_ended_orders" in failed(trial)
