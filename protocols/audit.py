@@ -50,6 +50,24 @@ class Audit(NamedTuple):
     turns: bool = False
 
 
+def each_incarnation(
+    name: str, make: Callable[[Any], Callable[[Context, Turn], str | None]], *, clients: bool = False
+) -> Audit:
+    """An audit of turns that begins anew at each boot. ``make`` gets the node, and returns the check of its turns.
+
+    The node's name is put before the problem that the check returns.
+    """
+    checks: dict[str, tuple[Any, Callable[[Context, Turn], str | None]]] = {}
+
+    def step(ctx: Context, node: Any, turn: Turn) -> str | None:
+        if ctx.id not in checks or checks[ctx.id][0] is not node:
+            checks[ctx.id] = node, make(node)
+        problem = checks[ctx.id][1](ctx, turn)
+        return problem and f"{ctx.id} {problem}"
+
+    return Audit(name, step, clients, turns=True)
+
+
 def is_majority(ctx: Context, names: Collection[str]) -> bool:
     """Whether these are more than half of the servers. No protocol uses this, so none can share a mistake with it."""
     return 2 * len(names) > len(ctx.bootstrap)

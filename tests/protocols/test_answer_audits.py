@@ -55,6 +55,8 @@ CASES = [
     Case("commit", "promises_are_logged", f"{COORDINATOR}._commit", '== "abort"', '!= "abort"'),
     Case("commit", "presumed_abort_logs_commits", f"{COORDINATOR}._commit", '== "commit"', '!= ""',
          {"work": "first", "readers": "leave"}),
+    Case("raftcommit", "finishes_where_due", "transactions.raftcommit.client.Client._meet", "since >", "since <=",
+         {"groups": 2}),
     Case("tcc", "refused_if_short", "transactions.tcc.participant.Participant._reserve", "< 0", ">= 0"),
     Case("setnx", "state_is_persisted", "locking.setnx.server.Locks.count", '!= "nothing"', '!= ""',
          {"keeps": "nothing"}),

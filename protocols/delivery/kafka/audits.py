@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import msgspec
 
-from ...audit import Audit, Turn
+from ...audit import Audit, Turn, each_incarnation
 from ...node import SECOND, Context
 from ...requests import Write
 from .messages import EndTxn, Request
@@ -25,9 +25,9 @@ class Timeouts:
         self.scanned: dict[Open, int] = {}
         self.ends: dict[int, int] = {}  # of each group's log after the last turn
 
-    def problem(self, now: int, scans: bool) -> str | None:
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare what a scan has proposed with the ages of the transactions."""
-        timeout = round(self.node.config.transaction_timeout_s * SECOND)
+        now, timeout = ctx.monotonic(), round(self.node.config.transaction_timeout_s * SECOND)
         for group, replica in self.node.replicas.items():
             transactions = replica.machine.transactions.items()
             ongoing = [(producer, each.epoch) for producer, each in transactions if each.phase == "ongoing"]
@@ -35,7 +35,7 @@ class Timeouts:
                 self.appeared.setdefault(each, now)
             log = replica.log
             end, self.ends[group] = self.ends.get(group, 0), log.base + len(log.entries)
-            if not scans:
+            if turn.timer != "scan":
                 continue
             writes = (entry.command.request for entry in log.entries[end - log.base :])
             proposed = (_request(each.value) for each in writes if isinstance(each, Write))
@@ -51,12 +51,4 @@ class Timeouts:
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    seen: dict[str, Timeouts] = {}
-
-    def step(ctx: Context, node: Server, turn: Turn) -> str | None:
-        if ctx.id not in seen or seen[ctx.id].node is not node:
-            seen[ctx.id] = Timeouts(node)
-        problem = seen[ctx.id].problem(ctx.monotonic(), turn.timer == "scan")
-        return problem and f"{ctx.id} {problem}"
-
-    return [Audit("aborts_at_timeout", step, turns=True)]
+    return [each_incarnation("aborts_at_timeout", Timeouts)]

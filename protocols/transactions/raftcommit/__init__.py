@@ -2,7 +2,7 @@
 
 from ...family import Family
 from ...partitioning.replicated.invariants import invariants
-from ..audits import results_are_well_formed
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .mutants import MUTANTS
@@ -17,7 +17,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
-    audits=lambda: [results_are_well_formed()],
+    audits=audits,
     mutants=MUTANTS,
     model="none",
     functions=(),

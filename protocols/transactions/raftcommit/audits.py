@@ -1,0 +1,59 @@
+"""The audit of what a client asks of the groups. No history shows an abort that was needless, or sent elsewhere."""
+
+from __future__ import annotations
+
+from ...audit import Audit, Turn, each_incarnation
+from ...node import SECOND, Context
+from ...requests import Branch
+from ..audits import results_are_well_formed
+from .client import Client, Question
+
+
+class Requests:
+    """What one incarnation of a client has asked.
+
+    Attributes:
+        branches: by transaction, the groups that were asked for a branch.
+        late: the transactions of which a branch had no answer. They are finished in all their groups.
+        met: since when each transaction has been in the way.
+        ended: those that it has aborted for that.
+    """
+
+    def __init__(self, node: Client) -> None:
+        self.node = node
+        self.last = 0
+        self.branches: dict[str, set[int]] = {}
+        self.late: set[str] = set()
+        self.met: dict[str, int] = {}
+        self.ended: set[str] = set()
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Judge the requests of the last turn."""
+        node, now = self.node, ctx.monotonic()
+        for _, name in node.met if turn.message is not None else ():
+            self.met.setdefault(name, now)
+        if node.number == self.last:
+            return None
+        self.late.update(each.name for each in node.running.values() if each.refused == "late")
+        fresh = [node.asked[number] for number in node.asked if number > self.last]
+        self.last = node.number
+        return next(filter(None, (self._judged(question, now) for question in fresh)), None)
+
+    def _judged(self, question: Question, now: int) -> str | None:
+        config, name, group = self.node.config, question.request.transaction, question.group
+        if not 0 <= group < config.groups:
+            return f"asks group {group}, which does not exist"
+        if isinstance(question.request, Branch):
+            self.branches.setdefault(name, set()).add(group)
+        elif question.running < 0:
+            if now - self.met.get(name, now) < round(config.abandoned_s * SECOND):
+                return f"aborts {name}, which has not been in its way for abandoned_s"
+            self.ended.add(name)
+        elif name not in self.ended and name not in self.late and group not in self.branches.get(name, ()):
+            return f"finishes {name} in group {group}, where it has no branch"
+        return None
+
+
+def audits() -> list[Audit]:
+    """A fresh set for one run."""
+    return [results_are_well_formed(), each_incarnation("finishes_where_due", Requests, clients=True)]
