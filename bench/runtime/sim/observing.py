@@ -9,14 +9,14 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import Audit, Turn
+from protocols.audit import OPERATOR, Audit, Turn
 from protocols.family import Invariant
 
 from ...checkers.verdict import Verdict
 from ...trial.record import TraceEvent, one_line
 from ..engine import Engine
 from ..root import REPLY
-from .machine import MESSAGE, REQUEST, SYNCED, TIMER, Machine
+from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, Machine
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
@@ -82,13 +82,19 @@ class Observer:
             return
         if machine.is_server:
             self.nodes[machine.name] = engine.node
+        arrived = (a, b) if kind == MESSAGE else (OPERATOR, a) if kind == ADMIN else None
         turn = None
         for audit in self.audits:
             if audit.clients == machine.is_server:
                 continue
             if audit.turns and turn is None:
                 turn = self._turn(engine, kind, a, b)
-            if problem := audit.step(engine, engine.node, turn if audit.turns else self.nodes):
+            try:
+                problem = audit.received(engine, engine.node, *arrived) if audit.received and arrived else None
+                problem = problem or audit.step(engine, engine.node, turn if audit.turns else self.nodes)
+            except (LookupError, AttributeError, TypeError) as error:  # a mistake can leave a state that is impossible
+                problem = f"the state of {machine.name} is inconsistent: the audit met {type(error).__name__}: {error}"
+            if problem:
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)
                 self.audits = [each for each in self.audits if each is not audit]
