@@ -1,10 +1,10 @@
-"""Audits of what the clients of transactions report."""
+"""Audits of what the clients of transactions report, and of servers that have lost their disk."""
 
 from __future__ import annotations
 
 from typing import Any
 
-from ..audit import Audit, Turn
+from ..audit import Audit, Servers, Turn
 from ..node import SECOND, Context, Fail, Info, Ok
 from ..requests import Order, Supply, Transfer
 from .asking import Answer, Ask, AskingClient
@@ -56,6 +56,15 @@ def outcomes_follow_answers() -> Audit:
         return None
 
     return Audit("outcomes_follow_answers", step, clients=True, turns=True)
+
+
+def _stays_silent(ctx: Context, node: Any, servers: Servers) -> str | None:
+    forgets = node.silent and not ctx.read("silent")
+    return f"{ctx.id} has lost its disk, and would answer again after its next restart" if forgets else None
+
+
+STAYS_SILENT = Audit("stays_silent", _stays_silent)
+"""For servers with a field ``silent``. The harm of forgetting it needs a lost disk and then another crash."""
 
 
 def asking_audits() -> list[Audit]:

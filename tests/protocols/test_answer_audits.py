@@ -2,11 +2,7 @@
 
 from __future__ import annotations
 
-import inspect
-import sys
-import textwrap
 from dataclasses import dataclass, field
-from pkgutil import resolve_name
 from typing import Any
 
 import pytest
@@ -15,6 +11,7 @@ from msgspec.structs import replace
 from bench.trial import Trial
 from protocols.transactions import tcc
 
+from .planting import plant
 from .test_audits import MS, failed, loaded
 
 
@@ -38,14 +35,6 @@ class Case:
             workload = replace(workload, kind="transactions", functions=self.mix)
         return replace(trial, workload=workload)
 
-    def plant(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        function = resolve_name(f"protocols.{self.function}")
-        source = textwrap.dedent(inspect.getsource(function))
-        assert source.count(self.old) == 1
-        scope = dict(vars(sys.modules[function.__module__]))
-        exec("from __future__ import annotations\n" + source.replace(self.old, self.new), scope)
-        monkeypatch.setattr(function, "__code__", scope[function.__name__].__code__)
-
 
 BANK = (("transfer", 0.6), ("balances", 0.4))
 COORDINATOR = "transactions.commit.coordinator.Coordinator"
@@ -57,6 +46,10 @@ CASES = [
          {"work": "first", "readers": "leave"}),
     Case("raftcommit", "finishes_where_due", "transactions.raftcommit.client.Client._meet", "since >", "since <=",
          {"groups": 2}),
+    Case("percolator", "stays_silent", "transactions.percolator.server.Server.start", "if self.silent", "if False",
+         faults=("lose-disk n2 at 100ms for 10ms",)),
+    Case("failoverlock", "fails_over_in_order", "replication.primary.member.Member.write", "not self.unshipped", "True",
+         {"lag_s": 0.03}),
     Case("tcc", "refused_if_short", "transactions.tcc.participant.Participant._reserve", "< 0", ">= 0"),
     Case("setnx", "state_is_persisted", "locking.setnx.server.Locks.count", '!= "nothing"', '!= ""',
          {"keeps": "nothing"}),
@@ -75,7 +68,7 @@ CASES = [
 @pytest.mark.parametrize("case", CASES, ids=lambda case: f"{case.protocol}-{case.audit}")
 def test_a_mistake_that_no_history_shows_is_found(monkeypatch: pytest.MonkeyPatch, case: Case) -> None:
     assert not failed(case.trial())
-    case.plant(monkeypatch)
+    plant(monkeypatch, case.function, case.old, case.new)
     assert case.audit in failed(case.trial())
 
 

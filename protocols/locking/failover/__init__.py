@@ -2,9 +2,12 @@
 
 from dataclasses import replace
 
+from ...audit import each_incarnation
 from .. import setnx
-from ..audits import DRIFT_MARGIN, audits
+from ..audits import DRIFT_MARGIN
+from ..audits import audits as lock_audits
 from ..claims import KNOBS
+from .audits import Pair
 from .client import Client
 from .config import ServerConfig, promises
 from .invariants import UniqueTokens, converged, on_disk
@@ -29,7 +32,7 @@ family = replace(
         {"fence": True, "quiet_s": 0.2, "ttl_s": 0.15, "answer_s": 0.02},
     ),
     knobs=KNOBS | {"failover_s": (0.06, 0.1), "lag_s": (0.01, 0.1), "work_s": (0.01,), "renew_s": (0.01, 0.03)},
-    audits=lambda: [*audits(on_disk), DRIFT_MARGIN],
+    audits=lambda: [*lock_audits(on_disk), DRIFT_MARGIN, each_incarnation("fails_over_in_order", Pair)],
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "family"]

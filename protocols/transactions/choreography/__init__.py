@@ -1,6 +1,7 @@
 """Sagas without an orchestrator: services that act on each other's events."""
 
 from ...family import Family
+from ..audits import STAYS_SILENT
 from ..claims import allows
 from ..saga.config import KNOBS
 from ..saga.invariants import unsettled
@@ -26,6 +27,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
+    audits=lambda: [STAYS_SILENT],
     mutants=MUTANTS,
     model="none",
     functions=(),

@@ -1,7 +1,7 @@
 """Percolator: snapshot isolation over servers that know nothing of each other; the locks on one of them decide."""
 
 from ...family import Family
-from ..audits import results_are_well_formed
+from ..audits import STAYS_SILENT, results_are_well_formed
 from ..commit.invariants import OneDecision
 from ..waits import lingering
 from .client import Client
@@ -18,7 +18,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=lambda: [OneDecision()],
-    audits=lambda: [results_are_well_formed()],
+    audits=lambda: [results_are_well_formed(), STAYS_SILENT],
     mutants=MUTANTS,
     model="none",
     functions=(),

@@ -1,6 +1,7 @@
 """Sagas with an orchestrator: a chain of local transactions, each with another that takes it back."""
 
 from ...family import Family
+from ..audits import STAYS_SILENT
 from ..claims import allows
 from .client import Client
 from .config import KNOBS, ClientConfig, ServerConfig
@@ -24,6 +25,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
+    audits=lambda: [STAYS_SILENT],
     mutants=MUTANTS,
     model="none",
     functions=(),
