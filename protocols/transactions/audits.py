@@ -67,6 +67,14 @@ STAYS_SILENT = Audit("stays_silent", _stays_silent)
 """For servers with a field ``silent``. The harm of forgetting it needs a lost disk and then another crash."""
 
 
+def _says_nothing(ctx: Context, node: Any, turn: Turn) -> str | None:
+    return f"{ctx.id} has lost its disk and sends {turn.sends[0][1]}" if node.silent and turn.sends else None
+
+
+SAYS_NOTHING = Audit("says_nothing", _says_nothing, turns=True)
+"""For the same servers: one that has forgotten its promises and ballots sends no message at all."""
+
+
 def asking_audits() -> list[Audit]:
     """A fresh set for one run of a protocol whose client is an :class:`.asking.AskingClient`."""
     return [results_are_well_formed(), outcomes_follow_answers()]

@@ -6,7 +6,7 @@ from typing import Any
 
 from ...audit import Audit, Servers
 from ...node import Context
-from ..audits import STAYS_SILENT, asking_audits
+from ..audits import SAYS_NOTHING, STAYS_SILENT, asking_audits
 from .server import Server
 
 
@@ -38,7 +38,7 @@ def _presumed_abort_logs_commits(ctx: Context, node: Server, servers: Servers) -
 
 def shared_audits() -> list[Audit]:
     """A fresh set for one run: those that also hold of three-phase commit and Paxos Commit."""
-    return [*asking_audits(), STAYS_SILENT, Audit("promises_are_logged", _promises_are_logged)]
+    return [*asking_audits(), STAYS_SILENT, SAYS_NOTHING, Audit("promises_are_logged", _promises_are_logged)]
 
 
 def audits() -> list[Audit]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ...audit import Audit, Servers, Turn
 from ...node import Context
 from ...requests import Order
-from ..audits import STAYS_SILENT, results_are_well_formed
+from ..audits import SAYS_NOTHING, STAYS_SILENT, results_are_well_formed
 from .client import Client
 from .messages import Try
 from .participant import Participant, Place
@@ -41,4 +41,4 @@ def _forgets_ended_orders(ctx: Context, node: Client, servers: Servers) -> str |
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     forgets = Audit("forgets_ended_orders", _forgets_ended_orders, clients=True)
-    return [results_are_well_formed(), STAYS_SILENT, refused_if_short(), forgets]
+    return [results_are_well_formed(), STAYS_SILENT, SAYS_NOTHING, refused_if_short(), forgets]
