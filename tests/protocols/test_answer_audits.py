@@ -54,6 +54,7 @@ CASES = [
          {"patience_s": 0.02, "retry_s": 0.02}, ("lose-disk n2 at 100ms for 10ms",)),
     Case("paxoscommit", "leader_tells_all", "transactions.paxoscommit.server.Server.accepted", "ballot == 0)",
          "ballot != 0)", {"faster": True, "vote_s": 0.03}, ("crash n2 at 100ms for 100ms",)),
+    Case("threephase", "phases_in_order", "transactions.threephase.server.Server.decide", "self._forget(name)", "pass"),
     Case("tcc", "refused_if_short", "transactions.tcc.participant.Participant._reserve", "< 0", ">= 0"),
     Case("setnx", "state_is_persisted", "locking.setnx.server.Locks.count", '!= "nothing"', '!= ""',
          {"keeps": "nothing"}),

@@ -12,8 +12,9 @@ from .server import Server
 
 def _promises_are_logged(ctx: Context, node: Server, servers: Servers) -> str | None:
     for name, held in node.held.items():
-        if held.prepared and held.steps and not _logged(ctx, node, f"prepared:{name}"):
-            return f"{ctx.id} has voted yes on {name} and has no record of that"
+        promise = _logged(ctx, node, f"prepared:{name}")
+        if held.prepared and held.writes != (promise and dict(promise.writes)):
+            return f"{ctx.id} has voted yes on {name}, and its writes in memory are not those on disk"
     for name, telling in node.telling.items():
         record = _logged(ctx, node, f"running:{name}")
         if record is None or record.commit != telling.commit or not set(telling.left) <= set(record.participants):

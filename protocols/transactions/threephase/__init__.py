@@ -4,8 +4,8 @@ from typing import Any
 
 from ...family import Family
 from ..asking import KNOBS
-from ..commit.audits import shared_audits
 from ..waits import lingering
+from .audits import audits
 from .client import Client, ClientConfig
 from .config import ServerConfig
 from .invariants import invariants, unsettled
@@ -33,7 +33,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
-    audits=shared_audits,
+    audits=audits,
     mutants=MUTANTS,
     model="none",
     functions=(),

@@ -1,0 +1,42 @@
+"""The audit of the phases. Where messages may be late no history is promised anything, so only this shows a mistake."""
+
+from __future__ import annotations
+
+from ...audit import Audit, Turn, each_incarnation
+from ...node import Context
+from ..commit.audits import shared_audits
+from ..commit.messages import Inquire
+from .messages import PreCommit
+from .server import Server
+
+
+class Phases:
+    """The transactions for which one incarnation of a coordinator has begun the second phase."""
+
+    def __init__(self, node: Server) -> None:
+        self.node = node
+        self.begun: set[str] = set()
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Which step was taken out of order."""
+        node = self.node
+        for name in sorted({sent.transaction for _, sent in turn.sends if isinstance(sent, PreCommit)}):
+            if name in self.begun:
+                return f"begins the second phase of {name} again"
+            self.begun.add(name)
+        for name in node.readying:
+            if name not in node.running:
+                return f"has aborted {name} in its second phase"
+        for name in node.ready:
+            if name not in node.held:
+                return f"is ready to commit {name}, in which it takes no part"
+        if isinstance(turn.message, Inquire) and (name := turn.message.transaction) not in node.running:
+            held = node.held.get(name)
+            if held is not None and not held.prepared and held.coordinator != ctx.id:
+                return f"was asked about {name} before its vote, and may still vote yes"
+        return None
+
+
+def audits() -> list[Audit]:
+    """A fresh set for one run."""
+    return [*shared_audits(), each_incarnation("phases_in_order", Phases)]
