@@ -97,15 +97,22 @@ def writes_while_held(needs: Callable[[str], Iterable[str]]) -> Audit:
 
 
 def retries_in_time(needs: Callable[[str], Iterable[str]]) -> Audit:
-    """A read or write without an answer is repeated while the operation and its locks last, and no longer."""
+    """A read or write without an answer is repeated while the operation and its locks last, and no longer.
+
+    After that a write may have happened, so its operation must end. After a read it can begin anew.
+    """
     before: dict[str, dict[str, Task]] = {}
+    writing: dict[str, set[str]] = {}
 
     def step(ctx: Context, node: Holder, turn: Turn) -> str | None:
         tasks, before[ctx.id] = before.get(ctx.id, {}), dict(node.tasks)
+        wrote, writing[ctx.id] = writing.get(ctx.id, ()), {k for k, t in node.tasks.items() if t.stage == "writing"}
         if turn.timer != "answer":
             return None
         ends = [tasks[lock].until for lock in needs(turn.key) if node.config.recheck]
         due = ctx.monotonic() < min([tasks[turn.key].deadline, *ends])
+        if not due and (turn.key in wrote) != (tasks[turn.key].operation in turn.replies):
+            return f"{ctx.id} must end an unanswered write of {turn.key} as unknown, and begin anew after a read"
         if due == any(isinstance(sent, Look | Change) for _, sent in turn.sends):
             return None
         return f"{ctx.id} gave up on {turn.key} too early" if due else f"{ctx.id} retried {turn.key} too late"

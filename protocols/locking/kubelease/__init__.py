@@ -3,8 +3,9 @@
 from dataclasses import replace
 
 from .. import setnx
-from ..audits import audits
+from ..audits import audits as lock_audits
 from ..claims import KNOBS
+from .audits import takes_free_lease
 from .client import Client
 from .config import ClientConfig, ServerConfig, drift_ppm, promises
 from .mutants import MUTANTS
@@ -28,7 +29,7 @@ family = replace(
     ),
     knobs=KNOBS | {"renew_deadline_s": (0.06,), "answer_s": (0.02,), "recheck": (False,), "work_s": (0.02, 0.05)},
     drift_ppm=drift_ppm,
-    audits=audits,
+    audits=lambda: [*lock_audits(), takes_free_lease()],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

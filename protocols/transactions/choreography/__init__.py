@@ -1,8 +1,8 @@
 """Sagas without an orchestrator: services that act on each other's events."""
 
 from ...family import Family
-from ..audits import STAYS_SILENT
 from ..claims import allows
+from ..saga.audits import service_audits
 from ..saga.config import KNOBS
 from ..saga.invariants import unsettled
 from ..saga.service import View
@@ -27,7 +27,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
-    audits=lambda: [STAYS_SILENT],
+    audits=service_audits,
     mutants=MUTANTS,
     model="none",
     functions=(),

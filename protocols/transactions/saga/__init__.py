@@ -1,8 +1,8 @@
 """Sagas with an orchestrator: a chain of local transactions, each with another that takes it back."""
 
 from ...family import Family
-from ..audits import STAYS_SILENT
 from ..claims import allows
+from .audits import audits
 from .client import Client
 from .config import KNOBS, ClientConfig, ServerConfig
 from .invariants import invariants, unsettled
@@ -25,7 +25,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
-    audits=lambda: [STAYS_SILENT],
+    audits=audits,
     mutants=MUTANTS,
     model="none",
     functions=(),
@@ -48,7 +48,7 @@ family = Family(
         {"work_s": 0.01, "patience_s": 0.05, "max_ended": 4},
         {"work_s": 0.001, "semantic_lock": True, "commutative": False, "max_ended": 2},
         {"work_s": 0.005, "commutative": False, "reread": True, "patience_s": 0.2},
-        {"recovery": "backward", "refusals": 0.1, "more": 2},
+        {"recovery": "backward", "refusals": 0.1, "more": 2, "cancel_s": 0.0},
         {"patience_s": 0.0, "cancel_s": 0.3, "refusals": 0.05},
     ),
 )
