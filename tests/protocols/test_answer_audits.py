@@ -70,6 +70,8 @@ CASES = [
     Case("setnx", "retries_in_time", "locking.holder.Holder.unanswered", "< task.deadline", ">= task.deadline",
          faults=("crash n2 at 40ms for 150ms",)),
     Case("kubelease", "takes_free_lease", "locking.kubelease.client.Client.got", "not lease.holder or ", ""),
+    Case("twolocks", "waits_as_ordered", "locking.twolocks.client.Client.later", '!= "backoff"', '!= ""',
+         {"order": "backoff"}),
     Case("redlock", "gives_up_if_outvoted", "locking.redlock.client.Client.busy", "(refused) >", "(refused) <="),
     Case("etcdlock", "reconnects_after_loss", "locking.service.session.SessionClient.link_answered",
          '== "lost"', '!= "lost"'),

@@ -3,8 +3,10 @@
 from dataclasses import replace
 
 from .. import setnx
-from ..audits import DRIFT_MARGIN, audits
+from ..audits import DRIFT_MARGIN
+from ..audits import audits as lock_audits
 from ..setnx.disk import store_on_disk
+from .audits import waits_as_ordered
 from .client import Client, partner
 from .config import ClientConfig
 from .mutants import MUTANTS
@@ -28,7 +30,7 @@ family = replace(
     ),
     # Two locks take twice as long to get, so the margin leaves more of the short time to live.
     knobs={**setnx.STORE_KNOBS, "drift_factor": (0.2,), "work_s": (0.005,)},
-    audits=lambda: [*audits(store_on_disk, lambda lock: (lock, partner(lock))), DRIFT_MARGIN],
+    audits=lambda: [*lock_audits(store_on_disk, lambda lock: (lock, partner(lock))), DRIFT_MARGIN, waits_as_ordered()],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "family"]
