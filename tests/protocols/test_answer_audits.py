@@ -75,6 +75,9 @@ CASES = [
     Case("redlock", "gives_up_if_outvoted", "locking.redlock.client.Client.busy", "(refused) >", "(refused) <="),
     Case("etcdlock", "reconnects_after_loss", "locking.service.session.SessionClient.link_answered",
          '== "lost"', '!= "lost"'),
+    Case("outbox", "polls_as_set", "delivery.outbox.database.Database.poll", '== "watermark"', '!= ""',
+         {"poll_s": 0.01, "transaction_s": 0.01}),
+    Case("outbox", "relay_keeps_pace", "delivery.outbox.relay.Relay.answered", "ids) ==", "ids) !="),
     Case("kafka", "aborts_at_timeout", "delivery.kafka.server.Server.scan", "> timeout", "<= timeout",
          {"scan_s": 0.05, "groups": 1}),
 ]  # fmt: skip
