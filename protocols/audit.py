@@ -6,6 +6,7 @@ without the rare schedule that would turn it into harm. It appears among a run's
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -71,6 +72,16 @@ def each_incarnation(
         return problem and f"{ctx.id} {problem}"
 
     return Audit(name, step, clients, turns=True)
+
+
+def is_unlikely(hits: int, draws: int, chance: float) -> bool:
+    """Whether so many or so few hits in independent draws have a probability below 1e-11, by the Chernoff bound.
+
+    >>> is_unlikely(15, 100, 0.2), is_unlikely(0, 200, 0.2), is_unlikely(1, 100, 0.0)
+    (False, True, True)
+    """
+    sides = ((hits, chance), (draws - hits, 1 - chance))
+    return sum(n * math.log(n / (draws * p)) if p else math.inf for n, p in sides if n) > 26
 
 
 def is_majority(ctx: Context, names: Collection[str]) -> bool:

@@ -78,6 +78,11 @@ CASES = [
     Case("outbox", "polls_as_set", "delivery.outbox.database.Database.poll", '== "watermark"', '!= ""',
          {"poll_s": 0.01, "transaction_s": 0.01}),
     Case("outbox", "relay_keeps_pace", "delivery.outbox.relay.Relay.answered", "ids) ==", "ids) !="),
+    Case("delivery", "sends_as_set", "delivery.dedup.client.Client.begin", "not self.config.acks", "False",
+         {"acks": False}),
+    Case("idempotency", "fails_its_share", "delivery.idempotency.server.Server._work", "luck < 0", "False",
+         {"declines": 0.8}),
+    Case("etag", "reads_again", "delivery.etag.client.Client.conflict", "== conflict", "!= conflict"),
     Case("kafka", "aborts_at_timeout", "delivery.kafka.server.Server.scan", "> timeout", "<= timeout",
          {"scan_s": 0.05, "groups": 1}),
 ]  # fmt: skip

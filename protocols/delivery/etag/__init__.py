@@ -1,7 +1,9 @@
 """Conditional updates: a counter that is read, and written back if its version has not changed."""
 
 from ...family import Family
-from ..audits import KNOBS, audits
+from ..audits import KNOBS
+from ..audits import audits as shared_audits
+from .audits import READS_AGAIN
 from .client import Client
 from .config import ClientConfig, ServerConfig, allows, promises
 from .mutants import MUTANTS
@@ -27,7 +29,7 @@ family = Family(
     timescale=lambda config: 0.05,
     variants=({"tries": 6}, {"think_s": 0.005, "tries": 3}, {"if_match": False, "think_s": 0.005}),
     knobs=KNOBS | {"think_s": (0.0, 0.02)},
-    audits=audits,
+    audits=lambda: [*shared_audits(), READS_AGAIN],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

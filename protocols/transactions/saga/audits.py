@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...audit import Audit, Servers, Turn
+from ...audit import Audit, Servers, Turn, is_unlikely
 from ...node import Context
 from ..audits import STAYS_SILENT
 from .client import Client
@@ -10,9 +10,6 @@ from .messages import Cancel, Undo, Where
 from .orchestrator import Orchestrator
 from .service import Place, Service, Work
 from .table import COMPENSABLE, steps_of
-
-UNLIKELY = 20
-"""By Hoeffding's inequality, a share of n draws is off by more than sqrt(20 / n) with a chance below 1e-17."""
 
 
 def refuses_its_share() -> Audit:
@@ -28,7 +25,7 @@ def refuses_its_share() -> Audit:
             return None
         refused[number] = entry.state == "refused"
         count += refused[number]
-        if (count / len(refused) - node.config.refusals) ** 2 * len(refused) > UNLIKELY:
+        if is_unlikely(count, len(refused), node.config.refusals):
             return f"{count} of {len(refused)} orders were refused at once, with refusals={node.config.refusals:g}"
         return None
 
