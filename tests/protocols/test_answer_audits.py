@@ -83,6 +83,7 @@ CASES = [
     Case("idempotency", "fails_its_share", "delivery.idempotency.server.Server._work", "luck < 0", "False",
          {"declines": 0.8}),
     Case("etag", "reads_again", "delivery.etag.client.Client.conflict", "== conflict", "!= conflict"),
+    Case("jobs", "works_as_set", "delivery.jobs.server.Server._hide", '== "broker"', '!= "broker"', {"eta_s": 0.05}),
     Case("kafka", "aborts_at_timeout", "delivery.kafka.server.Server.scan", "> timeout", "<= timeout",
          {"scan_s": 0.05, "groups": 1}),
 ]  # fmt: skip
