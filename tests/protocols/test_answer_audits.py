@@ -72,6 +72,8 @@ CASES = [
     Case("kubelease", "takes_free_lease", "locking.kubelease.client.Client.got", "not lease.holder or ", ""),
     Case("twolocks", "waits_as_ordered", "locking.twolocks.client.Client.later", '!= "backoff"', '!= ""',
          {"order": "backoff"}),
+    Case("setnx", "enters_in_time", "locking.setnx.client.Client.taken", "ctx.monotonic() >= until", "False",
+         {"ttl_s": 0.02}, ("pause n1 at 50ms for 60ms",)),
     Case("redlock", "gives_up_if_outvoted", "locking.redlock.client.Client.busy", "(refused) >", "(refused) <="),
     Case("etcdlock", "reconnects_after_loss", "locking.service.session.SessionClient.link_answered",
          '== "lost"', '!= "lost"'),

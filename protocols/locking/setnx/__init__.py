@@ -4,7 +4,7 @@ from ...family import Family
 from ..audits import DRIFT_MARGIN
 from ..audits import audits as lock_audits
 from ..claims import KNOBS, allows
-from .audits import ANSWERS_MATCH_KEYS
+from .audits import ANSWERS_MATCH_KEYS, enters_in_time
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
 from .disk import store_on_disk
@@ -45,7 +45,7 @@ family = Family(
     ),
     knobs={"keeps": ("nothing",)} | STORE_KNOBS,  # before the fence, which excludes it
     drift_ppm=lambda server, client: tolerated_ppm(getattr(client, "drift_factor", 0)),  # derived families may lack it
-    audits=lambda: [*lock_audits(store_on_disk), DRIFT_MARGIN, ANSWERS_MATCH_KEYS],
+    audits=lambda: [*lock_audits(store_on_disk), DRIFT_MARGIN, ANSWERS_MATCH_KEYS, enters_in_time()],
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -1,9 +1,10 @@
-"""The audit of a store's answers."""
+"""The audits of a store's answers, and of the client that acts on them."""
 
 from __future__ import annotations
 
-from ...audit import Audit, Turn
+from ...audit import Audit, Servers, Turn
 from ...node import Context
+from .client import Client
 from .messages import Busy, Extend, Extended, Free, Take, Taken
 from .server import Locks
 
@@ -31,3 +32,18 @@ def _answers_match_keys(ctx: Context, node: Locks, turn: Turn) -> str | None:
 
 ANSWERS_MATCH_KEYS = Audit("answers_match_keys", _answers_match_keys, turns=True)
 """A store grants, renews and frees a lock for its owner and nobody else. A needless refusal would only cost a retry."""
+
+
+def enters_in_time() -> Audit:
+    """A client does not begin to work under a lock that ran out before its grant arrived."""
+    entered: dict[tuple[str, str], int] = {}
+
+    def step(ctx: Context, node: Client, servers: Servers) -> str | None:
+        for lock, task in node.tasks.items():
+            if task.stage != "taking" and entered.get((ctx.id, lock)) != task.number:
+                entered[ctx.id, lock] = task.number
+                if task.until <= ctx.monotonic():
+                    return f"{ctx.id} begins to work under {lock}, which has run out"
+        return None
+
+    return Audit("enters_in_time", step, clients=True)
