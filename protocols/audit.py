@@ -6,15 +6,36 @@ without the rare schedule that would turn it into harm. It appears among a run's
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Mapping
+import math
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
-from .node import Context, Drain
+from .node import Context, Drain, Outcome
 
 OPERATOR = "operator"
 
 Servers = Mapping[str, Any]
 """The node of every server that is up, by name."""
+
+
+class Turn(NamedTuple):
+    """What a node was given in one turn, and what it said, whether or not that still waits for the disk.
+
+    Attributes:
+        source, message: the message that it received; None in any other turn.
+        request: the operation and the request that a client was given; None in any other turn.
+        timer, key: the timer that fired, with a child's path before it (``log/retry``); empty in any other turn.
+        sends: (recipient, message), without those that were sent with ``early=True``.
+        replies: a client's outcomes, by operation.
+    """
+
+    source: str | None
+    message: Any
+    request: tuple[int, Any] | None
+    timer: str
+    key: Any
+    sends: Sequence[tuple[str, Any]]
+    replies: Mapping[int, Outcome]
 
 
 class Audit(NamedTuple):
@@ -25,12 +46,42 @@ class Audit(NamedTuple):
         clients: whether it looks at clients; otherwise it looks at servers.
         received: (context, node, sender, message) -> the same, after a turn that handled a message and before ``step``.
             A request of the operator, such as ``Drain``, counts as a message from :data:`OPERATOR`.
+        turns: whether ``step`` gets the :class:`Turn` in place of the :data:`Servers`.
     """
 
     name: str
-    step: Callable[[Context, Any, Servers], str | None] = lambda ctx, node, servers: None
+    step: Callable[[Context, Any, Any], str | None] = lambda ctx, node, servers: None
     clients: bool = False
     received: Callable[[Context, Any, str, Any], str | None] | None = None
+    turns: bool = False
+
+
+def each_incarnation(
+    name: str, make: Callable[[Any], Callable[[Context, Turn], str | None]], *, clients: bool = False
+) -> Audit:
+    """An audit of turns that begins anew at each boot. ``make`` gets the node, and returns the check of its turns.
+
+    The node's name is put before the problem that the check returns.
+    """
+    checks: dict[str, tuple[Any, Callable[[Context, Turn], str | None]]] = {}
+
+    def step(ctx: Context, node: Any, turn: Turn) -> str | None:
+        if ctx.id not in checks or checks[ctx.id][0] is not node:
+            checks[ctx.id] = node, make(node)
+        problem = checks[ctx.id][1](ctx, turn)
+        return problem and f"{ctx.id} {problem}"
+
+    return Audit(name, step, clients, turns=True)
+
+
+def is_unlikely(hits: int, draws: int, chance: float) -> bool:
+    """Whether so many or so few hits in independent draws have a probability below 1e-11, by the Chernoff bound.
+
+    >>> is_unlikely(15, 100, 0.2), is_unlikely(0, 200, 0.2), is_unlikely(1, 100, 0.0)
+    (False, True, True)
+    """
+    sides = ((hits, chance), (draws - hits, 1 - chance))
+    return sum(n * math.log(n / (draws * p)) if p else math.inf for n, p in sides if n) > 26
 
 
 def is_majority(ctx: Context, names: Collection[str]) -> bool:

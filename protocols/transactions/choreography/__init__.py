@@ -2,6 +2,7 @@
 
 from ...family import Family
 from ..claims import allows
+from ..saga.audits import service_audits
 from ..saga.config import KNOBS
 from ..saga.invariants import unsettled
 from ..saga.service import View
@@ -26,6 +27,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
+    audits=service_audits,
     mutants=MUTANTS,
     model="none",
     functions=(),
