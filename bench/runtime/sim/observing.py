@@ -9,11 +9,13 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import OPERATOR, Audit
+from protocols.audit import OPERATOR, Audit, Turn
 from protocols.family import Invariant
 
 from ...checkers.verdict import Verdict
 from ...trial.record import TraceEvent, one_line
+from ..engine import Engine
+from ..root import REPLY
 from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, Machine
 
 _encode = msgspec.msgpack.Encoder().encode
@@ -42,6 +44,7 @@ class Observer:
         self.audits: list[Audit] = []
         self.findings: list[Verdict] = []
         self.nodes: dict[str, Any] = {}
+        self._held: dict[str, object] = {}  # each node's latest effects that waited for its disk
         self.stopped = False
         self.invariants = list(invariants)
         self.observing = bool(self.invariants) or hashing or tracing
@@ -80,18 +83,33 @@ class Observer:
         if machine.is_server:
             self.nodes[machine.name] = engine.node
         arrived = (a, b) if kind == MESSAGE else (OPERATOR, a) if kind == ADMIN else None
+        turn = None
         for audit in self.audits:
             if audit.clients == machine.is_server:
                 continue
+            if audit.turns and turn is None:
+                turn = self._turn(engine, kind, a, b)
             try:
                 problem = audit.received(engine, engine.node, *arrived) if audit.received and arrived else None
-                problem = problem or audit.step(engine, engine.node, self.nodes)
+                problem = problem or audit.step(engine, engine.node, turn if audit.turns else self.nodes)
             except (LookupError, AttributeError, TypeError) as error:  # a mistake can leave a state that is impossible
                 problem = f"the state of {machine.name} is inconsistent: the audit met {type(error).__name__}: {error}"
             if problem:
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)
                 self.audits = [each for each in self.audits if each is not audit]
+
+    def _turn(self, engine: Engine, kind: int, a: Any, b: Any) -> Turn:
+        sends, outs = engine.sends[engine.mark_send :], engine.outs[engine.mark_out :]
+        if engine.held and engine.held[-1] is not self._held.get(engine.id):
+            self._held[engine.id] = _, sends, outs = engine.held[-1]
+        elif kind == SYNCED:
+            sends, outs = [], []  # what a sync releases was shown with the turn that produced it
+        source, message = (a, b) if kind == MESSAGE else (None, None)
+        replies = {operation: outcome for what, operation, outcome in outs if what == REPLY}
+        path, name, key = ("", "", None) if kind != TIMER else ("", a, None) if isinstance(a, str) else a
+        timer = f"{path.rstrip('/')}/{name}" if path else name
+        return Turn(source, message, (a, b) if kind == REQUEST else None, timer, key, sends, replies)
 
     def _trace_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int) -> None:
         if kind == MESSAGE:

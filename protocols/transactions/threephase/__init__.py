@@ -5,6 +5,7 @@ from typing import Any
 from ...family import Family
 from ..asking import KNOBS
 from ..waits import lingering
+from .audits import audits
 from .client import Client, ClientConfig
 from .config import ServerConfig
 from .invariants import invariants, unsettled
@@ -32,6 +33,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
+    audits=audits,
     mutants=MUTANTS,
     model="none",
     functions=(),
