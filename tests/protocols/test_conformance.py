@@ -376,7 +376,8 @@ def test_hostile_networks_break_nothing(name: str, network: str) -> None:
     acknowledged = 0
     for seed in range(SEEDS):
         conditions = Network(**({"latency": Constant(MS)} | NETWORKS[network]))  # type: ignore[arg-type]
-        acknowledged += judged(torture(name, seed, network=conditions, duration=2000 * MS)).operations.ok
+        trial = torture(name, seed, network=conditions, duration=2000 * MS, extremes=())
+        acknowledged += judged(trial).operations.ok
     assert acknowledged > 20 * SEEDS, "the runs did something"
 
 

@@ -11,7 +11,7 @@ from bench.run import run_trial
 from bench.trial import Trial
 from protocols.consensus.pbft.quorum import faults, quorum
 from protocols.membership.heartbeat import phi
-from protocols.membership.heartbeat.invariants import _deviations
+from protocols.membership.heartbeat.invariants import deviations
 from protocols.registry import load
 from protocols.replication.abd import ClientConfig, config
 from protocols.replication.leaderless import levels, required
@@ -39,7 +39,7 @@ def test_a_quorum_that_is_one_short_is_caught_without_any_fault(
 @pytest.mark.parametrize("threshold", [0.1, 1.0, 8.0, 16.0, 100.0])
 def test_both_solutions_for_a_threshold_of_phi_agree(threshold: float) -> None:
     for detector, solve in (("phi-normal", phi.deviations_normal), ("phi-akka", phi.deviations_logistic)):
-        assert _deviations(detector, threshold) == pytest.approx(solve(threshold), rel=1e-12)
+        assert deviations(detector, threshold) == pytest.approx(solve(threshold), rel=1e-12)
 
 
 def test_abd_promises_atomicity_even_if_its_clients_miscount(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,7 +14,7 @@ class ServerConfig(StoreServerConfig, frozen=True, kw_only=True, forbid_unknown_
 
     Attributes:
         groups: Raft groups; partitions are dealt out to them in turns, transactional ids by hash.
-        replicas, settle_s: as of ``replicated``.
+        replicas, settle_s, drift_bound_ppm, max_sessions: as of ``replicated``.
         election_timeout_s, heartbeat_s, pre_vote, reads, snapshot_entries: of every group, as Raft's.
         transaction_timeout_s: age at which an open transaction is aborted (``transaction.timeout.ms``).
         scan_s: seconds between two scans for those (``transaction.abort.timed.out.transaction.cleanup.interval.ms``).
@@ -42,7 +42,8 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
     """Parameters of a client, which is producer, consumer and stream processor.
 
     Attributes:
-        groups, replicas, reads: as the servers'.
+        groups, replicas, reads, max_sessions: as the servers'.
+        max_batch, hash_function: as of the client of ``replicated``.
         operation_timeout_s, retry_s: as of Raft's client.
         backoff_s: seconds before a request that was refused for now is retried.
         idempotence: whether records outside transactions carry sequence numbers (``enable.idempotence``).

@@ -11,7 +11,8 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
     """Parameters of a client, which coordinates its own transactions.
 
     Attributes:
-        groups, replicas, reads: as the servers'.
+        groups, replicas, reads, max_sessions: as the servers'.
+        max_batch, hash_function: as of the client of ``replicated``.
         operation_timeout_s, retry_s, backoff_s: as of Raft's client.
         again_s: seconds (with jitter) before a transaction that met another one is tried again; each time twice as
             long, up to 64 times.

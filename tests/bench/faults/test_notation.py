@@ -235,7 +235,7 @@ ERRORS = {
     "crash leader at 1s at 2s": "says 'at' twice",
     "crash leader at 5": "'at' is wrong: duration '5' has no unit: 5s or 5ms?",
     "crash leader at -5s": "'at' is wrong: duration '-5s' is not a duration",
-    "crash leader at 1e999s": "'at' is wrong: duration '1e999s' is not finite",
+    "crash leader at 1e999s": "'at' is wrong: duration '1e999s' is out of range",
     "partition halvs at 1s for 1s": "unknown partition 'halvs': did you mean 'halves'?",
     "partition at 1s for 1s": "names no shape",
     "slow-node n1 by 0.5x at 1s for 1s": "'by' is wrong: it is a factor of at least 1, as in 5x, not '0.5x'",

@@ -26,7 +26,7 @@ def test_an_explicit_trial_does_what_the_nemesis_did(seed: int) -> None:
     """
     kinds = ("crash", "partition", "pause", "power-loss", "lose-disk", "stall", "drain", "clock-jump")
     nemesis = Nemesis(kinds=kinds, interval=60 * MS, length=100 * MS)
-    trial = torture("raft", seed, duration=1500 * MS, nemesis=nemesis)
+    trial = torture("raft", seed, duration=1500 * MS, nemesis=nemesis, extremes=())
     result, record = run_trial(trial)
     faults, both = explicit(trial, record)
     assert faults.nemesis is None
