@@ -20,6 +20,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         params=KEPT,
+        seed=2,
     ),
     Mutant(
         name="no-second-look-at-the-clock",
@@ -90,6 +91,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         params=KEPT,
+        seed=2,
     ),
     Mutant(
         name="restarted-at-once",

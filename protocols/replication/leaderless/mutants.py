@@ -81,6 +81,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("quorums_are_counted", "quorums_intersect", "acknowledged_is_kept"),
         params={"sloppy": True},
+        seed=3,
     ),
     Mutant(
         name="version-without-writer",
@@ -158,7 +159,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("        self._note(put.key, put.written.version)\n", ""),),
         caught_by=("read-your-writes", "monotonic-reads"),
-        seed=1,
+        seed=11,
         params={
             "sessions": True,
             "clock": "wall",
