@@ -57,7 +57,7 @@ RANGES = {
 @option(MISTAKES, "--sample-seed", type=int, default=1, show_default=True, help="Seed that selects the mistakes.")
 @option(MISTAKES, "--mistake-seeds", type=int, default=40, show_default=True, help="Seeds that a mistake must survive.")
 @option(MISTAKES, "--mistake", multiple=True, metavar="ID", help="Test this mistake instead of a sample; repeatable.")
-@option(CAMPAIGN, "--campaign", type=int, default=0, show_default=True, help="Also run the real protocol up to this seed.")
+@option(CAMPAIGN, "--campaign", type=int, default=0, show_default=True, help="Run the real protocol up to this seed.")
 @option(CAMPAIGN, "--campaign-minutes", type=int, default=10, show_default=True, help="CPU limit of it, per protocol.")
 @option(RUNNING, "--all", "every", is_flag=True, help="Measure every protocol, including those of plug-ins.")
 @option(RUNNING, "--jobs", type=int, help="Processes that run at once.  [default: one per core]")

@@ -43,7 +43,7 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
 
     Attributes:
         groups, replicas, reads, max_sessions: as the servers'.
-        max_batch, hash_function: as of the client of ``replicated``.
+        max_batch, hash_function: options of ``replicated`` that must keep their defaults here.
         operation_timeout_s, retry_s: as of Raft's client.
         backoff_s: seconds before a request that was refused for now is retried.
         idempotence: whether records outside transactions carry sequence numbers (``enable.idempotence``).
@@ -65,6 +65,7 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
+        self.refuse_store_options()
         if not 1 <= self.in_flight <= RETAINED:
             raise ValueError(
                 f"in_flight {self.in_flight} is out of range: 1 to {RETAINED}, the batches a broker retains"

@@ -89,6 +89,12 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         self.raft.validate(nodes)
 
+    def refuse_store_options(self) -> None:
+        """For clients that extend this one, but place and send their commands themselves."""
+        for name, only in (("max_batch", 1), ("hash_function", "xxhash")):
+            if getattr(self, name) != only:
+                raise ValueError(f"{name} {getattr(self, name)} is not supported by this protocol: it must be {only}")
+
     @property
     def raft(self) -> RaftClientConfig:
         """Of every group."""

@@ -12,7 +12,7 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
 
     Attributes:
         groups, replicas, reads, max_sessions: as the servers'.
-        max_batch, hash_function: as of the client of ``replicated``.
+        max_batch, hash_function: options of ``replicated`` that must keep their defaults here.
         operation_timeout_s, retry_s, backoff_s: as of Raft's client.
         again_s: seconds (with jitter) before a transaction that met another one is tried again; each time twice as
             long, up to 64 times.
@@ -28,6 +28,7 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
+        self.refuse_store_options()
         for name in ("again_s", "abandoned_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")

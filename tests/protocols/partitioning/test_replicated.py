@@ -16,6 +16,7 @@ from bench.trial import Result, ServiceTimes, Trial
 from bench.workload.spec import Workload
 from protocols.partitioning.replicated import ClientConfig, ServerConfig
 from protocols.partitioning.replicated.placing import group_of, members_of
+from protocols.registry import load
 
 MS = 1_000_000
 
@@ -133,3 +134,10 @@ def test_groups_live(ray_session: Any) -> None:
     assert result.verdict == "valid", result.violations
     assert result.operations.ok > 300
     assert len({mark.name for mark in record.marks if mark.name.endswith("/elected")}) == 6
+
+
+@pytest.mark.parametrize("protocol", ["kafka", "raftcommit"])
+@pytest.mark.parametrize("params", [{"max_batch": 4}, {"hash_function": "md5"}])
+def test_protocols_built_on_it_refuse_the_options_that_they_do_not_use(protocol: str, params: dict) -> None:
+    with pytest.raises(ValueError, match="not supported by this protocol"):
+        load(protocol).client_config(**params).validate(3)
