@@ -23,6 +23,8 @@ from .tables import printed
 
 _TITLES = re.compile(r"(?<!\s)(?:\s++(?:Loss%|Drop|Rcv|Snt|Last|Best|Avg|Wrst|StDev|Gmean|Jttr|Javg|Jmax|Jint)){3,}$")
 _HOP = re.compile(r"\d+\.(?:\|--|`\|--|\s)\s*(?:AS\S+\s+)?(\S+)(.*)")
+NEEDED = ("Loss%", "Snt", "Avg", "Best", "Wrst", "StDev")
+"""A default for a missing column would hide the loss or the tail of the latency."""
 MOST_PROBES = 1000
 """Round trips that stand for one report, at most."""
 
@@ -94,7 +96,7 @@ def _windows(source: Source) -> Iterator[list[Fields]]:
         elif dash and line.startswith("|"):
             whole = len(values) == 6
             fields = dict(zip(("Snt", "Rcv", "Best", "Avg", "Wrst", "Last"), values, strict=True)) if whole else {}
-            hops.append({**fields, "Loss%": loss, "host": host.strip()})
+            hops.append({**fields, "Loss%": loss, "StDev": 0, "host": host.strip()})
     yield hops
 
 
@@ -127,10 +129,13 @@ def _hop(path: Path, fields: Fields) -> Hop:
                 "unknown. Probe a port that is open, as in mtr --tcp --port 2380"
             )
         mean = number("Avg")
-        hop = Hop(
-            host, int(number("Snt", 100)), number("Loss%", 0) / 100, number("Best", mean), mean, number("Wrst", mean),
-            number("StDev", 0),
-        )  # fmt: skip
+        if missing := [title for title in NEEDED if title.lower().rstrip("%") not in lowered]:
+            raise UsageError(
+                f"{path}: mtr's report has no column {', '.join(missing)}. It needs {', '.join(NEEDED)}, "
+                "which mtr prints unless --order is given"
+            )
+        sent, loss = int(number("Snt")), number("Loss%") / 100
+        hop = Hop(host, sent, loss, number("Best"), mean, number("Wrst"), number("StDev"))
         if not (0 <= hop.best <= mean <= hop.worst <= 3.6e6 and hop.sent > 0 and hop.loss >= 0 <= hop.deviation < 1e7):
             raise ValueError
     except (ValueError, OverflowError):

@@ -63,3 +63,11 @@ def test_an_earlier_hop_is_not_taken_for_the_destination(tmp_path, last, said):
     (tmp_path / "mtr").write_text(HEAD + ON_THE_WAY + last)
     with pytest.raises(UsageError, match=said):
         read_latency(tmp_path / "mtr")
+
+
+@pytest.mark.parametrize("title", ["Loss%", "Snt", "Best", "Wrst", "StDev"])
+def test_a_renamed_column_is_refused(tmp_path, title):
+    header = "Mtr_Version,Start_Time,Status,Host,Hop,Ip,Loss%,Snt, ,Last,Avg,Best,Wrst,StDev,".replace(title, "Other")
+    (tmp_path / "mtr").write_text(f"{header}\nMTR.0.95,1741082400,OK,db2,1,db2,1.00,100,1,41.7,42.3,41.0,88.5,4.9\n")
+    with pytest.raises(UsageError, match=f"has no column {title}"):
+        read_latency(tmp_path / "mtr")
