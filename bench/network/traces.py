@@ -180,7 +180,7 @@ def _latencies(table: Table) -> int:
 def _times(table: Table, place: int) -> list[float] | None:
     """When each row was measured, in seconds from the first; None if no column says it."""
     at = [other for other, name in enumerate(table.header.cells) if other != place and set(words(name)) & TIMES]
-    advice = "leave the line out if it is a total, or mend it; --trace-order random does without times"
+    advice = "leave the line out if it is a total, or fix it; --trace-order random does without times"
     times = table.times(place, at, advice)
     first = min(times or [0.0])
     return None if times is None or first == max(times) else [time - first for time in times]

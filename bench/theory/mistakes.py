@@ -70,7 +70,7 @@ class Link:
 
 @dataclass(frozen=True)
 class Pauses:
-    """How a node stands still: ``a_day`` times, for a lognormal time of that median and sigma (of its logarithm).
+    """How a node pauses: ``a_day`` times, for a lognormal time of that median and sigma (of its logarithm).
 
     If there are ``measured`` lengths, in seconds, each pause is one of them instead.
     """

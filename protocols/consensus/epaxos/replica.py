@@ -239,7 +239,7 @@ class Replica(Node):
             self._decided(ctx, message.instance, message.command, message.deps)
 
     def _tell(self, ctx: Context, to: str, instance: Id) -> None:
-        """Whoever asks about an instance that is committed and not forgotten is told how it ended."""
+        """A replica that asks about an instance that is committed and not forgotten is told how it ended."""
         known = self.instances[instance]
         self._send(ctx, to, Commit(instance, None if known.noop else known.command, known.deps))
 
