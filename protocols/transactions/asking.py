@@ -28,7 +28,8 @@ class Ask(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
     Attributes:
         session, number: of the client's attempt; none is done twice.
-        life: of the server that is asked, as far as the client knows: what is late for another life is refused.
+        life: the server's token, as far as the client knows. It rises whenever the server forgets its sessions, at a
+            restart or because of ``max_sessions``, and an attempt with another token is refused.
         age: when the client first asked; the older one wins a conflict.
     """
 
@@ -40,8 +41,8 @@ class Ask(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
 
 
 class Answer(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """How an attempt ended: done; ``aborted``, and the client may try again; or ``stale``: it was for an earlier life,
-    in which a duplicate of it may have been committed."""
+    """How an attempt ended: done; ``aborted``, and the client may try again; or ``stale``: it had an earlier token,
+    under which a duplicate of it may have been committed. ``life`` is the server's current token."""
 
     number: int
     life: int
@@ -136,7 +137,7 @@ class AskingClient(Node):
             ctx.reply(attempt.operation, Ok(message.value))
             return
         if message.outcome == "stale":
-            ctx.reply(attempt.operation, Info("its coordinator was restarted"))
+            ctx.reply(attempt.operation, Info("its coordinator was restarted, or has reached max_sessions"))
             return
         ctx.attempt_failed(attempt.operation)
         if ctx.monotonic() > attempt.deadline:

@@ -16,6 +16,11 @@ class Seen:
         self._numbers: dict[str, set[int]] = {}
         self._floors: dict[str, int] = {}
 
+    @property
+    def senders(self) -> int:
+        """How many senders it keeps numbers for."""
+        return len(self._numbers)
+
     def first(self, sender: str, number: int) -> bool:
         """Whether this is the first time; from now on it has been seen."""
         numbers = self._numbers.setdefault(sender, set())

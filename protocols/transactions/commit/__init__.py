@@ -49,6 +49,7 @@ family = Family(
         "vote_s": (0.08,),
         "idle_s": (0.04,),
         "retry_s": (0.03,),
+        "max_sessions": (6,),  # enough for the most clients of a trial, until one of them restarts
     },
 )
 

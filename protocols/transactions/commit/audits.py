@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...audit import Audit, Servers
+from ...audit import Audit, Servers, each_incarnation
 from ...node import Context
 from ..audits import SAYS_NOTHING, STAYS_SILENT, asking_audits
+from .message_audits import Asks, Retries, Rounds, Votes, follows_parameters
 from .server import Server
 
 
@@ -39,9 +40,22 @@ def _presumed_abort_logs_commits(ctx: Context, node: Server, servers: Servers) -
 
 def shared_audits() -> list[Audit]:
     """A fresh set for one run: those that also hold of three-phase commit and Paxos Commit."""
-    return [*asking_audits(), STAYS_SILENT, SAYS_NOTHING, Audit("promises_are_logged", _promises_are_logged)]
+    return [
+        *asking_audits(),
+        STAYS_SILENT,
+        SAYS_NOTHING,
+        Audit("promises_are_logged", _promises_are_logged),
+        each_incarnation("requests_begin_once", Asks),
+        each_incarnation("votes_once_by_age", Votes),
+        each_incarnation("retries_end", Retries, clients=True),
+    ]
 
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [*shared_audits(), Audit("presumed_abort_logs_commits", _presumed_abort_logs_commits)]
+    return [
+        *shared_audits(),
+        Audit("presumed_abort_logs_commits", _presumed_abort_logs_commits),
+        Audit("follows_parameters", follows_parameters, turns=True),
+        each_incarnation("rounds_are_complete", Rounds),
+    ]

@@ -7,6 +7,7 @@ from typing import Literal
 import msgspec
 
 from ...node import SECOND
+from ...sessions import MAX_SESSIONS
 from ..limits import at_least_one
 
 
@@ -28,6 +29,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             one the participant has to ask the coordinator, which has a record or a presumption. At least 1.
         dedup_window: number of recent message numbers that a server remembers per sender to detect duplicates. An
             older message is dropped, and its transaction times out. At least 1.
+        max_sessions: number of client sessions (one per incarnation of a client) that a coordinator remembers to
+            detect duplicates. With one more it forgets them all, and requests that clients send before they learn
+            of that end with an unknown outcome. At least 1; set it well above the number of clients.
     """
 
     presume: Literal["abort", "commit"] = "abort"
@@ -39,6 +43,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     retry_s: float = 0.1
     max_outcomes: int = 2000
     dedup_window: int = 1000
+    max_sessions: int = MAX_SESSIONS
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
@@ -54,7 +59,7 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         for name in ("vote_s", "idle_s", "retry_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
-        at_least_one(self, "max_outcomes", "dedup_window")
+        at_least_one(self, "max_outcomes", "dedup_window", "max_sessions")
 
     @property
     def retry(self) -> int:

@@ -10,6 +10,7 @@ from ...events import Begun, TimedOut
 from ...node import SECOND, Context, Durable, on, on_timer
 from ...requests.transactions import Step
 from ..asking import UNKNOWN, Answer, Ask
+from ..seen import Seen
 from ..work import answer, parts_of
 from .core import LIFE, Core
 from .messages import Ack, Decide, Prepare, Record, Vote, Work
@@ -33,7 +34,7 @@ class Telling(msgspec.Struct):
 
 
 class Coordinator(Core):
-    """Marks: ``committed``, ``aborted`` (with ``why``)."""
+    """Marks: ``committed``, ``aborted`` (with ``why``), ``sessions_forgotten``."""
 
     messages: ClassVar[Any] = Ask | Vote | Ack
 
@@ -41,6 +42,8 @@ class Coordinator(Core):
         """Boot: decisions that somebody may not know are told again; what has a record without one is aborted."""
         super().start(ctx, durable)
         self.count = 0
+        self.token = self.life  # what ``Ask.life`` must be
+        self.sessions = Seen(self.config.dedup_window)
         self.lives: dict[str, int] = {}
         self.running: dict[str, Running] = {}
         self.telling: dict[str, Telling] = {}
@@ -58,14 +61,16 @@ class Coordinator(Core):
 
     @on(Ask)
     def ask(self, ctx: Context, source: str, message: Ask) -> None:
-        """Begin a transaction; what was meant for another life, or has come before, begins none."""
+        """Begin a transaction; a request that has another token, or has come before, begins none."""
         if self.silent:
             return
-        if message.life != self.life:
-            ctx.send(source, Answer(message.number, self.life, "aborted" if message.life == UNKNOWN else "stale"))
+        if message.life != self.token:
+            ctx.send(source, Answer(message.number, self.token, "aborted" if message.life == UNKNOWN else "stale"))
             return
-        if not self.seen.first(message.session, message.number):
+        if not self.sessions.first(message.session, message.number):
             return
+        if self.sessions.senders > self.config.max_sessions:
+            self._forget_sessions(ctx)
         self.count += 1
         name = f"{ctx.id}.{self.life * LIFE + self.count}"
         parts = parts_of(message.request, self.servers)
@@ -76,6 +81,16 @@ class Coordinator(Core):
         for (place, life), steps in zip(peers, parts.values(), strict=True):
             ctx.send(place, Work(name, life, message.age, steps, peers, self.config.work == "at-once"))
         ctx.set_timer("vote", round(self.config.vote_s * SECOND), name)
+
+    def _forget_sessions(self, ctx: Context) -> None:
+        """Drop all sessions, and change the token so that every request that they stood for is refused as stale.
+
+        The token is stored as the life, so the next boot continues above it and no token is ever valid twice.
+        """
+        self.sessions = Seen(self.config.dedup_window)
+        self.token += 1
+        self._force(ctx, "token", {"life": self.token})
+        ctx.mark("sessions_forgotten")
 
     @on(Vote)
     def vote(self, ctx: Context, source: str, message: Vote) -> None:
@@ -119,14 +134,14 @@ class Coordinator(Core):
         elif self.config.presume == "commit":
             self.later[f"running:{name}"] = None
         value = answer(running.ask.request, self.servers, running.seen)
-        ctx.send(running.client, Answer(running.ask.number, self.life, "done", value))
+        ctx.send(running.client, Answer(running.ask.number, self.token, "done", value))
 
     def _abort(self, ctx: Context, name: str, why: str, refused: str = "") -> None:
         running = self._over(ctx, name, "aborted", why=why)
         self.later |= self._ended(ctx, name, False)
         self._tell(ctx, name, tuple(place for place in running.parts if place != refused), False)
         outcome: Any = "done" if why == "poor" else "aborted"
-        ctx.send(running.client, Answer(running.ask.number, self.life, outcome))
+        ctx.send(running.client, Answer(running.ask.number, self.token, outcome))
 
     def _over(self, ctx: Context, name: str, mark: str, **fields: Any) -> Running:
         ctx.cancel_timer("vote", name)

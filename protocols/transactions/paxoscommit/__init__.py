@@ -39,6 +39,7 @@ family = Family(
         "vote_s": (0.05,),
         "patience_s": (0.02, 0.1),
         "retry_s": (0.02,),
+        "max_sessions": (6,),  # enough for the most clients of a trial, until one of them restarts
     },
 )
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from ...audit import Audit, Turn, each_incarnation
 from ...node import Context
 from ..commit.audits import shared_audits
-from ..commit.messages import Decide
-from .messages import Accepted, Promised, Propose
+from ..commit.messages import Decide, Vote
+from .messages import Accepted, Lead, Promised, Propose, Settle
 from .server import Server
 
 
@@ -51,6 +51,40 @@ class Quorums:
         return None
 
 
+class Ballots:
+    """A later ballot goes to all 2F + 1 acceptors, and begins only where nothing else will decide."""
+
+    def __init__(self, node: Server) -> None:
+        self.node = node
+        self.led: set[str] = set()
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Judge the ballot that this turn began, if any."""
+        node, cause = self.node, turn.message
+        if isinstance(cause, Accepted):
+            if cause.transaction not in node.leading:
+                self.led.discard(cause.transaction)
+            repeats = node.config.faster and not cause.ballot and any(type(sent) is Decide for _, sent in turn.sends)
+            return f"repeats the decision on {cause.transaction} despite faster=true" if repeats else None
+        leads = [sent for _, sent in turn.sends if type(sent) is Lead]
+        if not leads:
+            return None
+        name = leads[0].transaction
+        if len(leads) != min(2 * node.config.faults + 1, len(ctx.bootstrap) - 1 + len(ctx.bootstrap) % 2):
+            return f"leads {name} among {len(leads)} acceptors, with faults={node.config.faults}"
+        if isinstance(cause, Settle) and (name in self.led or name in node.running):
+            return f"begins a ballot of {name} on request, although it is already deciding it"
+        if isinstance(cause, Vote) and cause.word != "gone":
+            return f"begins a ballot of {name}, which a vote of no has aborted"
+        self.led.add(name)
+        return None
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [*shared_audits(), leader_tells_all(), each_incarnation("quorums_of_one_ballot", Quorums)]
+    return [
+        *shared_audits(),
+        leader_tells_all(),
+        each_incarnation("quorums_of_one_ballot", Quorums),
+        each_incarnation("ballots_where_due", Ballots),
+    ]

@@ -145,7 +145,7 @@ class Server(TwoPhase):
             ctx.emit(Begun(name, places))
             if len(running.seen) == len(places):  # else nobody knows here what was read
                 value = answer(running.ask.request, self.servers, running.seen)
-                ctx.send(running.client, Answer(running.ask.number, self.life, "done", value))
+                ctx.send(running.client, Answer(running.ask.number, self.token, "done", value))
         if told:
             self.decide(ctx, ctx.id, Decide(name, commit))
             return

@@ -1,4 +1,4 @@
-"""The audit of what a client asks of the groups. No history shows an abort that was needless, or sent elsewhere."""
+"""Audits of what a client asks of the groups. No history shows an abort that was needless, or sent elsewhere."""
 
 from __future__ import annotations
 
@@ -59,6 +59,36 @@ class Requests:
         return None
 
 
+class Attempts:
+    """A first attempt asks all its groups at once and a retry only one. Retries end at ``operation_timeout_s``."""
+
+    def __init__(self, node: Client) -> None:
+        self.node = node
+        self.deadlines: dict[int, int] = {}
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Judge a turn that begins an attempt, or gives up instead."""
+        node, now, retry = self.node, ctx.monotonic(), turn.timer == "again"
+        if turn.request is not None:
+            self.deadlines[turn.request[0]] = now + round(node.config.operation_timeout_s * SECOND)
+        for operation in turn.replies:
+            if now < self.deadlines.pop(operation, 0) and retry:
+                return f"gave up operation {operation} before operation_timeout_s had passed"
+        if turn.replies or not (retry or turn.request):
+            return None
+        number, running = next(reversed(node.running.items()))
+        if now > self.deadlines[running.operation]:
+            return f"retries operation {running.operation} after operation_timeout_s"
+        asked = sum(question.running == number for question in node.asked.values())
+        if asked != (1 if retry else len(running.parts)):
+            return f"asks {asked} of {len(running.parts)} groups at once in attempt {running.tries} of {running.name}"
+        return None
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [results_are_well_formed(), each_incarnation("finishes_where_due", Requests, clients=True)]
+    return [
+        results_are_well_formed(),
+        each_incarnation("finishes_where_due", Requests, clients=True),
+        each_incarnation("attempts_as_documented", Attempts, clients=True),
+    ]

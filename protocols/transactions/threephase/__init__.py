@@ -53,6 +53,7 @@ family = Family(
         "vote_s": (0.08,),
         "patience_s": (0.1, 0.31),
         "retry_s": (0.03,),
+        "max_sessions": (6,),  # enough for the most clients of a trial, until one of them restarts
     },
 )
 

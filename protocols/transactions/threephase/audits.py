@@ -5,8 +5,8 @@ from __future__ import annotations
 from ...audit import Audit, Turn, each_incarnation
 from ...node import Context
 from ..commit.audits import shared_audits
-from ..commit.messages import Inquire
-from .messages import PreCommit, Ready
+from ..commit.messages import Decide, Inquire
+from .messages import Doubt, PreCommit, Ready
 from .server import Server
 
 
@@ -62,10 +62,37 @@ class Readiness:
         return None
 
 
+class Recovery:
+    """A server that restarts in doubt keeps its phase, and decides only when told, or when all others restarted too."""
+
+    def __init__(self, node: Server) -> None:
+        self.node = node
+        self.awaited: dict[str, set[str | None]] = {
+            name: {node.held[name].coordinator, *(place for place, _ in node.held[name].peers)}
+            for name in node.recovered
+        }
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Follow the transactions that were in doubt at boot."""
+        node, message = self.node, turn.message
+        if isinstance(message, Doubt) and message.recovered and message.transaction in self.awaited:
+            self.awaited[message.transaction].discard(turn.source)
+        for name in list(self.awaited):
+            if name not in node.recovered:
+                if self.awaited.pop(name) - {ctx.id} and not isinstance(message, Decide):
+                    return f"decides {name} after a restart, although another server may have decided it"
+            elif ctx.read(f"ready:{name}") and name not in node.ready:
+                return f"has forgotten in its restart that all voted yes on {name}"
+            elif isinstance(message, PreCommit) and message.transaction == name and turn.sends:
+                return f"enters the second phase of {name} after a restart"
+        return None
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         *shared_audits(),
         each_incarnation("phases_in_order", Phases),
         each_incarnation("commits_when_ready", Readiness),
+        each_incarnation("recovers_together", Recovery),
     ]

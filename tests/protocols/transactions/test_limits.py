@@ -23,9 +23,9 @@ from protocols.transactions.threephase.invariants import SplitOnlyByTimeout, uns
 from tests.protocols.transactions.rough import rough
 
 LIMITS = {
-    "commit": ("max_outcomes", "dedup_window"),
-    "threephase": ("dedup_window",),
-    "paxoscommit": ("max_outcomes", "dedup_window"),
+    "commit": ("max_outcomes", "dedup_window", "max_sessions"),
+    "threephase": ("dedup_window", "max_sessions"),
+    "paxoscommit": ("max_outcomes", "dedup_window", "max_sessions"),
     "percolator": ("max_versions", "timestamp_batch"),
     "raftcommit": ("max_blockers",),
 }
