@@ -8,8 +8,10 @@ from ...audit import Audit, Servers, Turn, each_incarnation, is_majority
 from ...common_audits import Check, ignores_stale, keeps_timeout
 from ...node import Context
 from ..margins import drift_margin
-from .messages import Consent, Do, NotMine, Refuse, Reign, Release
+from .client import Client
+from .messages import Consent, Do, Done, NotMine, Refuse, Reign, Release
 from .server import Server
+from .takeover_audits import takeover_audits
 
 FIRST_OPERATIONS = 200
 """How many operations have their hints checked, which bounds the memory of that audit."""
@@ -124,6 +126,49 @@ def _yields(node: Server) -> Check:
     return check
 
 
+def _requests(node: Server) -> Check:
+    """A request for a lease is kept for as long as grants for it can still give a lease, and no longer."""
+    last = node.attempt, node.number, 0
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        nonlocal last
+        if not node.leasing or node.number == last[1]:
+            return None
+        (attempt, number, sent), last = last, (node.attempt, node.number, ctx.monotonic())
+        if attempt == node.attempt and (number in node.asked) != (ctx.monotonic() - sent < node.config.held):
+            return f"does not keep its request {number} for exactly one term"
+        return None
+
+    return check
+
+
+def _targets(node: Client) -> Check:
+    """A client first asks the server that answered last, until that declines or a retry is due. It follows hints."""
+    known: str | None = None
+    pending: set[int] = set()
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        nonlocal known
+        message, asked = turn.message, [name for name, _ in turn.sends]
+        if turn.request is not None and asked:
+            pending.add(turn.request[0])
+            if known not in (None, asked[0]):
+                return f"asks {asked[0]}, although {known} answered last"
+        pending.difference_update(turn.replies)
+        if type(message) is Done:
+            known = turn.source
+        elif type(message) is NotMine:
+            known = None if known == turn.source else known
+            hinted = message.operation in pending and message.holder not in ("", turn.source)
+            if asked != ([message.holder] if hinted else []):
+                return f"asks {asked} after {turn.source} named {message.holder or 'no holder'}"
+        elif turn.timer and (asked or node.config.retry_s >= node.config.operation_timeout_s):
+            known = None
+        return None
+
+    return check
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     strategy = Audit("strategy_is_followed", _decided)
@@ -140,4 +185,7 @@ def audits() -> list[Audit]:
             lambda message, attempt: type(message) in (Consent, Refuse) and message.attempt != attempt,
         ),
         keeps_timeout(),
+        each_incarnation("requests_last_a_term", _requests),
+        each_incarnation("hints_are_followed", _targets, clients=True),
+        *takeover_audits(),
     ]

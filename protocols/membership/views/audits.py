@@ -7,8 +7,10 @@ from typing import Any
 from ...audit import Audit, Servers, Turn, each_incarnation, is_majority, persisted
 from ...common_audits import Check, ignores_stale, keeps_timeout
 from ...node import SECOND, Context
+from .change_audits import change_audits
 from .group import NONE, Group
 from .messages import MESSAGES, Accepting, Ack, Ballot, Hello, Order, Promise
+from .order_audits import order_audits
 
 
 def _on_disk(ctx: Context, node: Group) -> dict[str, Any]:
@@ -92,4 +94,6 @@ def audits() -> list[Audit]:
         each_incarnation("keeps_promises_and_contact", _in_step),
         ignores_stale(_progress, _is_stale),
         keeps_timeout(),
+        *change_audits(),
+        *order_audits(),
     ]
