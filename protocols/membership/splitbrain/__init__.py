@@ -35,6 +35,7 @@ family = Family(
         {"strategy": "lease-majority", "timeout_s": 0.12, "stable_s": 0.02, "drift_bound": 0.3},
         {"strategy": "keep-majority", "timeout_s": 0.12, "stable_s": 0.02},
         {"strategy": "keep-majority", "fence": False},
+        {"strategy": "static-quorum", "timeout_s": 0.12, "stable_s": 0.02},
     ),
     knobs={
         "strategy": ("none", "static-quorum", "keep-oldest", "lease-majority"),

@@ -57,7 +57,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if self.downed:\n            self._resign(ctx)\n", "        if self.downed:\n"),),
         caught_by=("loser_stops",),
-        seed=4,
+        seed=22,
         params={"strategy": "keep-majority"},
     ),
     Mutant(
@@ -66,7 +66,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("if self.active and self.leasing and ctx.monotonic() >= self.until:", "if False:"),),
         caught_by=("one_acts",),
-        seed=235,
+        seed=22,
         extremes=(),
         params={"strategy": "lease-majority"},
     ),
