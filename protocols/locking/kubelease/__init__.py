@@ -2,11 +2,9 @@
 
 from dataclasses import replace
 
-from ...audit import each_incarnation
 from .. import setnx
-from ..audits import audits as lock_audits
 from ..claims import KNOBS
-from .audits import Updates, takes_free_lease
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, drift_ppm, promises
 from .mutants import MUTANTS
@@ -30,7 +28,7 @@ family = replace(
     ),
     knobs=KNOBS | {"renew_deadline_s": (0.06,), "answer_s": (0.02,), "recheck": (False,), "work_s": (0.02, 0.05)},
     drift_ppm=drift_ppm,
-    audits=lambda: [*lock_audits(), takes_free_lease(), each_incarnation("updates_own_lease", Updates, clients=True)],
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

@@ -2,11 +2,11 @@
 
 from ...family import Family
 from ..claims import KNOBS, allows
-from .audits import store_audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
 from .mutants import MUTANTS
 from .server import Server, View
+from .single import audits
 
 STORE_KNOBS = KNOBS | {
     "reserved_tokens": (0, 1, 3),
@@ -42,7 +42,7 @@ family = Family(
     ),
     knobs={"keeps": ("nothing",)} | STORE_KNOBS,  # before the fence, which excludes it
     drift_ppm=lambda server, client: tolerated_ppm(getattr(client, "drift_factor", 0)),  # derived families may lack it
-    audits=store_audits,
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]
