@@ -13,6 +13,7 @@ from .client import Client
 from .messages import Ballot, Denied, Do, Granted, Here, Renewed, Restored, Stored
 from .server import Server
 from .state import NOBODY, Change
+from .turn_audits import turn_audits
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
@@ -96,4 +97,5 @@ def audits() -> list[Audit]:
         ignores_stale(_progress, _is_stale),
         each_incarnation("changes_keep_their_ballot", _one_ballot, clients=True),
         keeps_timeout(),
+        *turn_audits(),
     ]

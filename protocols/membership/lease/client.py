@@ -18,12 +18,16 @@ from .messages import Ballot, Do, Done, Elsewhere, Find, Here, NotHolder
 
 
 class Asked(msgspec.Struct, gc=False):
-    """An operation under way: when it is given up and when looked at again; of a change that was sent, how."""
+    """An operation under way: when it is given up and when looked at again; of a change that was sent, how.
+
+    ``server`` was asked last.
+    """
 
     request: Read | Write | Cas
     deadline: int
     due: int = 0
     sent: Do | None = None
+    server: str = ""
 
 
 class Client(Node):
@@ -53,7 +57,8 @@ class Client(Node):
             self._find(ctx, operation, "")
 
     def _find(self, ctx: Context, operation: int, server: str) -> None:
-        ctx.send(server or ctx.bootstrap[ctx.rng.randrange(len(ctx.bootstrap))], Find(operation))
+        server = self.asked[operation].server = server or ctx.bootstrap[ctx.rng.randrange(len(ctx.bootstrap))]
+        ctx.send(server, Find(operation))
         self._look(ctx, operation, self.retry)
 
     def _look(self, ctx: Context, operation: int, delay: int) -> None:
@@ -82,6 +87,7 @@ class Client(Node):
             message = Do(operation, self.token, ballot, asked.request)
         if type(asked.request) is not Read:
             asked.sent = message
+        asked.server = server
         ctx.attempt(operation)
         ctx.send(server, message)
         self._look(ctx, operation, self.retry)
@@ -92,7 +98,7 @@ class Client(Node):
 
     @on(Elsewhere)
     def elsewhere(self, ctx: Context, source: str, message: Elsewhere) -> None:
-        """Ask a random server in a moment. The hint is not used."""
+        """Ask again in a moment. The hint is not used."""
         asked = self.asked.get(message.operation)
         if asked is not None:
             self._look(ctx, message.operation, self.backoff + int(ctx.rng.random() * self.backoff))
@@ -130,6 +136,9 @@ class Client(Node):
                 del self.asked[operation]
                 reading = type(asked.request) is Read
                 ctx.reply(operation, Fail("no answer in time") if reading else Info("no answer in time"))
+            elif self.holder is not None and self.holder[0] != asked.server:
+                # Another operation has found it. If each search discarded that, a busy client would search for ever.
+                self._find(ctx, operation, self.holder[0])
             else:
                 self.holder = None
                 self._find(ctx, operation, "")

@@ -15,8 +15,8 @@ MUTANTS: tuple[Mutant, ...] = (
                 "        self.until = ctx.monotonic() + message.wall - ctx.wall() + self.config.held\n",
             ),
         ),
-        caught_by=("one_holder", "linearizable"),
-        seed=1448,
+        caught_by=("one_holder", "linearizable", "drift_margin"),
+        seed=1,
         extremes=(),
     ),
     Mutant(
@@ -25,7 +25,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("now + self.config.waited if self.promised != NOBODY else 0", "0"),),
         caught_by=("one_holder", "linearizable"),
-        seed=10,
+        seed=5,
         extremes=(),
     ),
     Mutant(
@@ -43,7 +43,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("message.ballot <= self.promised or now < self.busy_until:", "message.ballot <= self.promised:"),),
         caught_by=("one_holder", "linearizable", "promises_rise"),
-        seed=13,
+        seed=11,
     ),
     Mutant(
         name="renewed-by-one",
@@ -67,8 +67,8 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A new holder returns what only a minority has, and the next one has never heard of it.",
         file="server",
         edits=(("        if len(self.restored) < self.majority or", "        if"),),
-        caught_by=("served_is_kept", "linearizable"),
-        seed=15,
+        caught_by=("served_is_kept", "linearizable", "backed_by_majority"),
+        seed=1,
     ),
     Mutant(
         name="old-ballot-stored",
@@ -86,6 +86,6 @@ MUTANTS: tuple[Mutant, ...] = (
             ("if asked.sent is not None and asked.sent.ballot != message.ballot:", "if asked is None:"),
         ),
         caught_by=("linearizable",),
-        seed=3,
+        seed=4,
     ),
 )

@@ -218,8 +218,8 @@ class Server(Node):
 
     @on(Restored)
     def begin(self, ctx: Context, source: str, message: Restored) -> None:
-        """With a majority, serve."""
-        if message.ballot != self.ballot or self.holding or len(self.grants) < self.majority:
+        """With a majority, serve. Only once per ballot: a second start would forget which changes are done."""
+        if message.ballot != self.ballot or not self.asking or len(self.grants) < self.majority:
             return
         self.restored.add(source)
         if len(self.restored) < self.majority or ctx.monotonic() >= self.until:
