@@ -7,13 +7,13 @@ from math import log, sqrt
 from statistics import fmean
 from typing import Any
 
-from ...audit import Audit, Turn
-from ...common_audits import keeps_timeout
+from ...audit import Audit, Turn, each_incarnation
+from ...common_audits import Check, keeps_timeout
 from ...node import MILLISECOND, SECOND, Context
 from ..asking import Answer, Ask
 from .config import DetectorConfig
 from .invariants import deviations
-from .messages import Signed, claim
+from .messages import Heartbeat, Ping, Pong, Signed, claim
 from .server import Server
 
 FIRST_ARRIVALS = 20
@@ -87,11 +87,16 @@ def _estimates() -> Audit:
     return Audit("deadline_follows_arrivals", received=received)
 
 
+def _is_genuine(ctx: Context, config: DetectorConfig, source: str, message: Signed) -> bool:
+    asker = ctx.id if config.style == "pull" else ""
+    return ctx.verify(source, claim(source, message.life, message.number, asker), message.signature)
+
+
 def _forgery_is_ignored(ctx: Context, node: Server, source: str, message: Any) -> str | None:
     if type(message) is not Signed or (peer := node.peers.get(source)) is None or peer.heard != ctx.monotonic():
         return None
     taken = (peer.life, peer.number) == (message.life, message.number)
-    if taken and not ctx.verify(source, claim(source, message.life, message.number), message.signature):
+    if taken and not _is_genuine(ctx, node.config, source, message):
         return f"{ctx.id} took a forged heartbeat for one of {source}"
     return None
 
@@ -107,7 +112,40 @@ def _opinions(ctx: Context, node: Server, turn: Turn) -> str | None:
     return None
 
 
+def _signs_of_life(node: Server) -> Check:
+    """Exactly the new and genuine signs of life count, and one estimator takes all those of a peer's incarnation."""
+    config, pull = node.config, node.config.style == "pull"
+    periodic = Ping if pull else Signed if config.signed else Heartbeat
+    latest: dict[str, tuple[int, int, object]] = {}
+    suspected: set[str] = set()
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        sign, source = turn.message, turn.source or ""
+        if turn.timer == "expire":
+            suspected.add(turn.key)
+        elif turn.timer == "beat" and [type(sent) for _, sent in turn.sends] != [periodic] * len(node.peers):
+            return f"does not send one {periodic.__name__} per period to each peer"
+        if type(sign) not in (Heartbeat, Pong, Signed) or (peer := node.peers.get(source)) is None:
+            return None
+        life, number, estimator = latest.get(source, (0, 0, None))
+        new = (sign.life != life or sign.number > number) and not (pull and sign.number > node.round)
+        counts = new and (_is_genuine(ctx, config, source, sign) if type(sign) is Signed else not config.signed)
+        latest[source] = peer.life, peer.number, peer.estimator
+        if (peer.life, peer.number) != ((sign.life, sign.number) if counts else (life, number)):
+            return f"{'ignored' if counts else 'counted'} sign of life {sign.number} from {source}"
+        if peer.life == life and peer.estimator is not estimator:
+            return f"discarded its measurements of {source}, which has not restarted"
+        if counts and peer.deadline > ctx.monotonic():
+            suspected.discard(source)
+        if peer.up == (source in suspected):
+            return f"considers {source} {'up' if peer.up else 'down'}, which does not follow from its deadline"
+        return None
+
+    return check
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     opinions = Audit("opinions_follow_deadlines", _opinions, turns=True)
-    return [_estimates(), Audit("forgery_is_ignored", received=_forgery_is_ignored), opinions, keeps_timeout()]
+    signs = each_incarnation("new_signs_of_life_count", _signs_of_life)
+    return [_estimates(), Audit("forgery_is_ignored", received=_forgery_is_ignored), opinions, signs, keeps_timeout()]

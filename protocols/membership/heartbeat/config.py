@@ -25,7 +25,8 @@ class DetectorConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
         period_s: seconds between heartbeats (eta).
         timeout_s: (fixed) seconds since the last sign of life.
         alpha_s: (chen) seconds after the expected arrival.
-        threshold: (phi) the level of suspicion from which on a node counts as down.
+        threshold: (phi) the level of suspicion from which on a node counts as down. Below 1, jitter can shrink the
+            timeout of ``phi-akka`` to less than the period, so that live nodes are suspected in every period.
         window: gaps, or arrivals, that an estimate rests on at most.
         floor_s: (phi) least standard deviation; (bertier) least margin.
         pause_s: (phi-normal, phi-akka) seconds that a node may stand still on top (Akka's acceptable pause).

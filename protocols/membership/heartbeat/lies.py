@@ -28,7 +28,8 @@ def counter_ahead(liar: Liar, to: str, message: Any) -> Said:
         number = message.number + AHEAD
         message = msgspec.structs.replace(message, number=number)
         if type(message) is Signed:
-            signature = liar.sign(claim(liar.name, message.life, number))
+            asker = to if liar.node.config.style == "pull" else ""
+            signature = liar.sign(claim(liar.name, message.life, number, asker))
             message = msgspec.structs.replace(message, signature=signature)
     return [(liar.name, to, message)]
 

@@ -24,9 +24,12 @@ class Signed(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     signature: bytes
 
 
-def claim(node: str, life: int, number: int) -> bytes:
-    """What is signed: that ``node`` was up, in that life, when it had that number."""
-    return f"{node}/{life}/{number}".encode()
+def claim(node: str, life: int, number: int, asker: str = "") -> bytes:
+    """What is signed: that ``node`` was up, in that life, when it had that number.
+
+    The number of an answer is chosen by the ``asker`` of the ping, so the signature is valid for that server alone.
+    """
+    return f"{node}/{life}/{number}{asker and '/'}{asker}".encode()
 
 
 class Ping(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):

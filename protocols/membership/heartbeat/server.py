@@ -94,19 +94,22 @@ class Server(Node):
 
     @on(Ping)
     def ping(self, ctx: Context, source: str, message: Ping) -> None:
-        """Answer at once."""
+        """Answer at once. With ``push`` a ping is forged, and the answer would pass for a heartbeat of any number."""
+        if self.config.style != "pull":
+            return
         number = message.number
-        ctx.send(source, self._signed(ctx, number) if self.config.signed else Pong(self.life, number))
+        ctx.send(source, self._signed(ctx, number, source) if self.config.signed else Pong(self.life, number))
 
-    def _signed(self, ctx: Context, number: int) -> Signed:
-        return Signed(self.life, number, ctx.sign(claim(ctx.id, self.life, number)))
+    def _signed(self, ctx: Context, number: int, asker: str = "") -> Signed:
+        return Signed(self.life, number, ctx.sign(claim(ctx.id, self.life, number, asker)))
 
     # --- watching the others -----------------------------------------------------------------------------------------
 
     @on(Signed)
     def heard_signed(self, ctx: Context, source: str, message: Signed) -> None:
         """A sign of life if nobody else can have said so."""
-        if ctx.verify(source, claim(source, message.life, message.number), message.signature):
+        asker = ctx.id if self.config.style == "pull" else ""
+        if ctx.verify(source, claim(source, message.life, message.number, asker), message.signature):
             self._alive(ctx, source, message)
 
     @on(Heartbeat, Pong)
