@@ -9,6 +9,7 @@ from ...common_audits import keeps_timeout
 from ...node import Context
 from .messages import SUSPECT, Ack, Gossip, Ping, PingReq, Update
 from .server import Server
+from .turn_audits import turn_audits
 
 
 def _suspicions_are_timed(ctx: Context, node: Server, servers: Servers) -> str | None:
@@ -87,4 +88,5 @@ def audits() -> list[Audit]:
         keeps_timeout(),
         _probes_in_turn(),
         _buddy_is_founded(),
+        *turn_audits(),
     ]
