@@ -59,6 +59,11 @@ def trial(network: str, detector: str, window: int, threshold: float) -> Trial:
     )
 
 
+def converges(network: str, detector: str, window: int, threshold: float) -> bool:
+    """Whether the timeout stays near the period or above it. See the limits in the README of ``heartbeat``."""
+    return not (network == "jittery" and detector == "phi-akka" and threshold < 1)
+
+
 # --- what follows ---------------------------------------------------------------------------------------------------
 
 
@@ -254,6 +259,7 @@ sweep = Sweep(
         "threshold": [0.5, 1.0, 2.0, 3.0, 5.0, 8.0, 12.0],
     },
     trial=trial,
+    where=converges,
     seeds=2,
     metric="detection_s",
     conclude=conclude,
@@ -274,6 +280,8 @@ sweep = Sweep(
         "Suspicion begins when phi reaches the threshold; detectors that look only once a second notice up to a second "
         "later.",
         "The load of 30 pairs is light: no server is late because it is busy.",
+        "Akka's form is not run with a threshold below 1 on the jittery network. Its timeout shrinks to less than the "
+        "period there, so it suspects live servers in every period.",
     ),
 )
 
