@@ -8,6 +8,7 @@ from typing import Any
 from ..audit import Audit, Servers, Turn, each_incarnation, persisted
 from ..node import Context
 from ..tables import bounded, keyed
+from .flow_audits import Buffered, EventLog, Proposals, Retransmissions, failover
 from .messages import Done, Submit
 from .orders import Timestamps
 from .server import Server
@@ -110,4 +111,9 @@ def audits() -> list[Audit]:
         _held_back(),
         each_incarnation("broadcasts_once", Requests),
         each_incarnation("remote_counted", _remote_counted),
+        each_incarnation("buffer_is_kept", Buffered),
+        each_incarnation("retransmits_as_set", Retransmissions),
+        each_incarnation("proposes_once", Proposals),
+        each_incarnation("events_are_logged", EventLog),
+        each_incarnation("fails_over_once", failover, clients=True),
     ]

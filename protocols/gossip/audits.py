@@ -5,11 +5,12 @@ from __future__ import annotations
 from itertools import islice
 from typing import Any
 
-from ..audit import Audit, Servers, Turn, persisted
+from ..audit import Audit, Servers, Turn, each_incarnation, persisted
 from ..common_audits import keeps_timeout
 from ..node import Context
 from ..requests import Read
 from ..tables import keyed, per_incarnation
+from .epidemic_audits import Interest, Merges
 from .messages import AskState, Do, Item, State, Useless
 from .server import Server
 
@@ -99,4 +100,5 @@ def audits() -> list[Audit]:
     """A fresh set for one run."""
     rumors = [Audit("rumors_are_told", _tells), Audit("rounds_go_on", _spreads), _requests()]
     modes = [Audit("compares_as_set", _compares, turns=True), Audit("feedback_counts_as_set", received=_feedback)]
+    rumors += [each_incarnation("news_are_merged", Merges), each_incarnation("interest_follows_contacts", Interest)]
     return [persisted(_on_disk), per_incarnation(_certificates), *rumors, *modes, keeps_timeout()]

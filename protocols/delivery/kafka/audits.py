@@ -3,14 +3,30 @@
 from __future__ import annotations
 
 from copy import copy
+from typing import Literal
 
 import msgspec
+from msgspec.structs import replace
 
 from ...audit import Audit, Turn, each_incarnation
 from ...node import SECOND, Context
+from ...partitioning.replicated.placing import group_of
 from ...requests import Write
+from .client_audits import Conversation
 from .coordinator import Transaction
-from .messages import AddPartitions, Batch, Complete, EndTxn, ExpireProducers, InitProducerId, Request
+from .messages import (
+    AddPartitions,
+    Address,
+    Batch,
+    Complete,
+    EndTxn,
+    ExpireProducers,
+    InitProducerId,
+    Marked,
+    Marker,
+    Request,
+    home_of,
+)
 from .replica import Broker
 from .server import Server
 
@@ -57,7 +73,7 @@ class Timeouts:
         return None
 
 
-_STEPS: dict[tuple[type, str], tuple[str, int]] = {
+_STEPS: dict[tuple[type, str], tuple[Literal["empty", "ongoing", "prepared"], int]] = {
     (InitProducerId, "empty"): ("empty", 1),
     (InitProducerId, "ongoing"): ("prepared", 1),
     (AddPartitions, "empty"): ("ongoing", 0),
@@ -68,7 +84,7 @@ _STEPS: dict[tuple[type, str], tuple[str, int]] = {
 
 
 class Effects:
-    """Each request has the effect that lets its producer go on. Only turns that apply a single entry are judged."""
+    """Each request that is applied has the effect that lets its producer go on."""
 
     def __init__(self, node: Server) -> None:
         self.node = node
@@ -77,7 +93,7 @@ class Effects:
         self.led: dict[int, bool] = {}
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Compare each group's state with the one before its last entry."""
+        """Compare each group's state with the one before the entries that this turn has applied."""
         for group, replica in self.node.replicas.items():
             led, self.led[group] = self.led.get(group, False), replica.leading
             if (last := self.applied.get(group)) == replica.applied:
@@ -85,47 +101,135 @@ class Effects:
             before, log, broker = self.transactions.get(group, {}), replica.log, replica.machine
             self.applied[group] = replica.applied
             self.transactions[group] = {name: copy(each) for name, each in broker.transactions.items()}
-            if last is None or last != replica.applied - 1 or last < log.base:
+            if last is None or last < log.base:
                 continue
-            write = log.entries[last - log.base].command.request
-            request = _request(write.value) if isinstance(write, Write) else None
-            if isinstance(request, Batch) and _is_locked_out(broker, request):
-                return f"refuses batch {request.sequence} of {request.producer} for ever: its predecessor has expired"
-            if isinstance(request, InitProducerId | AddPartitions | EndTxn | Complete):
-                old, new = before.get(request.producer, Transaction()), broker.transactions[request.producer]
-                if problem := self._judged(request, old, new, leads=led and replica.leading):
-                    return problem
+            writes = (entry.command.request for entry in log.entries[last - log.base : replica.applied - log.base])
+            requests = [_request(each.value) for each in writes if isinstance(each, Write)]
+            if not requests:
+                continue
+            leads = led and replica.leading
+            if problem := _stored(broker, requests[-1]) or self._coordinated(broker, requests, before, leads=leads):
+                return problem
+            if leads and turn.message is not None:  # a turn of the disk does not show all that it has sent
+                for each in requests:
+                    if isinstance(each, Marker) and not any(sent == Marked(each) for _, sent in turn.sends):
+                        return f"has replicated {each} and does not acknowledge it"
         return None
 
-    def _judged(
-        self,
-        request: InitProducerId | AddPartitions | EndTxn | Complete,
-        old: Transaction,
-        new: Transaction,
-        *,
-        leads: bool,
+    def _coordinated(
+        self, broker: Broker, requests: list[Request], before: dict[str, Transaction], *, leads: bool
     ) -> str | None:
-        current = request.nonce != old.granted[0] if isinstance(request, InitProducerId) else request.epoch == old.epoch
-        unchanged = old.phase, 0
-        due = _STEPS.get((type(request), old.phase), unchanged) if current else unchanged
-        if (new.phase, new.epoch - old.epoch) != due:
-            return f"goes from {old.phase} in epoch {old.epoch} to {new.phase} in epoch {new.epoch} by {request}"
-        if (old.phase, new.phase) != ("ongoing", "prepared"):
-            return None
-        if new.decided != (old.epoch, isinstance(request, EndTxn) and request.commit):
-            return f"records the decision {new.decided} for {request}"
-        if leads and self.node.written.get(request.producer, (None,))[0] != new.epoch:
-            return f"has decided epoch {old.epoch} of {request.producer}, and leaves its markers to the retry timer"
+        expected: dict[str, Transaction] = {}
+        for request in requests:
+            if isinstance(request, InitProducerId | AddPartitions | EndTxn | Complete):
+                name = request.producer
+                expected[name] = _after(expected.get(name) or before.get(name) or Transaction(), request)
+        for name, due in expected.items():
+            new = broker.transactions[name]
+            if (new.phase, new.epoch) != (due.phase, due.epoch):
+                return f"has {name} {new.phase} in epoch {new.epoch}, and not {due.phase} in epoch {due.epoch}"
+            if new.decided != due.decided:
+                return f"records the decision {new.decided} for {name}, and not {due.decided}"
+            decided = new.phase == "prepared" and (name not in before or before[name].epoch != new.epoch)
+            if decided and leads and self.node.written.get(name, (None,))[0] != new.epoch:
+                return f"has decided epoch {new.decided[0]} of {name}, and leaves its markers to the retry timer"
         return None
 
 
-def _is_locked_out(broker: Broker, batch: Batch) -> bool:
-    """Whether a partition still does not know an idempotent producer whose batch has no earlier one to wait for."""
-    partition = broker.partitions[batch.address]
-    unknown = bool(batch.producer) and not batch.transactional and batch.producer not in partition.producers
-    return unknown and batch.previous <= partition.expired < batch.stamp
+def _after(old: Transaction, request: InitProducerId | AddPartitions | EndTxn | Complete) -> Transaction:
+    """The state that a request leads to, without the partitions."""
+    current = request.nonce != old.granted[0] if isinstance(request, InitProducerId) else request.epoch == old.epoch
+    if not current or (step := _STEPS.get((type(request), old.phase))) is None:
+        return old
+    new = replace(old, phase=step[0], epoch=old.epoch + step[1])
+    if new.phase == "prepared":
+        new.decided = old.epoch, isinstance(request, EndTxn) and request.commit
+    elif isinstance(request, InitProducerId):
+        new.granted = request.nonce, new.epoch
+    return new
+
+
+def _stored(broker: Broker, request: Request) -> str | None:
+    """What holds of the partitions right after a request, whether it was accepted or not."""
+    if isinstance(request, ExpireProducers):
+        states = (state for each in broker.partitions.values() for state in each.producers.values())
+        if any(state.stamp is not None and state.stamp < request.before for state in states):
+            return "keeps a producer that it was ordered to expire"
+    if not isinstance(request, Batch | Marker):
+        return None
+    partition, name = broker.partitions[request.address], request.producer
+    state = partition.producers.get(name)
+    if isinstance(request, Marker) or request.transactional:
+        if state is None or state.epoch < request.epoch:
+            return f"has seen epoch {request.epoch} of {name}, and does not fence the earlier ones"
+        return None
+    if name in partition.open:
+        return f"holds readers back for batch {request.sequence} of {name}, which belongs to no transaction"
+    if state is not None and state.stamp is not None and state.stamp <= partition.expired:
+        return f"has accepted a batch of {name} that may be the retry of one that it has forgotten"
+    if name and state is None and request.previous <= partition.expired < request.stamp:
+        return f"refuses batch {request.sequence} of {name} for ever: its predecessor has expired"
+    latest = state is not None and state.sequence == request.sequence + 1 > 1
+    if state and latest and request.previous > partition.expired and request.sequence - 1 not in state.recent:
+        return f"has accepted batch {request.sequence} of {name} before its predecessor"
+    return None
+
+
+class Markers:
+    """Only leaders write and acknowledge markers, only the timer repeats them, and each acknowledgement counts once."""
+
+    def __init__(self, node: Server) -> None:
+        self.node = node
+        self.turn = -1
+        self.before: dict[int, tuple[bool, int]] = {}  # by group: whether this server led, and the end of its log
+        self.told: dict[str, int] = {}  # by producer: the last epoch whose markers were sent
+        self.acknowledged: dict[str, tuple[int, set[Address]]] = {}
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Compare a turn's markers and acknowledgements with the earlier ones."""
+        if self.turn == ctx.turn:  # a request of the operator that has no handler
+            return None
+        self.turn, before = ctx.turn, self.before
+        now = self.before = {group: (each.leading, each.log.last) for group, each in self.node.replicas.items()}
+        groups, message = self.node.config.groups, turn.message
+        if type(message) is Marker:
+            group = home_of(message.address, groups)
+            if (now[group][1] > before[group][1]) != before[group][0]:
+                return f"{'ignores' if before[group][0] else 'does not lead and appends'} {message}"
+        elif type(message) is Marked and (problem := self._counted(message.marker, appended=now != before)):
+            return problem
+        for sent in dict.fromkeys(sent for _, sent in turn.sends if type(sent) in (Marker, Marked)):
+            group = group_of(sent.producer, groups) if type(sent) is Marker else home_of(sent.marker.address, groups)
+            if not (now[group][0] or before[group][0]):
+                return f"sends {sent} although it does not lead group {group}"
+            if type(sent) is Marker and turn.timer != "resend" and self.told.get(sent.producer) == sent.epoch:
+                return f"repeats {sent} without waiting for retry_s"
+        for _, sent in turn.sends:
+            if type(sent) is Marker:
+                self.told[sent.producer] = sent.epoch
+        return None
+
+    def _counted(self, marker: Marker, *, appended: bool) -> str | None:
+        if marker.producer not in self.node.written:
+            return None
+        epoch, counted = self.node.written[marker.producer]
+        if self.acknowledged.get(marker.producer, (None,))[0] != epoch:
+            self.acknowledged[marker.producer] = epoch, set()
+        received = self.acknowledged[marker.producer][1]
+        if marker.epoch == epoch:
+            if appended and marker.address in received:
+                return f"acts on a second acknowledgement of {marker}"
+            received.add(marker.address)
+        if counted != received:
+            return f"counts {len(counted)} markers of epoch {epoch} of {marker.producer}; {len(received)} are written"
+        return None
 
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [each_incarnation("aborts_at_timeout", Timeouts), each_incarnation("requests_take_effect", Effects)]
+    return [
+        each_incarnation("aborts_at_timeout", Timeouts),
+        each_incarnation("requests_take_effect", Effects),
+        each_incarnation("markers_are_counted", Markers),
+        each_incarnation("requests_are_in_order", Conversation, clients=True),
+    ]
