@@ -125,6 +125,7 @@ def run_trial(
     progress: Callable[[str], None] | None = None,
     session: RaySession | None = None,
     history: Path | None = None,
+    hashing: bool = True,
 ) -> tuple[Result, RunRecord]:
     """Run a trial and judge it.
 
@@ -134,6 +135,7 @@ def run_trial(
         progress: called with a few words whenever the run enters another phase.
         session: (ray) keeps actors between trials; None makes one for this trial.
         history: (ray) what clients see is streamed to this path + ``.unfinished`` while the trial runs.
+        hashing: (sim) compute the trace hash. Without it a trial is a little faster, and its result has none.
 
     Raises:
         UsageError: the trial cannot be.
@@ -160,7 +162,7 @@ def run_trial(
     elif trial.runtime == "sim":
         from .runtime.sim.run import simulate
 
-        record = simulate(trial, family, server_config, client_config)
+        record = simulate(trial, family, server_config, client_config, hashing=hashing)
     elif session is not None:
         record = session.run(trial, progress, history=history)
         # a session's floors know TCP links only: who wants one for another link asks floor_of

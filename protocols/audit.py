@@ -66,9 +66,10 @@ def each_incarnation(
     checks: dict[str, tuple[Any, Callable[[Context, Turn], str | None]]] = {}
 
     def step(ctx: Context, node: Any, turn: Turn) -> str | None:
-        if ctx.id not in checks or checks[ctx.id][0] is not node:
-            checks[ctx.id] = node, make(node)
-        problem = checks[ctx.id][1](ctx, turn)
+        known = checks.get(ctx.id)
+        if known is None or known[0] is not node:
+            known = checks[ctx.id] = node, make(node)
+        problem = known[1](ctx, turn)
         return problem and f"{ctx.id} {problem}"
 
     return Audit(name, step, clients, turns=True)

@@ -67,7 +67,7 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
 def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = False) -> Outcome:
     """Run one torture trial and sum it up; ``corrected``: the mutant's trial and parameters without the mistake."""
     trial = torture(protocol, seed, mutant)
-    result, record = run_trial(msgspec.structs.replace(trial, mutant=None) if corrected else trial)
+    result, record = run_trial(msgspec.structs.replace(trial, mutant=None) if corrected else trial, hashing=False)
     failed = tuple(sorted(name for name, word in result.checks.items() if word == "invalid"))
     unknown = tuple(sorted(name for name, word in result.checks.items() if word == "unknown"))
     leaders = [mark for mark in record.leaders if mark[0] > 0]

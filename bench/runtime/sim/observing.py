@@ -20,6 +20,13 @@ from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, Machine
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
+_new = tuple.__new__  # a named tuple's own constructor took 3% of a torture trial
+
+
+def _plan(audits: Sequence[Audit], *, clients: bool) -> tuple[bool, list[tuple[Audit, Any, Any, bool]]]:
+    """The audits of one role, unpacked for the loop that runs after every turn, and whether any needs the turn."""
+    own = [(each, each.step, each.received, each.turns) for each in audits if each.clients == clients]
+    return any(turns for *_, turns in own), own
 
 
 class Observer:
@@ -42,6 +49,7 @@ class Observer:
         self.trace: list[TraceEvent] | None = [] if tracing else None
         self.views: dict[str, Any] = {}
         self.audits: list[Audit] = []
+        self._plans = _plan((), clients=True), _plan((), clients=False)  # indexed by ``Machine.is_server``
         self.findings: list[Verdict] = []
         self.nodes: dict[str, Any] = {}
         self._held: dict[str, object] = {}  # each node's latest effects that waited for its disk
@@ -74,42 +82,46 @@ class Observer:
 
     def add_audits(self, audits: Sequence[Audit]) -> None:
         """Make these audits after each turn from now on."""
-        self.audits += audits
+        self._set_audits([*self.audits, *audits])
         self.observing = self.observing or bool(audits)
+
+    def _set_audits(self, audits: list[Audit]) -> None:
+        self.audits = audits
+        self._plans = _plan(audits, clients=True), _plan(audits, clients=False)
 
     def _audit(self, machine: Machine, kind: int, a: Any, b: Any) -> None:
         if (engine := machine.engine) is None:
             return
+        node, nodes = engine.node, self.nodes
         if machine.is_server:
-            self.nodes[machine.name] = engine.node
+            nodes[machine.name] = node
+        needs_turn, plan = self._plans[machine.is_server]
+        turn = self._turn(engine, kind, a, b) if needs_turn else None
         arrived = (a, b) if kind == MESSAGE else (OPERATOR, a) if kind == ADMIN else None
-        turn = None
-        for audit in self.audits:
-            if audit.clients == machine.is_server:
-                continue
-            if audit.turns and turn is None:
-                turn = self._turn(engine, kind, a, b)
+        for audit, step, received, turns in plan:
             try:
-                problem = audit.received(engine, engine.node, *arrived) if audit.received and arrived else None
-                problem = problem or audit.step(engine, engine.node, turn if audit.turns else self.nodes)
+                problem = received(engine, node, *arrived) if received and arrived else None
+                problem = problem or step(engine, node, turn if turns else nodes)
             except (LookupError, AttributeError, TypeError) as error:  # a mistake can leave a state that is impossible
                 problem = f"the state of {machine.name} is inconsistent: the audit met {type(error).__name__}: {error}"
             if problem:
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
                 self.note("violation", machine.name, "", audit.name, detail=problem)
-                self.audits = [each for each in self.audits if each is not audit]
+                self._set_audits([each for each in self.audits if each is not audit])
 
     def _turn(self, engine: Engine, kind: int, a: Any, b: Any) -> Turn:
-        sends, outs = engine.sends[engine.mark_send :], engine.outs[engine.mark_out :]
         if engine.held and engine.held[-1] is not self._held.get(engine.id):
             self._held[engine.id] = _, sends, outs = engine.held[-1]
         elif kind == SYNCED:
             sends, outs = [], []  # what a sync releases was shown with the turn that produced it
-        source, message = (a, b) if kind == MESSAGE else (None, None)
-        replies = {operation: outcome for what, operation, outcome in outs if what == REPLY}
+        else:
+            sends, outs = engine.sends[engine.mark_send :], engine.outs[engine.mark_out :]
+        replies = {operation: outcome for what, operation, outcome in outs if what == REPLY} if outs else {}
+        if kind == MESSAGE:
+            return _new(Turn, (a, b, None, "", None, sends, replies))
         path, name, key = ("", "", None) if kind != TIMER else ("", a, None) if isinstance(a, str) else a
         timer = f"{path.rstrip('/')}/{name}" if path else name
-        return Turn(source, message, (a, b) if kind == REQUEST else None, timer, key, sends, replies)
+        return _new(Turn, (None, None, (a, b) if kind == REQUEST else None, timer, key, sends, replies))
 
     def _trace_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int) -> None:
         if kind == MESSAGE:

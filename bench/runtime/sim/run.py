@@ -6,6 +6,7 @@ import gc
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from itertools import takewhile
 from random import Random
 from typing import Any
@@ -390,16 +391,19 @@ def _shifted(fault: AnyFault, start: int) -> AnyFault:
     return msgspec.structs.replace(fault, at=fault.at + start)
 
 
-def simulate(trial: Trial, family: Family, server_config: Any, client_config: Any) -> RunRecord:
+def simulate(
+    trial: Trial, family: Family, server_config: Any, client_config: Any, *, hashing: bool = True
+) -> RunRecord:
     """Run one simulated trial.
 
     Args:
         trial: what to run; ``trial.runtime`` is ``sim``.
         family: the protocol, mutated or not.
         server_config, client_config: its parameters, validated.
+        hashing: compute the trace hash, which only a replay or a comparison needs.
     """
     with _rare_collections():
-        return Simulation(trial, family, server_config, client_config).run()
+        return Simulation(trial, family, server_config, client_config, partial(World, hashing=hashing)).run()
 
 
 @contextmanager
