@@ -3,7 +3,7 @@
 ``put`` and ``amend`` (a key, a value) change a record. A ``scan`` (first and last key) has (key, value) of each record;
 a ``find`` (number of an attribute) the same after how many attributes there are, where a record's is its value modulo
 that; a ``join`` (key, value of the left row, number of the right row), where each right row, numbered from 0, has its
-match, and a left one is nil until it is amended.
+match, and a left one is nil until it is amended. The right table has at least one row.
 
 *query*: each row is a read of its record at some instant of the operation, and a record that a scan leaves out was not
 there at some instant of it. So each record is linearizable, by itself; in a join, each pair, for it may be a copy. No
@@ -13,6 +13,9 @@ answer has a row twice, or one that was not asked for, and a join has every pair
 
 Not demanded is a snapshot: the rows of one answer may be read at different instants. Nor, by *query* alone, that an
 index knows every record: one that is maintained later cannot. How many were ``missing`` from look-ups is a figure.
+
+A history does not hold the tables. So it cannot show that every join lacks the same last rows of the right table, or
+that every join gives a right row the same wrong match.
 """
 
 from __future__ import annotations
@@ -44,7 +47,7 @@ Problem = tuple[str, tuple[int, ...]]
 def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
     """Whether every row is a read of its record: *query*. Past ``budget_s`` seconds: ``unknown``."""
     began, deadline = perf_counter(), monotonic() + budget_s
-    if problems := [*_strange(history), *_unjoined(history)]:
+    if problems := [*_strange(history), *_unjoined(history), *_unamended(history)]:
         return _invalid(NAME, problems, began)
     singles = Singles(history)
     try:
@@ -200,12 +203,14 @@ def _unjoined(history: Sequence[Operation]) -> Iterator[Problem]:
     for row in joins:
         for key, _, right in history[row].result:
             match.setdefault(right, (key, row))
-    every = 1 + max(match, default=-1)
+    every = 1 + max([0, *match])  # or joins that are all empty would agree with each other
     for row in joins:
         seen = Counter(right for _, _, right in history[row].result)
         twice = next((right for right, count in seen.items() if count > 1), None)
         if twice is not None:
             yield f"{_at(history, row)} has row {twice} of the right table {seen[twice]} times", (row,)
+        if min(seen, default=0) < 0:
+            yield f"{_at(history, row)} has row {min(seen)} of the right table, which is numbered from 0", (row,)
         missing = [right for right in range(every) if right not in seen] if len(seen) < every else []
         if missing:
             words = f"{_at(history, row)} lacks {len(missing)} of {every} rows of the right table, as row {missing[0]}"
@@ -219,6 +224,16 @@ def _unjoined(history: Sequence[Operation]) -> Iterator[Problem]:
                 words = f"{_at(history, row)} has row {right} of the right table with key {key}, and with"
                 yield f"{words} {match[right][0]} {_at(history, match[right][1])}", (row, match[right][1])
                 break
+
+
+def _unamended(history: Sequence[Operation]) -> Iterator[Problem]:
+    """Left rows that a join has although an amendment found no such row: rows are neither added nor removed."""
+    absent = {history[row].key: row for row in _answers(history, "amend") if history[row].result == 0}
+    for row in _answers(history, "join") if absent else ():
+        key = next((key for key, _, _ in history[row].result if key in absent), None)
+        if key is not None:
+            words = f"{_at(history, row)} has key {key}, of which {_at(history, absent[key])} found no row"
+            yield words, (row, absent[key])
 
 
 def _words_of_missed(history: Sequence[Operation], row: int, put: int) -> Problem:

@@ -101,7 +101,14 @@ def test_a_gap_in_every_join_is_seen_and_a_left_row_is_as_it_was_amended() -> No
     assert check([ask("join", None, ((0, None, 0), (0, None, 2)), 0, 1)]).verdict == "invalid"
     amended = [put(0, 9, 0, 1, "amend", 1), ask("join", None, ((0, None, 0), (0, None, 1)), 2, 3)]
     assert check(amended).rows == (0, 1)
-    assert check([put(0, 9, 0, 1, "amend", 0), amended[1]]).verdict == "valid", "there was no such row"
+    assert check([put(7, 9, 0, 1, "amend", 0), amended[1]]).verdict == "valid", "there was no such row"
+
+
+def test_joins_that_agree_with_each_other_can_be_wrong() -> None:
+    assert "lacks 1 of 1 rows" in check([ask("join", None, (), 0, 1), ask("join", None, (), 2, 3)]).reason
+    assert "has row -1" in check([ask("join", None, ((0, None, -1), (0, None, 1)), 0, 1)]).reason
+    unchanged = [put(0, 9, 0, 1, "amend", 0), ask("join", None, ((0, None, 0),), 2, 3)]
+    assert "found no row" in check(unchanged).reason
 
 
 def random_history(rng: Random) -> list[Operation]:
