@@ -358,7 +358,8 @@ class Coordinator(Replica):
     def _give_up(self, ctx: Context, number: int, work: Writing) -> None:
         missing = [each for each in work.replicas if each not in work.heard]
         self.suspects.update(missing)
-        if self.config.sloppy and not work.done and not work.asked:
+        # If every server is a replica, no stand-in will ever be found, and the write would wait for ever.
+        if self.config.sloppy and len(self.servers) > self.n and not work.done and not work.asked:
             self.rounds[number] = work
             now = ctx.monotonic()
             self.deadlines.add(ctx, number, now + self.config.request_timeout, now)

@@ -141,10 +141,10 @@ class Replica:
     def replicate(self, ctx: Context, source: str, message: Replicate) -> None:
         """A coordinator's write or repair. The answer says that it is on disk: prefix durability holds it back."""
         self.hear(source)
-        if message.stands_for:
-            self.hint(ctx, message.stands_for, message.key, message.item)
-        else:
+        if not message.stands_for:
             self.keep(ctx, message.key, message.item)
+        elif not self.hint(ctx, message.stands_for, message.key, message.item):
+            return  # there was no room, so it must not count towards the level
         if message.round:
             ctx.send(source, Replicated(message.round))
 

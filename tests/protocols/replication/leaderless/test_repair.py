@@ -6,7 +6,7 @@ import pytest
 
 from protocols.node import Fail
 from protocols.replication.leaderless.items import alive
-from protocols.requests import Read
+from protocols.requests import Read, Write
 
 from .hand import Store
 
@@ -186,3 +186,27 @@ def test_a_session_whose_write_went_with_the_only_disk_is_told_so() -> None:
     outcome = store.ask(Read("k"))
     assert isinstance(outcome, Fail) and "lost with a disk" in outcome.reason
     assert store.write("k", b"00000002") and store.read("k") == b"00000002"
+
+
+def test_a_sloppy_write_is_given_up_if_no_server_can_stand_in() -> None:
+    store = Store(sloppy=True, routing="near", anti_entropy_s=0.0, operation_timeout_s=0.2)
+    for node in NODES[1:]:
+        store.world.crash(store.world.machines[node])
+    assert not store.write("k", b"00000001")
+    store.wait(1.0)
+    assert marks(store, "write_short") == 1
+    for node in NODES[1:]:
+        store.world.boot(store.world.machines[node])
+    store.wait(2.0)
+    assert holders(store, "k") == list(NODES), "by hints"
+
+
+def test_a_stand_in_without_room_for_a_hint_does_not_count() -> None:
+    store = Store(4, sloppy=True, max_hints=1, hints=False, routing="token", anti_entropy_s=0.0, write_level="ALL")
+    ring = store.world.machines["c1"].engine.node.ring  # type: ignore[union-attr]
+    other = next(key for key in map(str, range(1000)) if ring.preference(key) == ring.preference("k"))
+    store.world.crash(store.world.machines[ring.preference("k")[2]])
+    assert store.write("k", b"00000001")
+    store.ask(Write(other, b"00000002"), patience_s=0.1)
+    assert marks(store, "hint_dropped") == 1
+    assert store.operations not in store.outcomes
