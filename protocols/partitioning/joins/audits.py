@@ -6,9 +6,10 @@ from typing import Any
 
 from ...audit import Audit, Servers, Turn, each_incarnation, persisted
 from ...node import Context
+from ...sessions import Evicted
 from ...tables import bounded, keyed, stamps_on_disk
 from .client import Asked, Client
-from .messages import Answer, Begin
+from .messages import Answer, Begin, Change, Changed, Part
 from .worker import Worker
 
 
@@ -63,7 +64,55 @@ class OpenJoins:
         return None
 
 
+def _travels(ctx: Context, node: Worker, turn: Turn) -> str | None:
+    """Rows travel as the strategy says, which no answer shows. A worker that has lost its disk takes no part."""
+    begin = turn.message
+    if type(begin) not in (Begin, Change):
+        return None
+    if node.silent:
+        return f"{ctx.id} has lost its disk and still answers" if turn.sends else None
+    if type(begin) is Change:
+        return None
+    parts = [sent for _, sent in turn.sends if type(sent) is Part]
+    left, right = (sum(len(part.rows) for part in parts if part.left is side) for side in (True, False))
+    if begin.strategy == "broadcast":
+        fits = (left, right) == (len(node.left) * (len(node.workers) - 1), 0)
+    else:
+        fits = left <= len(node.left) and right <= len(node.right) if begin.strategy == "repartition" else not parts
+    return None if fits else f"{ctx.id} sends {left} left and {right} right rows for a {begin.strategy} join"
+
+
+class ChangesOnce:
+    """A worker makes a change once, ignores one that its session has passed, and refuses only after an eviction."""
+
+    def __init__(self, node: Worker) -> None:
+        self.node = node
+        self.made: dict[str, tuple[int, int]] = {}  # the record of each session's last change, even if it was evicted
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Judge the answer to a change."""
+        node, change = self.node, turn.message
+        if type(change) is not Change or not turn.sends:
+            return None
+        answer = turn.sends[0][1]
+        if type(answer) is Evicted and change.stamp > node.table.evicted:
+            return f"refuses a change of session {change.session} that is newer than all that it has evicted"
+        if type(answer) is Changed:
+            last, record = self.made.get(change.session), node.sessions[change.session]
+            self.made[change.session] = record
+            if record[0] != change.sequence or (last is not None and last is not record and last[0] >= record[0]):
+                return f"acts again on change {change.sequence} of session {change.session}"
+        return None
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     sessions = bounded(lambda node: {"sessions": (len(node.sessions), node.config.max_sessions)})
-    return [persisted(_on_disk), sessions, _complete(), each_incarnation("keeps_open_joins", OpenJoins)]
+    return [
+        persisted(_on_disk),
+        sessions,
+        _complete(),
+        each_incarnation("keeps_open_joins", OpenJoins),
+        Audit("rows_travel_as_set", _travels, turns=True),
+        each_incarnation("changes_once", ChangesOnce),
+    ]

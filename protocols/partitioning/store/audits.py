@@ -11,6 +11,9 @@ from ...audit import Audit, Turn, each_incarnation, persisted
 from ...eviction import FLOOR
 from ...node import Context
 from ...tables import keyed, per_incarnation
+from .audits_deciding import Deciding
+from .audits_moves import Receiving, Sending, shapes
+from .audits_routing import Routing, answers
 from .messages import SERVES, Chunk, Directory, Got, Lost, Result, Taken
 from .server import Server
 from .shaping import Coordinator
@@ -34,7 +37,8 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     items = {key: value for data in node.data.values() for key, value in data.items()}
     sessions = {f"{at}/{name}": Result(*each[1:]) for at, kept in node.sessions.items() for name, each in kept.items()}
     directory = None if node.coordinator is None else _directory(ctx, node.coordinator)
-    return keyed(holding=holdings, item=items, session=sessions) | ({"directory": directory} if directory else {})
+    expected = keyed(holding=holdings, item=items, session=sessions) | {"silent": node.silent or None}
+    return expected | ({"directory": directory} if directory else {})
 
 
 def _sessions_are_bounded(ctx: Context, node: Server, servers: Any) -> str | None:
@@ -101,4 +105,10 @@ def audits() -> list[Audit]:
         Audit("tables_are_bounded", _sessions_are_bounded),
         Audit("chunks_are_stored", _chunks_are_stored, turns=True),
         each_incarnation("moves_as_set", Moving),
+        Audit("owners_answer", answers, turns=True),
+        each_incarnation("routes_as_set", Routing, clients=True),
+        each_incarnation("chunks_are_sent_in_order", Sending),
+        each_incarnation("chunks_are_taken_in_order", Receiving),
+        Audit("shapes_as_ordered", shapes, turns=True),
+        each_incarnation("decides_as_set", Deciding),
     ]

@@ -7,10 +7,13 @@ from collections.abc import Callable
 from itertools import islice
 from typing import Any, NamedTuple
 
-from ...audit import Audit, Servers, persisted
+from ...audit import Audit, Servers, each_incarnation, persisted
 from ...common_audits import keeps_timeout
 from ...node import SECOND, Context
 from ...tables import bounded, keyed
+from .audits_client import Asking, writes_as_asked
+from .audits_repair import Background, answers
+from .audits_rounds import Rounds
 from .client import Client
 from .coordinator import Reading, Writing
 from .items import Version
@@ -133,4 +136,9 @@ def audits() -> list[Audit]:
         keeps_timeout(None),
         Audit("reads_nearby", received=_reads_nearby),
         _tokens_rise(),
+        each_incarnation("coordinates_as_set", Rounds),
+        each_incarnation("background_as_set", Background),
+        Audit("replicas_answer", answers, turns=True),
+        each_incarnation("asks_as_set", Asking, clients=True),
+        writes_as_asked(),
     ]
