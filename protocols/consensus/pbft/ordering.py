@@ -46,6 +46,8 @@ class Ordering(Core):
         self._keep_asking(ctx)
 
     def _is_signed(self, ctx: Context, request: Request) -> bool:
+        if client_of(request) in self.servers:
+            return False  # a replica has a valid key too, and could name a session after itself
         return ctx.verify(client_of(request), encode(request.command), request.signature)
 
     @on_batch_end

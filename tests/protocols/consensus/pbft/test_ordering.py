@@ -52,6 +52,13 @@ def test_a_request_that_its_client_has_not_signed_is_refused() -> None:
     assert len(of(Prepare, backup.receive("n1", propose(1, X)))) == 3
 
 
+def test_a_replica_cannot_sign_a_request_as_its_own_client() -> None:
+    """Its signature is valid for a session that it names after itself, so the name must be refused."""
+    cluster, own = Cluster(), write("made up", session="n4.s", signer="n4")
+    assert cluster["n1"].receive("n4", own) == []
+    assert cluster["n2"].receive("n1", propose(1, own)) == []
+
+
 @pytest.mark.parametrize("mistake", ["", "unsigned-requests"])
 def test_what_no_client_has_asked_for_is_not_executed(mistake: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """Section 4.1: n1 makes a write up; the three others are enough to commit it, if they take it."""
