@@ -152,9 +152,12 @@ class Transfer(Forgetting):
                 mine.heard_of(theirs)
             changed.add(name)
         for instance, known in arrival.instances.items():
-            if self._at(instance).status is not Status.COMMITTED:
-                self.instances[instance] = known
-                ctx.persist(f"instance:{instance[0]}.{instance[1]}", known)
+            ours = self._at(instance)
+            if ours.status is not Status.COMMITTED:
+                # The sender may know a no-op without its command, which its leader needs to propose it again.
+                merged = msgspec.structs.replace(known, command=known.command or ours.command)
+                self.instances[instance] = merged
+                ctx.persist(f"instance:{instance[0]}.{instance[1]}", merged)
         upto = union(tuple(self.execution.upto), arrival.forgotten)
         self._save(ctx, upto)
         self._forget(ctx, union(self.forgotten, arrival.forgotten))

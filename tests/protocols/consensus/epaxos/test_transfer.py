@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
-from protocols.consensus.clients import Done
+from protocols.consensus.clients import Done, Submit
 from protocols.consensus.epaxos.config import ServerConfig
-from protocols.consensus.epaxos.messages import PAGE, GetStates, Gone, States, Status
+from protocols.consensus.epaxos.messages import PAGE, GetStates, Gone, Instance, PreAccept, States, Status
 from protocols.requests import Write
 from protocols.statemachine import Command
-from tests.protocols.consensus.epaxos.hand import Cluster, write
+from tests.protocols.consensus.epaxos.hand import Cluster, replica, write
 
 from ..mistakes import make_mistake
 from .test_forgetting import kept, run
@@ -104,3 +104,15 @@ def test_nothing_is_forgotten_while_somebody_takes_the_states_over() -> None:
     cluster.wait(5)
     run(cluster, 61, 80)
     assert min(lender.node.forgotten) > max(before)
+
+
+def test_a_command_is_proposed_again_if_a_transfer_reports_its_instance_as_a_no_op() -> None:
+    """The sender never saw the command. Without it, the client and all its retries would wait for that instance."""
+    taker, command = replica("n3"), write("c1")
+    taker.receive("c1", Submit(1, command))
+    taker.receive("n1", Gone((5, 0, 0)))
+    noop = Instance(Status.COMMITTED, deps=(0, 0, 0), noop=True)
+    sent = taker.receive("n1", States((5, 0, 0), None, (), (((2, 1), noop),), True))
+    parts = [part for _, message in sent for part in getattr(message, "parts", (message,))]
+    assert PreAccept((2, 2), command, (0, 0, 1)) in parts
+    assert taker.node.clients == {(2, 2): ("c1", 1)}
