@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bisect import bisect_right, insort
+from bisect import bisect_left, bisect_right, insort
 from collections.abc import Hashable, Mapping
 from operator import gt
 from typing import Any
@@ -77,6 +77,35 @@ class Consistency:
         return None
 
 
+class Frontier:
+    """Of pairs (number, dependency), those that no pair with a later number undercuts. Both then rise together."""
+
+    __slots__ = ("deps", "numbers")
+
+    def __init__(self) -> None:
+        self.numbers: list[int] = []
+        self.deps: list[int] = []
+
+    def add(self, number: int, dependency: int) -> None:
+        """Note a pair, and drop those that it undercuts."""
+        end = bisect_left(self.numbers, number)
+        if end == len(self.numbers) or self.deps[end] > dependency:
+            start = bisect_left(self.deps, dependency, 0, end)
+            self.numbers[start:end], self.deps[start:end] = (number,), (dependency,)
+
+    def has(self, after: int, below: int) -> bool:
+        """Whether any pair that was added has a number after the first and a dependency below the second.
+
+        >>> pairs = Frontier()
+        >>> pairs.add(5, 3), pairs.add(9, 7), pairs.add(2, 8)
+        (None, None, None)
+        >>> pairs.has(4, 4), pairs.has(5, 7), pairs.has(5, 8)
+        (True, False, True)
+        """
+        first = bisect_right(self.numbers, after)
+        return first < len(self.deps) and self.deps[first] < below
+
+
 class Visibility:
     """Of two interfering commands that are committed, one at least depends on the other (in the proof of lemma 1)."""
 
@@ -87,6 +116,8 @@ class Visibility:
         self.checked: dict[str, int] = {}
         self.judged: dict[Id, Decision] = {}
         self.numbers: dict[tuple[str, int], list[int]] = {}  # (key, leader) -> judged instances, in order
+        # (key, leader, whether they write) -> their dependencies on each server. It spares most scans of ``numbers``.
+        self.frontiers: dict[tuple[str, int, bool], list[Frontier]] = {}
 
     def restarted(self, node: str) -> None:
         """Its list begins anew."""
@@ -110,8 +141,11 @@ class Visibility:
             command, deps = decision
             if command is None or command.request is None:
                 continue
+            key, is_write = command.request.key, type(command.request) is not Read
             for place, number in enumerate(deps):
-                others = self.numbers.setdefault((command.request.key, place), [])
+                others = self.numbers.setdefault((key, place), [])
+                if not others or others[-1] <= number or not self._may_miss(key, is_write, instance, (place, number)):
+                    continue
                 for each in others[bisect_right(others, number) :]:
                     theirs = self.decisions.found.get((place, each))
                     if (place, each) == instance or theirs is None or theirs[0][0] is None:
@@ -121,8 +155,24 @@ class Visibility:
                     if writes and theirs[0][1][instance[0]] < instance[1]:
                         return f"neither of the interfering instances {instance} and {(place, each)} knows the other"
             if before is None or before[0] is None:
-                insort(self.numbers[command.request.key, instance[0]], instance[1])
+                insort(self.numbers[key, instance[0]], instance[1])
+            self._note(key, is_write, instance, deps)
         return None
+
+    def _note(self, key: str, is_write: bool, instance: Id, deps: Deps) -> None:
+        which = (key, instance[0], is_write)
+        if which not in self.frontiers:
+            self.frontiers[which] = [Frontier() for _ in deps]
+        for frontier, number in zip(self.frontiers[which], deps, strict=True):
+            frontier.add(instance[1], number)
+
+    def _may_miss(self, key: str, is_write: bool, instance: Id, after: Id) -> bool:
+        """Whether an interfering instance after that one was ever judged without a dependency on this one."""
+        for writes in (True, False) if is_write else (True,):
+            frontiers = self.frontiers.get((key, after[0], writes))
+            if frontiers is not None and frontiers[instance[0]].has(after[1], instance[1]):
+                return True
+        return False
 
 
 class ExecutionConsistency:
