@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from functools import partial
 from typing import Any
 
 from ...audit import Audit, Servers, Turn, each_incarnation, persisted
 from ...common_audits import Check
 from ...node import Context
 from ..audits import lacks_majority, log_client_audits, stays_silent, supporters
+from ..store_audits import bounds_sessions, each_turn, serves_operations
+from .audits_instances import Instances
+from .audits_states import Checkpoints, Transfers, sends_well
 from .client import Client
 from .messages import Bundle, Id, Pong, PrepareOK, Status, ValidateOK
 from .quorum import fast_quorum
@@ -89,11 +93,15 @@ def _verdicts(node: Replica) -> Check:
 
 
 def _nearest(node: Client) -> Check:
-    """The nearest replica is the first that answered the latest search."""
+    """The nearest replica is the first that answered the latest search. A new search begins when it is given up."""
     first = (0, "")
+    searches = node.searches
 
     def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal first
+        nonlocal first, searches
+        before, searches = searches, node.searches
+        if searches != before and (node.leader or first[0] != before):
+            return "searches again, although it has not given up the replica that its last search found"
         if type(turn.message) is not Pong:
             return None
         if first[0] < turn.message.attempt == node.searches:
@@ -110,4 +118,18 @@ def audits() -> list[Audit]:
     silent = stays_silent(lambda node: node.silent, lambda node: (len(node.instances), len(node.open)))
     verdicts = each_incarnation("recovery_follows_objections", _verdicts)
     nearest = each_incarnation("nearest_is_used", _nearest, clients=True)
-    return [persisted(_stored), persisted(_instances), silent, _decided(), verdicts, nearest, *log_client_audits()]
+    return [
+        persisted(_stored),
+        persisted(_instances),
+        silent,
+        _decided(),
+        verdicts,
+        each_turn("ballots_are_kept", Instances),
+        each_turn("checkpoints_are_complete", Checkpoints),
+        each_turn("transfers_are_in_order", Transfers),
+        each_turn("messages_are_well_formed", lambda node: partial(sends_well, node)),
+        bounds_sessions(lambda node: [key.machine for key in node.execution.keys.values()]),
+        nearest,
+        serves_operations(),
+        *log_client_audits(),
+    ]

@@ -10,6 +10,10 @@ from ...audit import Audit, Servers, Turn, each_incarnation, persisted
 from ...common_audits import Check, ignores_stale, keeps_timeout
 from ...node import Context, Ok
 from ..audits import stays_silent, supporters
+from ..store_audits import bounds_sessions, each_turn, serves_operations
+from .audits_catching_up import Repetition, Watermarks
+from .audits_ordering import Arrivals, Votes, is_quorum, keeps_role, retries_in_time
+from .audits_views import ViewChanges
 from .client import Client
 from .core import PRIMARY, Certificate, Core
 from .messages import Choice, Commit, Prepare, PrePrepare, Reply, Standing, Status
@@ -76,11 +80,6 @@ def _queued(ctx: Context, node: Core, servers: Servers) -> str | None:
     return None
 
 
-def _is_quorum(ctx: Context, count: int) -> bool:
-    """Whether any two sets of this size share a replica that does not lie."""
-    return 2 * count - len(ctx.bootstrap) > (len(ctx.bootstrap) - 1) // 3
-
-
 def _votes_match(node: Core) -> Check:
     """The vote that completes a certificate leaves a quorum of votes for that very digest."""
     seen = node.certified
@@ -96,7 +95,7 @@ def _votes_match(node: Core) -> Check:
             if slot is not None and numbers.count(certificate.sequence) == 1:  # a liar may take its vote back at once
                 votes = slot.commits if certificate.committed else slot.prepares
                 count = list(votes.values()).count(certificate.digest)
-                if not _is_quorum(ctx, count):
+                if not is_quorum(ctx, count):
                     return f"has a certificate for number {certificate.sequence} with {count} matching votes"
         return None
 
@@ -108,7 +107,7 @@ def _view_timer(ctx: Context, node: Core, servers: Servers) -> str | None:
     if node.active or node.watched is None:
         return None
     gone = sum(change.view >= node.view for change in node.changes.values())
-    return None if _is_quorum(ctx, gone) else f"{ctx.id} times view {node.view}, for which {gone} replicas have left"
+    return None if is_quorum(ctx, gone) else f"{ctx.id} times view {node.view}, for which {gone} replicas have left"
 
 
 def _repeats(node: Core, ctx: Context, turn: Turn) -> str | None:
@@ -166,4 +165,13 @@ def audits() -> list[Audit]:
         ),
         each_incarnation("replies_match", _replies_match, clients=True),
         keeps_timeout(),
+        each_turn("role_is_kept", lambda node: partial(keeps_role, node)),
+        each_turn("votes_once", Votes),
+        each_turn("arrivals_are_handled", Arrivals),
+        each_turn("views_are_justified", ViewChanges),
+        each_turn("checkpoints_are_vouched_for", Watermarks),
+        each_turn("repeats_what_is_lacking", Repetition),
+        each_incarnation("retries_in_time", retries_in_time, clients=True),
+        bounds_sessions(lambda node: [node.machine]),
+        serves_operations(),
     ]
