@@ -143,6 +143,7 @@ class Recovery(Core):
             return
         if message.epoch > self.promised:
             self.promised = message.epoch
+            self.arrival = None  # these are pages of the same leader's earlier epoch, whose history may be another
             self._save(ctx)
         history = self.history
         after, end = history.newest(message.delivered, self.config.page_bytes)

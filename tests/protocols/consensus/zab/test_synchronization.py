@@ -9,7 +9,7 @@ from bench.run import run_trial
 from protocols.consensus.clients import Done, Submit
 from protocols.consensus.transfer import GetState, Piece
 from protocols.consensus.zab.config import ServerConfig
-from protocols.consensus.zab.messages import Ack, NewEpoch, NewLeader
+from protocols.consensus.zab.messages import Ack, NewEpoch, NewLeader, Ping, Transaction
 from protocols.requests import Cas
 from protocols.statemachine import Command
 
@@ -137,3 +137,15 @@ def test_a_follower_that_had_turned_to_another_asks_the_leader_that_it_hears() -
     """In this trial one asked a server that led nobody, for as long as it heard its leader: so for ever."""
     result, _ = run_trial(torture("zab", 698, duration=4000 * MS, extremes=()))
     assert result.violations == ()
+
+
+def test_pages_of_an_earlier_epoch_of_the_same_leader_are_dropped() -> None:
+    """The leader gives up during a transfer and is chosen again. Its history may be another by then."""
+    rig = Ensemble().rigs["n3"]
+    old, new = (Transaction(epoch, 1, Command(f"s{epoch}", 1, Cas("k", None, b"v"))) for epoch in (1, 2))
+    rig.receive("n1", Ping(3, 0))
+    rig.receive("n1", NewEpoch(3, 0))
+    rig.receive("n1", NewLeader(3, 0, (old,), 0, 2))
+    rig.receive("n1", NewEpoch(6, 0))
+    rig.receive("n1", NewLeader(6, 0, (new, Transaction(2, 2, new.command)), 0, 2))
+    assert (rig.node.current, [each.epoch for each in rig.node.history.entries]) == (6, [2, 2])
