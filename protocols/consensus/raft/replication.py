@@ -202,7 +202,8 @@ class Replication(Core):
         self._observe(ctx, message.term)
         if self.role != LEADER or message.term != self.term:
             return
-        progress = self._alive(ctx, source, message.round)
+        # A refusal without a hint answers a message of one of our earlier terms, whose rounds were counted separately.
+        progress = self._alive(ctx, source, message.round if message.success or message.match else 0)
         if progress is None:
             return
         if message.success:

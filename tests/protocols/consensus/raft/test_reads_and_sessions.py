@@ -167,3 +167,14 @@ def _log() -> tuple:  # type: ignore[type-arg]
     from .hand import entries
 
     return entries(1, 1, 1)
+
+
+def test_the_refusal_of_a_message_from_an_earlier_term_confirms_no_round() -> None:
+    """A server that leads again counts its rounds from 1, and a late message of its earlier term has a high one."""
+    rig = settled(size=5)
+    other = follower(term=rig.node.term, size=5, name="n3")
+    ((_, refusal),) = other.receive("n1", AppendEntries(rig.node.term - 1, 0, 0, (), 0, 1000))
+    rig.receive("n3", refusal)
+    rig.receive("c1", read())
+    assert answers(ack(rig, "n2")) == [], "only two of five have answered since the read arrived"
+    assert answers(ack(rig, "n3")) == [("c1", Done(1, b"x"))]
