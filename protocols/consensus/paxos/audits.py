@@ -9,8 +9,11 @@ from ...audit import Audit, Servers, hands_over, persisted
 from ...common_audits import ignores_stale
 from ...node import Context
 from ..audits import behind, log_client_audits, on_change, stays_silent, supporters
+from ..client_audits import tracks_the_leader
+from ..log_audits import compacts_when_due, sessions_are_bounded
 from .messages import NO_BALLOT, Accept, Accepted, Ballot, Prepare, Promise, Rejected
 from .proposer import LEADER, SILENT, Proposer
+from .rules import rules
 from .server import View
 
 
@@ -61,6 +64,10 @@ def _is_stale(message: Any, standing: tuple[bool, Ballot, Ballot]) -> bool:
     return silent or (type(message) in (Prepare, Accept) and message.ballot < promised)
 
 
+def _is_due(node: Proposer) -> bool:
+    return node.chosen - (node.snapshot.slot if node.snapshot else 0) >= node.config.snapshot_slots
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     return [
@@ -69,7 +76,11 @@ def audits() -> list[Audit]:
         stays_silent(lambda node: node.role == SILENT, lambda node: (node.promised, node.last)),
         on_change("quorum_reached", lambda node: (node.role, node.ballot), _promised),
         ignores_stale(_progress, _is_stale),
+        rules(),
+        compacts_when_due(_is_due),
+        sessions_are_bounded(),
         *log_client_audits(),
+        tracks_the_leader(),
         Audit("prepares_answered", received=_prepared),
         hands_over(lambda ctx, node: node.role == LEADER and node.size > 1 and not (node.basic or node.leaving)),
     ]

@@ -9,9 +9,13 @@ from ...audit import Audit, Servers, hands_over, persisted
 from ...common_audits import keeps_timeout
 from ...node import Context
 from ..audits import behind, stays_silent
+from ..log_audits import compacts_when_due, log_is_persisted
+from ..rules import keeps_its_word
 from .client import Client, Pending
+from .client_rules import client_rules
 from .core import AMNESIAC, CANDIDATE, FOLLOWER, LEADER, Core, View
-from .messages import AppendEntries, HardState, InstallSnapshot, Position, Vote
+from .messages import Appended, AppendEntries, HardState, InstallSnapshot, Position, Vote
+from .rules import rules
 
 
 def _stored(ctx: Context, node: Core) -> dict[str, Any]:
@@ -77,11 +81,32 @@ def _follows(ctx: Context, node: Core, source: str, message: Any) -> str | None:
     return None
 
 
+def _is_due(node: Core) -> bool:
+    return node.applied - (node.snapshot.index if node.snapshot else 0) >= node.config.snapshot_entries
+
+
+def _position(node: Core) -> tuple[int, int] | None:
+    return None if node.role == AMNESIAC else (node.term, node.log.last)
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     silent = stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.term, node.log.last))
     follows = Audit("leader_is_followed", received=_follows)
-    return [persisted(_stored), silent, _stale_ignored(), follows, _retries(), keeps_timeout(None), hands_over(stays)]
+    return [
+        persisted(_stored),
+        silent,
+        _stale_ignored(),
+        follows,
+        rules(),
+        log_is_persisted("log", lambda node: node.log),
+        keeps_its_word({Appended: lambda answer: (answer.term, answer.match * answer.success)}, _position),
+        compacts_when_due(_is_due),
+        _retries(),
+        client_rules(),
+        keeps_timeout(None),
+        hands_over(stays),
+    ]
 
 
 def lagging(views: Mapping[str, View]) -> str:

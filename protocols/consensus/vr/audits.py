@@ -9,8 +9,12 @@ from ...audit import Audit, Servers, hands_over, is_majority, persisted
 from ...common_audits import ignores_stale
 from ...node import Context
 from ..audits import behind, compaction, lacks_majority, log_client_audits, on_change
-from .core import RECOVERING, Core, View
-from .messages import Commit, Prepare, PrepareOk, Promise
+from ..client_audits import tracks_the_leader
+from ..log_audits import Page, fetches_patiently, log_is_persisted, sessions_are_bounded, snapshots_are_timely
+from ..rules import keeps_its_word
+from .core import LONG, NORMAL, RECOVERING, Core, View
+from .messages import Commit, NewState, Prepare, PrepareOk, Promise
+from .rules import lacks, rules
 
 
 def _stored(ctx: Context, node: Core) -> dict[str, Any]:
@@ -58,6 +62,18 @@ def _progress(node: Core) -> tuple[Any, ...]:
     return node.view, node.status, node.log.last, node.commit, len(node.active), sum(node.acked.values())
 
 
+def _page(message: Any) -> Page | None:
+    return (message.after, message.entries) if type(message) is NewState else None
+
+
+def _agreed(node: Any) -> int:
+    return int(node.log.last if node.status == NORMAL and node.arrival.term == node.view else node.commit)
+
+
+def _position(node: Core) -> tuple[int, int] | None:
+    return None if node.status == RECOVERING else (node.view, node.log.last)
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     decided = on_change("quorum_reached", lambda node: (node.leads, node.view, node.commit, node.confirmed), _supported)
@@ -65,7 +81,14 @@ def audits() -> list[Audit]:
         persisted(_stored),
         decided,
         ignores_stale(_progress, lambda sent, view: type(sent) in (Prepare, PrepareOk, Commit) and sent.view < view),
+        rules(),
+        log_is_persisted("log", lambda node: node.log if node.config.durable else None),
+        keeps_its_word({PrepareOk: lambda answer: (answer.view, answer.op)}, _position),
+        snapshots_are_timely(lambda node: node.log, NewState, LONG),
+        fetches_patiently(_page, _agreed, lacks),
+        sessions_are_bounded(),
         *log_client_audits(),
+        tracks_the_leader(),
         Audit("recovers_from_majority", _recovers),
         Audit("requests_prepared", received=_pushed),
         hands_over(lambda ctx, node: node.leads and len(ctx.bootstrap) > 1),

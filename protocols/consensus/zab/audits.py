@@ -9,9 +9,13 @@ from ...audit import Audit, Servers, Turn, each_incarnation, hands_over, is_majo
 from ...common_audits import Check, ignores_stale
 from ...node import Context
 from ..audits import behind, compaction, lacks_majority, log_client_audits, on_change, stays_silent
-from .core import AMNESIAC, BROADCAST, LEADING, Core, View, leads
+from ..client_audits import tracks_the_leader
+from ..log_audits import Page, fetches_patiently, log_is_persisted, sessions_are_bounded, snapshots_are_timely
+from ..rules import keeps_its_word, sent
+from .core import AMNESIAC, BROADCAST, LEADING, LONG, Core, View, leads
 from .handover import Succeed
-from .messages import Ack, AckEpoch, Commit, Epochs, NewEpoch, NewLeader, Pong, Propose
+from .messages import Ack, AckEpoch, Commit, Epochs, NewEpoch, NewLeader, Ping, Pong, Propose
+from .rules import rules
 
 
 def _stored(ctx: Context, node: Core) -> dict[str, Any]:
@@ -76,6 +80,24 @@ def _is_stale(message: Any, promised: int) -> bool:
     return type(message) in (NewEpoch, AckEpoch, NewLeader, Propose, Ack, Commit, Pong) and message.epoch < promised
 
 
+def _page(message: Any) -> Page | None:
+    return (message.after, message.transactions) if type(message) is NewLeader else None
+
+
+def _agreed(node: Core) -> int:
+    return node.history.last if node.current == node.promised else node.delivered
+
+
+def _lacks(node: Core, turn: Turn) -> bool:
+    if type(turn.message) is Ping and sent(turn, Pong):
+        return turn.message.length > node.history.last
+    return turn.timer == "fetch" and node.arrival is not None
+
+
+def _position(node: Core) -> tuple[int, int] | None:
+    return None if node.status == AMNESIAC else (node.current, node.history.last)
+
+
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     return [
@@ -85,7 +107,14 @@ def audits() -> list[Audit]:
         each_incarnation("phases_have_quorums", _phases),
         each_incarnation("history_only_grows", _grows),
         ignores_stale(_progress, _is_stale),
+        rules(),
+        log_is_persisted("history", lambda node: node.history),
+        keeps_its_word({Ack: lambda ack: (ack.epoch, ack.length)}, _position),
+        snapshots_are_timely(lambda node: node.history, NewLeader, LONG),
+        fetches_patiently(_page, _agreed, _lacks),
+        sessions_are_bounded(),
         *log_client_audits(),
+        tracks_the_leader(),
         hands_over(lambda ctx, node: (node.status, node.phase) == (LEADING, BROADCAST) and len(node.active) > 1),
     ]
 

@@ -1,0 +1,200 @@
+"""The rules that each turn of a Raft client is audited against: whom it asks, and when it asks again.
+
+Only the oldest few requests are watched, so that a turn costs the same however many are under way.
+"""
+
+from __future__ import annotations
+
+from copy import copy
+from itertools import islice
+from typing import Any
+
+import msgspec
+
+from ...audit import Audit, Turn
+from ...node import Context
+from ...requests import Read
+from ..rules import OTHER, REQUEST, Rule, follows_rules
+from .client import INITIAL_WINDOW, Client, Pending
+from .messages import ClientRequest, Deposed, Done, Opened, OpenSession, Refused
+
+WATCHED = 4
+
+
+class State(msgspec.Struct, gc=False):
+    """A client between two turns."""
+
+    leader: str
+    scouting: int
+    silent: dict[str, tuple[int, int]]
+    named: dict[str, str]
+    took: dict[str, int]
+    watched: dict[int, Pending]
+    held: list[int]
+    """Those of the watched requests that wait until the leader is found."""
+    complete: bool
+    """Whether all requests are watched."""
+
+
+def _state(node: Client) -> State:
+    watched = {operation: copy(pending) for operation, pending in islice(node.pending.items(), WATCHED)}
+    held = [operation for operation in watched if operation in node.held] if node.held else []
+    return State(
+        node.leader, node.scouting, node.silent.copy(), node.named.copy(), dict(node.took or ()), watched, held,
+        len(node.pending) <= WATCHED,
+    )  # fmt: skip
+
+
+def _goes_anywhere(node: Client, pending: Pending) -> bool:
+    return node.config.reads == "follower" and type(pending.requests[0]) is Read
+
+
+def _always(ctx: Context, node: Client, turn: Turn, before: State) -> str | None:
+    if node.pending and node.alarm > next(iter(node.pending.values())).due:
+        return "has put off the timer of its oldest request"
+    if node.idle and not node.idle[-1][0]:
+        return "keeps a session without a name"
+    for to, message in turn.sends:
+        pending, now = node.pending[message.operation], ctx.monotonic()
+        if type(message) is OpenSession and (not node.config.max_sessions or type(pending.requests[0]) is Read):
+            return "opens a session that it does not need"
+        latest = min(pending.deadline, now + 8 * node.retry + 2 * node.backoff)
+        trusted = to not in node.silent or (not turn.timer and all(name in node.silent for name in node.servers))
+        if not node.alarm <= pending.due <= latest or (trusted and pending.due < min(latest, now + node.retry)):
+            return f"waits too long or too briefly for the answer of {to}"
+        if not trusted and not turn.timer and not _goes_anywhere(node, pending) and node.scouting <= now:
+            return f"relies on {to}, which is silent, and does not look for another leader"
+    return None
+
+
+def _requested(ctx: Context, node: Client, turn: Turn, before: State) -> str | None:
+    """A request goes to the leader or the nearest server. Only one at a time looks for a leader that is unknown."""
+    assert turn.request is not None
+    operation, now = turn.request[0], ctx.monotonic()
+    pending = node.pending.get(operation)
+    if (pending is None) != (node.config.max_batch > 1):
+        return f"does not keep to max_batch={node.config.max_batch}"
+    if pending is None:
+        return None
+    if type(pending.message) is OpenSession and node.idle:
+        return "opens a session although one is idle"
+    if _goes_anywhere(node, pending):
+        right = "" in before.took or before.took.get(pending.server) == min(before.took.values(), default=0)
+    elif before.leader or now < before.scouting:
+        right = pending.server == before.leader
+    else:
+        avoided = [name for name, (noticed, _) in node.silent.items() if now < noticed + 4 * node.retry]
+        right = node.scout == operation and (pending.server not in avoided or set(node.servers) <= set(avoided))
+    return None if right else f"sends operation {operation} to {pending.server or 'nobody'}, which is the wrong choice"
+
+
+def _done(ctx: Context, node: Client, turn: Turn, before: State) -> str | None:
+    """An answer of the leader releases a few of the requests that wait. A read elsewhere only measures the server."""
+    if (was := before.watched.get(turn.message.operation)) is None:
+        return None
+    if _goes_anywhere(node, was):
+        measured = {was.server: ctx.monotonic() - was.sent} if was.server == turn.source else {}
+        right = node.leader == before.leader and node.took == before.took | measured
+        return None if right else f"draws the wrong conclusion from a read at {turn.source}"
+    window = INITIAL_WINDOW if before.scouting or before.leader != turn.source else 2
+    if node.leader != turn.source or node.scouting:
+        return f"does not take {turn.source} for the leader after its answer"
+    if len(turn.sends) > window or (node.held and len(turn.sends) < window):
+        return f"releases {len(turn.sends)} waiting requests instead of {window}"
+    return None
+
+
+def _needs_session(before: State, turn: Turn) -> bool:
+    was = before.watched.get(turn.message.operation)
+    return not before.complete if was is None else type(was.message) is not ClientRequest
+
+
+def _redirected(ctx: Context, node: Client, turn: Turn, before: State) -> str | None:
+    """A client follows one hint at once, unless that names a silent server again. It backs off at the next one."""
+    source, hint, now = turn.source or "", turn.message.leader, ctx.monotonic()
+    if node.leader != (hint if turn.sends else "" if before.leader == source else before.leader):
+        return f"takes {node.leader or 'nobody'} for the leader after {source} refused"
+    if (was := before.watched.get(turn.message.operation)) is None:
+        return None
+    pending = node.pending[turn.message.operation]
+    if was.server != source:
+        return None if pending == was else f"acts on a refusal of {source}, which it no longer waits for"
+    doubted = hint in node.silent and now < sum(node.silent[hint]) and before.named.get(source, hint) == hint
+    follows = hint not in ("", source) and not was.hinted and not doubted
+    if pending.server != (hint if follows else ""):
+        return f"{'ignores' if follows else 'follows'} a hint of {source}"
+    if not follows and _goes_anywhere(node, was) and node.scouting != before.scouting:
+        return "holds its other requests back for a read that any server may answer"
+    return None
+
+
+def _retried(ctx: Context, node: Client, turn: Turn, before: State) -> str | None:
+    now = ctx.monotonic()
+    for operation, was in before.watched.items():
+        pending = node.pending.get(operation)
+        if was.due > now:
+            problem = None if pending == was else "acts on a request before it is due"
+        elif pending is None or now >= was.deadline:
+            problem = None if pending is None and now >= was.deadline else "does not keep to operation_timeout_s"
+        else:
+            problem = _asked_again(node, was, pending, operation in before.held, now)
+        if problem:
+            return problem
+    if not before.complete or node.retry >= node.patience:
+        return None
+    unanswered = [was for was in before.watched.values() if was.server and was.due <= now < was.deadline]
+    if node.leader != before.leader and (
+        now < node.heard + node.retry or all(was.server != before.leader for was in unanswered)
+    ):
+        return f"gives up on the leader {before.leader}, which is not silent"
+    for name, entry in node.silent.items():
+        since = sum(before.silent.get(name, (0, 0)))
+        if entry != before.silent.get(name) and not any(was.server == name and was.sent >= since for was in unanswered):
+            return f"takes {name or 'a server without a name'} for silent without having asked it again"
+    return None
+
+
+def _asked_again(node: Client, was: Pending, pending: Pending, held: bool, now: int) -> str | None:
+    """While the leader answers others, a request is repeated only if a later one has overtaken it."""
+    repeated = pending.sent == now and bool(pending.server)
+    if node.leader and now < node.heard + node.retry and (held or was.server == node.leader):
+        lost = not held and was.sent <= node.delivered
+        return None if repeated == lost else f"{'does not repeat a lost' if lost else 'repeats a queued'} request"
+    if node.leader and (was.server == node.leader or pending.server != node.leader or not repeated):
+        return f"neither asks {node.leader} nor gives up on it as the leader"
+    if repeated and pending.server not in node.silent and pending.server != was.server:
+        if pending.retries != was.retries + (bool(was.server) and now >= was.sent + node.retry):
+            return "miscounts the retries that set its backoff"
+        if was.server and was.sent >= 0 and was.server not in node.silent:
+            return f"does not note that {was.server} is silent"
+    return None
+
+
+def _disconnected(ctx: Context, node: Client, turn: Turn, before: State) -> str | None:
+    """A broken connection concerns one server: all requests to it, and the belief that it leads."""
+    peer = next((name for name, entry in node.silent.items() if entry != before.silent.get(name)), None)
+    if peer is None:  # the end of a batch, or a server that was silent anyway
+        return None
+    if node.leader != ("" if before.leader == peer else before.leader):
+        return f"takes {node.leader or 'nobody'} for the leader after its connection to {peer} broke"
+    for operation, was in before.watched.items():
+        pending = node.pending[operation]
+        if pending.due > ctx.monotonic() + node.backoff if was.server == peer else pending != was:
+            return f"does not hasten exactly its requests to {peer} after their connection broke"
+    return None
+
+
+RULES: dict[Any, Rule] = {
+    REQUEST: Rule(judge=_requested),
+    Done: Rule(judge=_done),
+    Opened: Rule(_needs_session),
+    Refused: Rule(judge=_redirected),
+    Deposed: Rule(judge=_redirected),
+    "retry": Rule(judge=_retried),
+    OTHER: Rule(judge=_disconnected),
+}
+
+
+def client_rules() -> Audit:
+    """A fresh audit, for one run."""
+    return follows_rules(_state, RULES, _always, clients=True)

@@ -1,0 +1,123 @@
+"""Audits that compare a node before and after each turn: what it may ignore, what it must answer, and when it may act.
+
+A protocol states its rules in a table. The key is the type of a message or of an operator's request, the name of a
+timer, :data:`REQUEST` or :data:`OTHER`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import Any, NamedTuple
+
+from ..audit import OPERATOR, Audit, Servers, Turn
+from ..node import Context
+
+REQUEST = "(request)"
+"""The key of the turns in which a client is given an operation."""
+OTHER = ""
+"""The key of the remaining turns: the boot, the end of a batch, a sync of the disk, a broken connection."""
+
+Judge = Callable[[Context, Any, Turn, Any], str | None]
+"""(context, node, turn, the node's state before the turn) -> what the node did wrong, or None."""
+
+
+class Rule(NamedTuple):
+    """The rule for one kind of turn.
+
+    Attributes:
+        applies: (state before, turn) -> whether the node may act. If not, it must neither change nor send anything.
+        judge: checks a turn in which it may act.
+    """
+
+    applies: Callable[[Any, Turn], bool] | None = None
+    judge: Judge | None = None
+
+
+def follows_rules(
+    state: Callable[[Any], Any], rules: Mapping[Any, Rule], always: Judge, *, clients: bool = False
+) -> Audit:
+    """The audit of a table of rules. ``state`` copies what they need of a node, and ``always`` checks every turn."""
+    states: dict[str, tuple[Any, Any]] = {}
+    requests: list[Any] = []
+
+    def received(ctx: Context, node: Any, source: str, message: Any) -> None:
+        if source == OPERATOR:
+            requests.append(message)
+
+    def step(ctx: Context, node: Any, turn: Turn) -> str | None:
+        if requests:
+            turn = turn._replace(source=OPERATOR, message=requests.pop())
+        after = state(node)
+        same, before = states.get(ctx.id, (None, None))
+        states[ctx.id] = node, after
+        if same is not node:  # the boot has no earlier state
+            problem = always(ctx, node, turn, after)
+            return problem and f"{ctx.id} {problem}"
+        key = type(turn.message) if turn.message is not None else REQUEST if turn.request else turn.timer
+        applies, judge = rules.get(key, (None, None))
+        if applies is not None and not applies(before, turn):
+            if turn.sends or after != before:
+                return f"{ctx.id} acted on {_cause(turn)}, which it has to ignore in its state"
+            return None
+        problem = (judge(ctx, node, turn, before) if judge else None) or always(ctx, node, turn, before)
+        return problem and f"{ctx.id} {problem}"
+
+    return Audit("rules_are_followed", step, clients, None if clients else received, turns=True)
+
+
+def _cause(turn: Turn) -> str:
+    if turn.message is not None:
+        return f"{type(turn.message).__name__} from {turn.source}"
+    return f"the timer {turn.timer}" if turn.timer else "a sync or the end of a batch"
+
+
+def sent(turn: Turn, kind: type) -> bool:
+    """Whether the node sent a message of that type in the turn."""
+    return any(type(message) is kind for _, message in turn.sends)
+
+
+def answers(turn: Turn) -> list[type]:
+    """The types of the messages that the node sent back to the sender."""
+    return [type(message) for to, message in turn.sends if to == turn.source]
+
+
+def answered_with(*kinds: type) -> Judge:
+    """The rule that the sender gets one answer, of one of these types."""
+
+    def judge(ctx: Context, node: Any, turn: Turn, before: Any) -> str | None:
+        given = answers(turn)
+        return None if len(given) == 1 and given[0] in kinds else f"did not answer {_cause(turn)} properly"
+
+    return judge
+
+
+def holds(log: Any, index: int, term: int) -> bool:
+    """Whether a log has an entry of that term at that index, or has compacted the index away."""
+    return bool(index < log.base or (index <= log.last and log.term(index) == term))
+
+
+def keeps_its_word(says: Mapping[type, Callable[[Any], Any]], has: Callable[[Any], Any]) -> Audit:
+    """The audit that a server boots with all that it has acknowledged, or else knows that it has lost its disk.
+
+    ``says`` gives the position that a message vouches for, by its type. ``has`` gives the position of a server, or None
+    if it has lost its disk. Only a message that has arrived counts, because only then is its write certainly durable.
+    """
+    vouched: dict[str, Any] = {}
+    nodes: dict[str, Any] = {}
+    excused: set[str] = set()
+
+    def received(ctx: Context, node: Any, source: str, message: Any) -> None:
+        if type(message) in says and (position := says[type(message)](message)) is not None:
+            vouched[source] = max(position, vouched.get(source, position))
+
+    def step(ctx: Context, node: Any, servers: Servers) -> str | None:
+        if nodes.get(ctx.id) is node:
+            return None
+        nodes[ctx.id] = node
+        if (position := has(node)) is None:
+            excused.add(ctx.id)
+        if ctx.id not in excused and ctx.id in vouched and position < vouched[ctx.id]:
+            return f"{ctx.id} takes part after a boot at {position}, although it has acknowledged {vouched[ctx.id]}"
+        return None
+
+    return Audit("acknowledgements_survive", step, received=received)
