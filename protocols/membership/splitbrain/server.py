@@ -300,6 +300,8 @@ class Server(Node):
         self.active = True
         self.failures = 0
         self.began += 1
+        # Another server may have had the duty in the epoch of this attempt, and its followers would ignore ours.
+        self.epoch = max(self.epoch, self.followed + 1)
         self.oldest, self.followed = ctx.id, self.epoch
         self.members = self.everybody - self.down
         ctx.broadcast(Reign(self.epoch, tuple(sorted(self.members))))
