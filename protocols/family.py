@@ -177,7 +177,8 @@ class Family:
             protocols whose servers need not become equal.
         converges: whether servers with these parameters become equal, all up and connected, without another operation.
         lagging: which server is behind the others, from the views of all, in a few words; empty if none is. After a
-            simulated trial with faults, servers must catch up without further operations. None: that is not promised.
+            simulated trial with faults, servers must catch up without further operations. They get more time while
+            these words change, so they should name the position. None: that is not promised.
         opinions: for protocols whose servers detect failures of each other.
         lies: what a Byzantine server may do; empty for protocols that nobody has thought about in this way.
         liars: how many of n servers may tell all these lies, the same ones throughout, with every promise kept.

@@ -38,6 +38,8 @@ CONVERGED_GRAIN = 5_000_000
 """Virtual ns between two looks at whether servers have become equal; ten times as many after the first 0.5 s."""
 CATCH_UP = 30_000_000_000
 """Virtual ns that servers have to catch up after a trial, or the time for liveness if that is longer."""
+PROGRESSING = 3
+"""How many times as long a server has if it is still gaining, as with one entry per message and a long backlog."""
 
 
 class Simulation:
@@ -289,12 +291,14 @@ class Simulation:
             return ""
         self._where.clear()  # the load has abandoned these operations
         allowed = max(CATCH_UP, self.timing.liveness)
-        limit = world.now + allowed
-        while (behind := lagging(world.views)) and world.now < limit and not world.stopped:
-            world.advance(10 * CONVERGED_GRAIN, limit)
+        began, before, behind = world.now, "", lagging(world.views)
+        while behind not in ("", before) and world.now < began + PROGRESSING * allowed and not world.stopped:
+            before, limit = behind, world.now + allowed
+            while (behind := lagging(world.views)) and world.now < limit and not world.stopped:
+                world.advance(10 * CONVERGED_GRAIN, limit)
         if world.violations:
             return f"while a server was catching up, {world.violations[-1].reason}"
-        return behind and f"after {allowed / 1e9:g} s without operations and faults, {behind}"
+        return behind and f"after {(world.now - began) / 1e9:g} s without operations and faults, {behind}"
 
     def _between_servers(self) -> int:
         return sum(each.sent for each in self.world.servers) + sum(
