@@ -224,7 +224,8 @@ class Instances:
         node, request, (place, number) = self.node, asked.command.request, asked.instance
         if request is None:
             return None
-        conflicts, executed = set(), set()
+        conflicts: set[Id] = set()
+        executed: set[Id] = set()
         for other in node.interference.same_key(asked.command):
             theirs = node.instances[other]
             deps = theirs.initial if theirs.status is not Status.COMMITTED else () if theirs.noop else theirs.deps

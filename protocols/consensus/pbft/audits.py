@@ -75,7 +75,10 @@ def _queued(ctx: Context, node: Core, servers: Servers) -> str | None:
     """A primary has ordered or queued the request that has waited longest. A retry would not queue it."""
     if node.role == PRIMARY:
         for key, waiting in islice(node.waiting.items(), 1):
-            if not waiting.ordered and key not in node.queue and not node.machine.executed(*key):
+            if waiting.ordered or key in node.queue or node.machine.executed(*key):
+                continue
+            # A request that was outdated when it was ordered is not marked, and its session may be evicted since.
+            if not any(waiting.request in (slot.batch or ()) for slot in node.slots.values()):
                 return f"{ctx.id}, primary of view {node.view}, has neither ordered nor queued a request of {key[0]}"
     return None
 

@@ -108,7 +108,7 @@ def _may_count(before: State, turn: Turn) -> bool:
 def _voted(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
     role = FOLLOWER
     if _counts(before, turn.message):
-        won = is_quorum({*before.votes, turn.source}, before.members)
+        won = is_quorum({*before.votes, turn.source or ""}, before.members)
         role = before.role if not won else CANDIDATE if turn.message.pre else LEADER
     return None if node.role == role else f"was {before.role} and is {node.role} after the vote of {turn.source}"
 
