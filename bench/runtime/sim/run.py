@@ -24,22 +24,15 @@ from ...faults.spec import AnyFault, Idle, LoseDisk, Partition
 from ...faults.targets import zones_of
 from ...trial import Trial
 from ...trial.record import QUIET, RunRecord
-from ...trial.remedies import remedy
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
 from ..phases import CALM, PROBES, end_quietly, liveness, settling
+from .converging import converge, never_catches_up
 from .faults import Injector
 from .machine import Machine
 from .recording import messages_so_far, record_of
 from .world import World
-
-CONVERGED_GRAIN = 5_000_000
-"""Virtual ns between two looks at whether servers have become equal; ten times as many after the first 0.5 s."""
-CATCH_UP = 30_000_000_000
-"""Virtual ns that servers have to catch up after a trial, or the time for liveness if that is longer."""
-PROGRESSING = 3
-"""How many times as long a server has if it is still gaining, as with one entry per message and a long backlog."""
 
 
 class Simulation:
@@ -120,14 +113,15 @@ class Simulation:
         load_end = world.now - start
         if len(self.injector.wiped) > self.family.tolerates(trial.nodes):
             return self._end_unrecoverable(load_end, began)
-        equal = None if world.stopped else self._converge()
+        equal = None if world.stopped else converge(self)
         dead = "" if world.stopped else liveness(self, trial, self.family, self.server_config)
         lingers_s, settles = self.family.lingers(self.server_config), kind_of(trial.workload, self.family).settles
         rested = end_quietly(self, trial, self.models, lingers_s, self._pending, self.timing, always=settles)
         self.load.abandon(world.now - start)
         record = record_of(self, load_end, dead, equal, time.perf_counter() - began)
         record.rested = rested
-        if not (dead or world.stopped or world.handler_crashes) and (behind := self._lagging()):
+        self._where.clear()  # the load has abandoned these operations
+        if not (dead or world.stopped or world.handler_crashes) and (behind := never_catches_up(self)):
             record.verdicts.append(Verdict(name="catch_up", verdict="invalid", reason=behind))
         return record
 
@@ -245,65 +239,6 @@ class Simulation:
                 self._probes.discard(operation)
                 self.world.at(self.world.now + 1, lambda: self._again(number))
         self.load.client_died(number, now)
-
-    # --- convergence -------------------------------------------------------------------------------------------------
-
-    def _converge(self) -> Verdict | None:
-        """Heal everything, ask nothing more, and wait until the servers are equal; None if nobody says what that is.
-
-        The time, the messages and the bytes that it took are kept, also where the protocol does not promise it.
-        """
-        differing, world = self.family.converged, self.world
-        if differing is None:
-            return None
-        self.injector.heal()
-        began, sent = world.now, self._between_servers()
-        world.weighing = True
-        while True:
-            views = {each.name: each.engine.node.inspect() for each in world.servers if each.engine is not None}
-            apart = differing(views)
-            waited = world.now - began
-            if not apart or waited >= self.timing.liveness or world.stopped:
-                break
-            if waited < 100 * CONVERGED_GRAIN:
-                world.run(world.now + CONVERGED_GRAIN)
-            else:
-                world.advance(10 * CONVERGED_GRAIN, began + self.timing.liveness)
-        world.weighing = False
-        self.figures = {
-            "convergence.messages": float(self._between_servers() - sent),
-            "convergence.bytes": float(world.weighed),
-        }
-        if not apart:
-            self.figures["convergence.after_s"] = waited / 1e9
-        if world.stopped or not self.family.converges(self.server_config):
-            return None
-        reason = f"after {waited / 1e9:g} s without operations and faults, {apart}" if apart else ""
-        reason += remedy(self.trial, self.family) if apart else ""
-        return Verdict(name="convergence", verdict="invalid" if apart else "valid", reason=reason)
-
-    def _lagging(self) -> str:
-        """Which server never catches up, which no client notices. The record is complete before this wait."""
-        world, trial, lagging = self.world, self.trial, self.family.lagging
-        if lagging is None or self.family.inherits(lagging):
-            return ""
-        if not trial.invariants or not (trial.faults or trial.nemesis):
-            return ""
-        self._where.clear()  # the load has abandoned these operations
-        allowed = max(CATCH_UP, self.timing.liveness)
-        began, before, behind = world.now, "", lagging(world.views)
-        while behind not in ("", before) and world.now < began + PROGRESSING * allowed and not world.stopped:
-            before, limit = behind, world.now + allowed
-            while (behind := lagging(world.views)) and world.now < limit and not world.stopped:
-                world.advance(10 * CONVERGED_GRAIN, limit)
-        if world.violations:
-            return f"while a server was catching up, {world.violations[-1].reason}"
-        return behind and f"after {(world.now - began) / 1e9:g} s without operations and faults, {behind}"
-
-    def _between_servers(self) -> int:
-        return sum(each.sent for each in self.world.servers) + sum(
-            link.sent for each in self.world.servers for link in each.links.values() if link.between_servers
-        )
 
     # --- liveness: what bench.runtime.phases asks of a world ----------------------------------------------------------
 
