@@ -37,7 +37,7 @@ family = Family(
     ),
     audits=audits,
     lagging=lagging,
-    knobs={**KNOBS, "offer_entries": (0, 2)},
+    knobs={**KNOBS, "offer_entries": (0, 2), "retry_s": (0.6,)},
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

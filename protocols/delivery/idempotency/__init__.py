@@ -33,7 +33,14 @@ family = Family(
         {"work_s": 0.0, "tries": 3, "key_bits": 10},
         {"expiry_s": 0.1},
     ),
-    knobs=KNOBS | {"expiry_s": (0.02, 1.0, 86400.0), "declines": (0.1,), "errors": (0.1,), "work_s": (0.0, 0.03)},
+    knobs={
+        **KNOBS,
+        "expiry_s": (0.02, 1.0, 86400.0),
+        "declines": (0.1,),
+        "errors": (0.1,),
+        "work_s": (0.0, 0.03),
+        "timeout_s": (0.02, 0.1),
+    },
     audits=audits,
 )
 

@@ -1,6 +1,6 @@
 """What a Byzantine server may say instead of its heartbeats (Lamport, Shostak and Pease 1982: it may say anything).
 
-Two lies are about itself, and no signature helps against them. Two are told in another's name, which works where the
+Two lies are about itself, and no signature helps against them. Three are told in another's name, which works where the
 network does not say who sends (as over UDP) and heartbeats are not signed.
 """
 
@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from ...family import Liar, Lie
-from .messages import Heartbeat, Pong, Signed, claim
+from .messages import Heartbeat, Ping, Pong, Signed, claim
 
 AHEAD = 1_000_000
 """Periods by which a false number is ahead."""
@@ -74,6 +74,15 @@ def slander(liar: Liar, to: str, message: Any) -> Said:
     return said
 
 
+def solicits(liar: Liar, to: str, message: Any) -> Said:
+    """Once to each, in the name of every other, a ping so far ahead that its answer would make true ones look late."""
+    said: Said = [(liar.name, to, message)]
+    if _is_sign(message) and to in liar.node.peers and ("solicited", to) not in liar.memory:
+        liar.memory["solicited", to] = True
+        said += [(victim, to, Ping(message.number + AHEAD)) for victim in liar.node.peers if victim != to]
+    return said
+
+
 LIES: tuple[Lie, ...] = (
     Lie(
         "counter-ahead",
@@ -87,6 +96,13 @@ LIES: tuple[Lie, ...] = (
         "slander",
         "In each name it sends one heartbeat a million ahead; true ones look late, and the living are suspected.",
         slander,
+        in_anothers_name=True,
+    ),
+    Lie(
+        "solicits",
+        "In each name it sends one ping a million ahead, to obtain true signatures for false numbers. It does no harm: "
+        "with push pings are ignored, and with pull so are answers to a round that has not begun.",
+        solicits,
         in_anothers_name=True,
     ),
 )
