@@ -39,7 +39,7 @@ family = Family(
         "declines": (0.1,),
         "errors": (0.1,),
         "work_s": (0.0, 0.03),
-        "timeout_s": (0.02, 0.1),
+        "timeout_s": (0.05,),  # just below the longest work; with 0.02, three tries can all end before it does
     },
     audits=audits,
 )
