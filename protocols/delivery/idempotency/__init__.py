@@ -39,7 +39,9 @@ family = Family(
         "declines": (0.1,),
         "errors": (0.1,),
         "work_s": (0.0, 0.03),
-        "timeout_s": (0.05,),  # just below the longest work; with 0.02, three tries can all end before it does
+        # Only some charges outlast the timeout. If all did and keys expired soon, no reply would ever arrive.
+        "work_lengths_s": ((0.005, 0.005, 0.15),),
+        "timeout_s": (0.1,),
     },
     audits=audits,
 )
