@@ -87,6 +87,7 @@ class Core(Node):
         # As primary.
         self.leads = False  # with normal status
         self.waiting: dict[int, tuple[str, int]] = {}  # op-number -> (client, operation)
+        self.ordered: set[tuple[str, int]] = set()  # (session, sequence) of the requests in ``waiting``
         self.acked: dict[str, int] = {}  # by replica: it has our view's log up to here on disk; ourselves among them
         self.active: set[str] = set()  # who answered since we last looked
         self.prepared = 0  # op-number up to which Prepares have left
@@ -181,6 +182,8 @@ class Core(Node):
             self.commit = op
             if op in waiting:
                 client, operation = waiting.pop(op)
+                command = entries[op - first].command
+                self.ordered.discard((command.session, command.sequence))
                 ctx.send(client, Done(operation, result))
         if log.grown(self.commit, self.config.snapshot_entries):
             ctx.set_timer("snapshot", 0)  # in a turn of its own, so that nobody's answer waits for it

@@ -34,16 +34,21 @@ class NormalOperation(Core):
         for client, operation in self.waiting.values():
             ctx.send(client, Redirect(operation, ""))
         self.waiting.clear()
+        self.ordered.clear()
 
     @on(Submit)
     def submit(self, ctx: Context, source: str, message: Submit) -> None:
-        """The primary gives the request the next op-number, unless it was executed before; others name the primary."""
+        """The primary gives a new request the next op-number (4.1, step 2); others name the primary.
+
+        A retry of a request that is under way is dropped. As entries, such retries would slow a slow group further.
+        """
         command = message.command
         if not self.leads:
             ctx.send(source, Redirect(message.operation, self.primary if self.status == NORMAL else ""))
         elif self.machine.executed(command.session, command.sequence):
             ctx.send(source, Done(message.operation, self.machine.apply(command)))
-        else:
+        elif (command.session, command.sequence) not in self.ordered:
+            self.ordered.add((command.session, command.sequence))
             self.log.append(ctx, (Entry(self.view, command),))
             self.waiting[self.log.last] = (source, message.operation)
             ctx.at_batch_end()

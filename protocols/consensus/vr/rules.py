@@ -114,7 +114,12 @@ def _always(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
 
 def _submit(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
     hint = None if before.leads else _primary(ctx, before.view) if before.status == NORMAL else ""
-    return judge_submit(node, turn, hint, node.log.last - before.last)
+    grown, command = node.log.last - before.last, turn.message.command
+    if len(node.ordered) != len(node.waiting):
+        return f"has {len(node.waiting)} op-numbers under way for {len(node.ordered)} requests"
+    if before.leads and not grown and not turn.sends and (command.session, command.sequence) in node.ordered:
+        return None
+    return judge_submit(node, turn, hint, grown)
 
 
 def _extended(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:

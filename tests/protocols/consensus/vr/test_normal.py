@@ -85,6 +85,18 @@ def test_a_request_that_was_executed_is_answered_again_and_not_executed_again() 
     assert [message for _, _, message in group.take(Done, Prepare)] == [Done(1, None)]
 
 
+def test_a_retry_of_a_request_that_is_under_way_gets_no_op_number() -> None:
+    """Section 4.1, step 2. Otherwise retries fill the log of a slow group faster than it commits them."""
+    group = Group()
+    group.submit("n1", 1)
+    prepares = group.take(Prepare)
+    group.submit("n1", 1)
+    assert not group.take()
+    group.deliver(prepares)
+    group.deliver(group.take(PrepareOk))
+    assert [message for _, _, message in group.take(Done)] == [Done(1, None)]
+
+
 def test_the_primary_counts_itself_when_its_own_write_is_on_disk() -> None:
     """Its Prepare may leave sooner: with five replicas one answer and an unsynced log are no quorum."""
     group = Group()
