@@ -53,7 +53,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("survival", "views_rise", "agreement", "linearizable"),
-        seed=2,
+        seed=17,
         extremes=(),
     ),
     Mutant(
