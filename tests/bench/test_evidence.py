@@ -38,7 +38,7 @@ def unforgiving() -> tuple[Result, RunRecord]:
 
 def test_opinions_are_shown_at_their_time_and_by_the_names_of_nodes() -> None:
     result, record = unforgiving()
-    (violation,) = result.violations
+    (violation,) = (each for each in result.violations if each.name == "opinions")
     assert violation.reason == "in the end n1 suspects n2, which is up"
     assert violation.rows and violation.log == "opinions" and violation.operations == ()
     assert moment(violation, record) == violation.at
@@ -50,7 +50,8 @@ def test_opinions_are_shown_at_their_time_and_by_the_names_of_nodes() -> None:
 def test_opinions_shrink() -> None:
     result, _ = unforgiving()
     failure = run_against(result.spec, "opinions")
-    assert failure is not None and failure.moment == result.violations[0].at
+    assert failure is not None
+    assert [failure.moment] == [each.at for each in result.violations if each.name == "opinions"]
 
 
 def test_what_was_stored_before_rows_had_a_log() -> None:

@@ -173,8 +173,11 @@ class Instances:
         if known.status is Status.COMMITTED:
             learned = any(type(part) is Commit for part in heard)
             return None if learned else self._decided(ctx, instance, known)
-        steps = {id(message): message for _, message in told if type(message) in ANSWERS}
-        for message in steps.values():
+        steps: list[Any] = []  # a broadcast is one object that stands there once per recipient
+        for _, message in told:
+            if type(message) in ANSWERS and not any(each is message for each in steps):
+                steps.append(message)
+        for message in steps:
             if problem := self._step(ctx, turn, message, was, {to for to, each in told if each is message}):
                 return problem
         if any(type(message) in (Prepare, PrepareOK, AcceptOK) for _, message in told):

@@ -22,7 +22,7 @@ def _unjustified(ctx: Context, node: Core, changes: Sequence[ViewChange]) -> str
     """What a view has begun with that does not follow from its view changes (thesis, figure 3-3)."""
     usable = [
         held.sequence
-        for held in {each for change in changes for each in change.checkpoints}
+        for held in dict.fromkeys(each for change in changes for each in change.checkpoints)
         if exceeds_liars(ctx, sum(held in change.checkpoints for change in changes))
         and is_quorum(ctx, sum(change.stable <= held.sequence for change in changes))
     ]
@@ -38,7 +38,7 @@ def _unjustified(ctx: Context, node: Core, changes: Sequence[ViewChange]) -> str
         slot = node.slots[number]
         reports = [table.get(number, []) for table, each in zip(prepared, changes, strict=True) if each.stable < number]
         justified = slot.digest == NULL and is_quorum(ctx, reports.count([]))
-        for view in {vote.view for table in prepared for vote in table.get(number, ())}:
+        for view in sorted({vote.view for table in prepared for vote in table.get(number, ())}):
             claim = Vote(number, view, slot.digest)
             against = sum(any(vote.view >= view and vote != claim for vote in votes) for votes in reports)
             since = sum(

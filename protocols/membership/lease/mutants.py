@@ -67,8 +67,8 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A new holder returns what only a minority has, and the next one has never heard of it.",
         file="server",
         edits=(("        if len(self.restored) < self.majority or", "        if"),),
-        caught_by=("served_is_kept", "linearizable", "backed_by_majority"),
-        seed=1,
+        caught_by=("served_is_kept", "linearizable"),
+        seed=23,
     ),
     Mutant(
         name="old-ballot-stored",

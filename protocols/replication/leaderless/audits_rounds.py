@@ -53,7 +53,7 @@ class Rounds:
         return self._progress(ctx, turn, number, known)
 
     def _enough(self, known: _Round, servers: Collection[str]) -> bool:
-        zones = [self.node.zones[each] for each in set(servers)]
+        zones = [self.node.zones[each] for each in dict.fromkeys(servers)]
         return all((len(zones) if zone is None else zones.count(zone)) >= n for zone, n in known.needs.items())
 
     def _begun(self, ctx: Context, turn: Turn, request: Get | Put) -> str | None:
@@ -187,7 +187,7 @@ class Rounds:
             if config.sloppy and not known.done and not work.asked and len(node.servers) > node.n:
                 return f"gives up a write of {work.key} without asking a stand-in"
             if config.hints and node.hinted < config.max_hints:
-                for replica in set(work.replicas).difference(work.heard, work.stand_ins):
+                for replica in sorted(set(work.replicas).difference(work.heard, work.stand_ins)):
                     if work.key not in node.hints.get(replica, ()):
                         return f"keeps no hint of {work.key} for a replica that has missed the write"
         return None

@@ -268,7 +268,7 @@ def test_a_real_violation() -> None:
         family, server_config, client_config = prepare(trial)
         record = simulate(trial, family, server_config, client_config)
         result = assess(trial, record, family, {})
-        if result.verdict == "invalid":
+        if result.checks.get("election_safety") == "invalid":
             break
     assert result.violations
     text = violation_text(record, result)

@@ -74,6 +74,21 @@ def test_the_holder_serves_until_its_term_ends_and_then_the_others_do() -> None:
     assert result.unavailable_s < 1.5, "the others do not wait for the cut to heal"
 
 
+def test_trusting_the_clocks_of_grantors_gives_two_holders() -> None:
+    """The torture's audit finds this mistake at once, but its harm needs a holder whose wall clock is far behind."""
+
+    def holders(mutant: str | None, seed: int) -> str:
+        cut = Partition(at=100 * MS, shape="isolate", target="leader", length=3 * SECOND // 2)
+        trial = Trial(
+            protocol="lease", mutant=mutant, seed=seed, duration=2 * SECOND, clock_offset=10 * SECOND, faults=(cut,),
+            workload=Workload(clients=6, rate=100.0, keys=2),
+        )  # fmt: skip
+        return run_trial(trial)[0].checks["one_holder"]
+
+    harmful = next(seed for seed in range(1, 9) if holders("remote-clock-trusted", seed) == "invalid")
+    assert holders(None, harmful) == "valid"
+
+
 def calm(*faults: AnyFault, seed: int = 1, **params: float) -> Result:
     """Sound clocks, and requests enough to see an outage of some milliseconds."""
     trial = Trial(
