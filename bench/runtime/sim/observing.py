@@ -18,6 +18,9 @@ from ..engine import Engine
 from ..root import REPLY
 from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, Machine
 
+IMPOSSIBLE = (LookupError, AttributeError, TypeError, ValueError, ArithmeticError)
+"""What an audit raises when a mistake has left a state that the real protocol cannot have."""
+
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
 _new = tuple.__new__  # a named tuple's own constructor took 3% of a torture trial
@@ -102,7 +105,7 @@ class Observer:
             try:
                 problem = received(engine, node, *arrived) if received and arrived else None
                 problem = problem or step(engine, node, turn if turns else nodes)
-            except (LookupError, AttributeError, TypeError) as error:  # a mistake can leave a state that is impossible
+            except IMPOSSIBLE as error:
                 problem = f"the state of {machine.name} is inconsistent: the audit met {type(error).__name__}: {error}"
             if problem:
                 self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
