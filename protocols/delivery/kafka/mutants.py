@@ -35,7 +35,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="coordinator",
         edits=(('"ongoing" and request.epoch == self.epoch:', '"ongoing" and request.epoch >= self.granted[1]:'),),
         caught_by=_EITHER,
-        seed=13,
+        seed=49,
         params=_IMPATIENT,
     ),
     Mutant(
