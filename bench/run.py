@@ -126,6 +126,7 @@ def run_trial(
     session: RaySession | None = None,
     history: Path | None = None,
     hashing: bool = True,
+    audits: bool = True,
 ) -> tuple[Result, RunRecord]:
     """Run a trial and judge it.
 
@@ -136,6 +137,7 @@ def run_trial(
         session: (ray) keeps actors between trials; None makes one for this trial.
         history: (ray) what clients see is streamed to this path + ``.unfinished`` while the trial runs.
         hashing: (sim) compute the trace hash. Without it a trial is a little faster, and its result has none.
+        audits: (sim) make the protocol's audits. They change no figure, and can double the time that a trial takes.
 
     Raises:
         UsageError: the trial cannot be.
@@ -162,7 +164,7 @@ def run_trial(
     elif trial.runtime == "sim":
         from .runtime.sim.run import simulate
 
-        record = simulate(trial, family, server_config, client_config, hashing=hashing)
+        record = simulate(trial, family, server_config, client_config, hashing=hashing, audits=audits)
     elif session is not None:
         record = session.run(trial, progress, history=history)
         # a session's floors know TCP links only: who wants one for another link asks floor_of

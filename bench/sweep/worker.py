@@ -13,6 +13,8 @@ from typing import Any
 
 import msgspec
 
+from protocols.registry import MODULES
+
 from ..errors import UsageError
 from ..stats.assess import failed
 from ..trial import Result, Trial
@@ -40,6 +42,8 @@ def run_one(trial: Trial, entry: str = ENTRY, **keywords: Any) -> Result:
     try:
         if runs == COMPUTED:
             keywords["function"] = find(measure)
+        elif runs == ENTRY and not needs_audits(trial):
+            keywords["audits"] = False
         result, record = load_entry(runs)(trial, **keywords)
         if measure and runs != COMPUTED:
             result = measured(result, find(measure)(result, record))
@@ -49,6 +53,12 @@ def run_one(trial: Trial, entry: str = ENTRY, **keywords: Any) -> Result:
         return failed(trial, f"{type(error).__name__}: {error}", {}, time.perf_counter() - began)
     # Provenance is stored once a sitting, not two thousand times.
     return msgspec.structs.replace(result, provenance={})
+
+
+def needs_audits(trial: Trial) -> bool:
+    """Audits find mistakes in code, not in settings. A built-in protocol that is only measured is spared their cost."""
+    built_in = MODULES.get(trial.protocol, "").startswith("protocols.")
+    return trial.mutant is not None or trial.nemesis is not None or not built_in
 
 
 def measured(result: Result, figures: Mapping[str, float | None]) -> Result:

@@ -45,6 +45,8 @@ class Simulation:
         server_config: Any,
         client_config: Any,
         make_world: Callable[..., World] = World,
+        *,
+        audits: bool = True,
     ) -> None:
         self.trial = trial
         self.family = family
@@ -62,7 +64,7 @@ class Simulation:
             codec=trial.codec,
             on_reply=self._reply,
         )
-        self.world.add_audits(family.own_audits() if trial.invariants else ())
+        self.world.add_audits(family.own_audits() if trial.invariants and audits else ())
         clocks = first_clocks(trial.seed, trial.clock_offset, trial.clock_drift_ppm)
 
         def make(node: type[Node], config: Any) -> Callable[[], Node]:
@@ -331,7 +333,7 @@ def _shifted(fault: AnyFault, start: int) -> AnyFault:
 
 
 def simulate(
-    trial: Trial, family: Family, server_config: Any, client_config: Any, *, hashing: bool = True
+    trial: Trial, family: Family, server_config: Any, client_config: Any, *, hashing: bool = True, audits: bool = True
 ) -> RunRecord:
     """Run one simulated trial.
 
@@ -340,9 +342,11 @@ def simulate(
         family: the protocol, mutated or not.
         server_config, client_config: its parameters, validated.
         hashing: compute the trace hash, which only a replay or a comparison needs.
+        audits: make the protocol's audits, if the trial checks invariants.
     """
     with _rare_collections():
-        return Simulation(trial, family, server_config, client_config, partial(World, hashing=hashing)).run()
+        world = partial(World, hashing=hashing)
+        return Simulation(trial, family, server_config, client_config, world, audits=audits).run()
 
 
 @contextmanager
