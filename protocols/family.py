@@ -105,12 +105,15 @@ class Lie:
             each message that leaves instead; nothing, for silence.
         in_anothers_name: whether it sends messages that claim to come from somebody else, which only a network lets
             pass that does not authenticate its senders.
+        in_preset: whether the failure model ``byzantine`` tells it. That model divides its time among the lies, so one
+            that is added later sets this to False, and existing trials keep their schedule.
     """
 
     name: str
     about: str
     says: Callable[[Liar, str, Any], list[tuple[str, str, Any]]]
     in_anothers_name: bool = False
+    in_preset: bool = True
 
 
 class Glance(msgspec.Struct, frozen=True, array_like=True):

@@ -104,7 +104,7 @@ def schedule(name: str, duration: int, servers: Sequence[str], family: Family, r
 
 
 def _byzantine(family: Family, duration: int, liar: str, runtime: str) -> list[AnyFault]:
-    lies = [lie for lie in family.lies if runtime == "sim" or not lie.in_anothers_name]
+    lies = [lie for lie in family.lies if lie.in_preset and (runtime == "sim" or not lie.in_anothers_name)]
     if not lies:
         raise UsageError(f"failure model 'byzantine': {family.name} has no Byzantine behaviours")
     slot = duration * 8 // 10 // len(lies) // GRAIN * GRAIN

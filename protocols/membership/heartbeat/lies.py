@@ -104,5 +104,6 @@ LIES: tuple[Lie, ...] = (
         "with push pings are ignored, and with pull so are answers to a round that has not begun.",
         solicits,
         in_anothers_name=True,
+        in_preset=False,
     ),
 )

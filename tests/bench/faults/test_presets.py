@@ -32,7 +32,7 @@ def test_live_nobody_speaks_in_anothers_name():
     family = load_family("heartbeat")
     told = {runtime: schedule("byzantine", SECOND, SERVERS, family, runtime) for runtime in ("sim", "ray")}
     assert {fault.behaviour for fault in told["ray"]} == {"counter-ahead", "two-faced"}
-    assert {fault.behaviour for fault in told["sim"]} == {lie.name for lie in family.lies}
+    assert {fault.behaviour for fault in told["sim"]} == {"counter-ahead", "two-faced", "ghosts", "slander"}
 
 
 @pytest.mark.parametrize(
