@@ -99,6 +99,8 @@ class Sweep:
         named: axes whose values are names, of which the grid has all there are: another is refused before any work.
         files: axes that take a file of measured pauses, stalls, syncs or job lengths, and how.
         axes: axis -> what it means, in full sentences, for ``--help``.
+        waits: which cells' trials of a real system mostly wait for its timeouts, called like ``where``. Several of
+            them run at once on one machine, so their response times mean little. The other cells follow, one at a time.
     """
 
     name: str
@@ -126,6 +128,7 @@ class Sweep:
     named: Sequence[str] = ()
     files: Mapping[str, FromFile] = field(default_factory=dict)
     axes: Mapping[str, str] = field(default_factory=dict)
+    waits: Callable[..., bool] | None = None
 
     @property
     def runs(self) -> str:
@@ -182,6 +185,8 @@ class Sweep:
                     name = self.saturation.axis
                     raise UsageError(f"the axis {name} holds {value!r}: a load to search over is a rate above 0")
         check_cells(cells, self.runs)
+        if self.waits is not None:
+            cells = [replace(cell, waits=self.waits(**cell.point)) for cell in cells]
         if self.live_where is None:
             return cells
         return [replace(cell, lives=self.live_where(**cell.point)) for cell in cells]

@@ -13,6 +13,7 @@ from ..errors import UsageError
 from ..literal import escaped_output
 from ..report.results.result import Options
 from .explain import axes_help
+from .lanes import WAITING
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -47,6 +48,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     found: list[Options] = []
     narrow = "none, --seeds holds" if sweep.precision is None else f"{sweep.precision.width:g}"
     limit = "none" if sweep.budget_s is None else f"{sweep.budget_s:g}"
+    waiting, lanes = (", and live ones that mostly wait", f", and {WAITING}") if sweep.waits else ("", "")
 
     @click.command(
         help=_help(sweep),
@@ -68,7 +70,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         help=f"Seconds in total; without --seeds, more of them until it is spent. [default: {limit}]",
     )
     @click.option("--runtime", type=click.Choice(["sim", "ray"]), help="Only that world. [default: both]")
-    @click.option("--jobs", type=int, help="Simulated trials at once. [default: every core]")
+    @click.option("--jobs", type=int, help=f"Simulated trials at once{waiting}. [default: every core{lanes}]")
     @click.option("--service", help=f"Service times of simulations: default or calibrated. [default: {sweep.service}]")
     @click.option("--address", help="HOST:PORT of a running Ray cluster, or auto. [default: this machine alone]")
     @click.option(

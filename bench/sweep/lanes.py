@@ -2,7 +2,8 @@
 
 Trials share nothing but the network: a lane has a machine for each of a trial's processes, so that a trial runs as it
 would alone on a cluster with room to spare. On a smaller cluster, whose machines each trial shares out among its
-processes, and on the embedded Ray of one machine, one trial runs after the other.
+processes, and on the embedded Ray of one machine, one trial runs after the other. Only trials of real
+systems that mostly wait for timeouts share a machine.
 """
 
 from __future__ import annotations
@@ -18,13 +19,15 @@ import msgspec
 
 from ..errors import HarnessError
 from ..trial import Trial
-from .live import live_session
+from .live import live_session, no_session
 from .pools import RETRIES, Done, Tag, _no_main, connect
 from .worker import ENTRY, start_worker
 
 SHARED_FROM = 10
 """Servers above which ten share a process; see :class:`bench.trial.Trial`."""
 ZONE = "zone:"
+WAITING = 3
+"""Trials that mostly wait, at once on one machine, where ``--jobs`` gives no other number."""
 START_S = 120.0
 """Seconds that a lane may take to start its session."""
 
@@ -74,10 +77,10 @@ def survey(address: str | None, trials: Sequence[Trial]) -> list[list[str]]:
     return divide([name for _, name in machines], max(map(processes, trials)))
 
 
-def _lane(pipe: Connection, address: str, besides: Sequence[str], entry: str) -> None:
+def _lane(pipe: Connection, address: str | None, besides: Sequence[str], entry: str) -> None:
     """A process that runs live trials on its machines until the other end is closed."""
     start_worker()
-    with live_session(address, besides, entry) as run_live:
+    with no_session(entry) if address is None else live_session(address, besides, entry) as run_live:
         pipe.send_bytes(b"")
         while True:
             try:
@@ -91,8 +94,11 @@ def _lane(pipe: Connection, address: str, besides: Sequence[str], entry: str) ->
 class Lanes:
     """Runs live trials, one a lane at a time; a :class:`bench.sweep.pools.Pool`."""
 
-    def __init__(self, address: str, groups: Sequence[Sequence[str]], entry: str = ENTRY) -> None:
-        """Start a process a group; each begins its session while the first trials wait."""
+    def __init__(self, address: str | None, groups: Sequence[Sequence[str]], entry: str = ENTRY) -> None:
+        """Start a process a group; each begins its session while the first trials wait.
+
+        Without an address the groups are empty, and the lanes run real systems on this machine.
+        """
         self.name = f"{len(groups)} live trials at once"
         self.workers = len(groups)
         self._address = address

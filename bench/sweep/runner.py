@@ -78,7 +78,7 @@ class Runner:
         self.progress: Progress
         self.done: set[str] = set()
         self.known: dict[str, Result] = {}
-        self.workers = 1
+        self.workers = self.live_workers = 1
         self._pool: Pool | None = None
 
     # --- the whole ---------------------------------------------------------------------------------------------------
@@ -102,7 +102,12 @@ class Runner:
             self._first_look()
             if self.live:
                 lives = [replace(cell, enough=None) for cell in self.cells if cell.lives]  # enough is of simulated ones
-                self._live(Fixed(lives, self.live, alternate=True))
+                waiting = [cell for cell in lives if cell.waits]
+                if waiting and not live.needs_ray(self.options.address, [cell.template for cell in waiting]):
+                    self._together(Fixed(waiting, self.live, alternate=True))
+                    lives = [cell for cell in lives if not cell.waits]
+                if lives:
+                    self._live(Fixed(lives, self.live, alternate=True))
             if self.seeds:
                 plan = self._simulated()
                 self._simulate(plan)
@@ -226,7 +231,7 @@ class Runner:
             if left and not took and runtime == "sim":
                 return None
             each = sum(took) / len(took) if took else estimate_live_s(self.cells[0].template)
-            seconds += left * each / (self.workers if runtime == "sim" else 1)
+            seconds += left * each / (self.workers if runtime == "sim" else self.live_workers)
         return seconds
 
     def _late(self, each_s: float, share: float = 1.0, runtime: str = "sim") -> bool:
@@ -258,6 +263,20 @@ class Runner:
     def _live_entry(self) -> str:
         """What runs a live trial, with what measures it: nothing stands in for a live world."""
         return ENTRY + self.entry[len(self.entry.partition(THEN)[0]) :]
+
+    def _together(self, plan: Plan) -> None:
+        """Trials of real systems that mostly wait, several at once on this machine."""
+        if (following := self._following(plan, "ray")) is None:
+            return
+        pool = lanes.Lanes(None, [()] * (self.options.jobs or lanes.WAITING), self._live_entry)
+        try:
+            stop_on_sigterm()
+            self.progress.phase(pool.name)
+            self.live_workers = pool.workers
+            self._drain(pool, plan, following, "ray")
+        finally:
+            self.live_workers = 1
+            pool.close()
 
     def _live(self, plan: Plan) -> None:
         following = self._following(plan, "ray")

@@ -43,6 +43,7 @@ class Cell:
         enough: number of simulated trials beyond which more add nothing new; None: there is no such number.
         seeded: the trial of a seed, where it is more than the template with that seed.
         lives: whether it has live trials if any are asked for.
+        waits: whether its live trials mostly wait, so that several can share a machine.
     """
 
     index: int
@@ -51,6 +52,7 @@ class Cell:
     enough: int | None = None
     seeded: Callable[[int], Trial] | None = None
     lives: bool = True
+    waits: bool = False
 
     def of(self, seeds: int) -> int:
         """How many simulated trials this cell gets if so many are asked for."""
