@@ -13,7 +13,8 @@ from ..options import NUMBER, option, verb
 HELP = """Answer a question about your own system: which setting to choose, and what the present one costs.
 
 Without arguments it lists the questions, and with words it searches them. Every input has a typical default. An
-answer takes at most a minute, and names the assumptions that it rests on.
+answer takes at most a minute, and names the assumptions that it rests on. --live adds one to four minutes at default
+timers, and more for longer ones; it prints its estimate first.
 
 \b
 Examples:
@@ -35,7 +36,7 @@ UNITS = ("us", "ms", "s", "sec", "seconds", "min", "minutes", "h", "hours", "d",
 @option(
     "Options", "--budget", type=NUMBER, metavar="SECONDS", help="More time gives narrower intervals.  [default: 60]"
 )
-@option("Options", "--live", is_flag=True, help="Also try the answer on the real server, if it is installed.")
+@option("Options", "--live", is_flag=True, help="Also try the answer on the real server; takes minutes.")
 @option("Options", "--json", "as_json", is_flag=True, help="Print the answer as JSON.")
 @option("Options", "--jobs", type=int, help="Trials at once.  [default: every core]")
 @option(

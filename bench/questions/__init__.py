@@ -3,6 +3,7 @@
 from ..durations.distribution import Distribution, distribution
 from ..report.results.answer import (
     Answer,
+    Check,
     Choice,
     Comparison,
     Configuration,
@@ -23,6 +24,7 @@ from .trials import Trials
 
 __all__ = [
     "Answer",
+    "Check",
     "Choice",
     "Comparison",
     "Configuration",

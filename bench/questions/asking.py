@@ -94,6 +94,7 @@ def answer(
         assumes=tuple(decision.assumes),
         not_covered=tuple(decision.not_covered),
         live=decision.confirmed or f"Not tried on {decision.system}: {trials.untried.rstrip('.')}.",
+        checks=tuple(decision.checks),
         verdict=trials.verdict,
         trials=trials.summary(),
         plot=drawn.title,

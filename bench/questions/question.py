@@ -7,7 +7,7 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Generic, TypeVar
 
-from ..report.results.answer import Comparison, Configuration
+from ..report.results.answer import Check, Comparison, Configuration
 from ..report.results.result import Panel
 
 if TYPE_CHECKING:
@@ -31,6 +31,7 @@ class Decision:
         assumes: what the answer rests on beside the inputs, a sentence each.
         not_covered: what it does not protect against, a sentence each.
         confirmed: what :meth:`Trials.on_server` showed, as a sentence; empty if no real server ran.
+        checks: the predictions that were compared with that server; see :mod:`bench.questions.confirming`.
         rests_on: the inputs that decide the advice, the most important first, each with its default in words:
             ``pauses of up to 1 s``. The recommendation names those that the user left out.
     """
@@ -43,6 +44,7 @@ class Decision:
     assumes: Sequence[str] = ()
     not_covered: Sequence[str] = ()
     confirmed: str = ""
+    checks: Sequence[Check] = ()
     rests_on: Mapping[str, str] = field(default_factory=dict)
 
     def __post_init__(self) -> None:

@@ -5,9 +5,11 @@ from __future__ import annotations
 import math
 import os
 import sys
+import threading
 import time
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import closing
 from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -15,12 +17,14 @@ from typing import TYPE_CHECKING
 import xxhash
 
 from ..errors import HarnessError
+from ..report.results.answer import shown
 from ..report.results.grid import Cell, Point, expand, resolve
 from ..report.results.result import Options, SweepResult
 from ..report.results.store import Description
 from ..run import real_system
 from ..sweep import Sweep
 from ..sweep.computed import trial_of
+from ..sweep.lanes import WAITING
 from ..sweep.plan import Plan
 from ..sweep.preparing import check_cells
 from ..sweep.runner import Runner
@@ -33,7 +37,9 @@ if TYPE_CHECKING:
 BUDGET_S = 60.0
 RESERVE_S = 10.0
 """Of the budget, kept for the last trials to end and for the report; of a small budget, a quarter."""
-EVERY_S = 5.0
+EVERY_S, LIVE_EVERY_S = 5.0, 15.0
+SERVERS_S = 25.0
+"""An allowance for real servers to start, recover after the load, and stop."""
 VIOLATIONS = "violations"
 """The metric in which a ``compute`` function returns how many of the trials that it ran itself were invalid."""
 
@@ -63,7 +69,9 @@ class Trials:
         self.untried = "this answer has no trial for a real server"
         self._folder, self._version, self._quiet = folder, version, quiet
         self._jobs = jobs or len(os.sched_getaffinity(0))
-        self._began = time.monotonic() if began is None else began
+        self._lanes = jobs or WAITING
+        self._started = time.monotonic() if began is None else began
+        self._began = self._started  # of the budget, which live trials move on
         self._seconds = budget_s - min(RESERVE_S, budget_s / 4)
         self._ended: Counter[str] = Counter()
         self._violated: list[Path] = []
@@ -107,8 +115,11 @@ class Trials:
         trial: Callable[..., Trial],
         measure: Callable[..., Mapping[str, float | None]] | None = None,
         times: int = 1,
+        together: bool = False,
     ) -> list[pd.DataFrame] | None:
         """As :meth:`run`, on the real server of that name in ``bench systems``, outside of the budget.
+
+        ``together`` is for trials that mostly wait for timeouts, of which several can run at once.
 
         Returns:
             None unless the user asked for it and the server is installed. The answer then says why it was not tried.
@@ -120,12 +131,16 @@ class Trials:
             return None
         began = time.monotonic()
         sweep = Sweep(name="", question="", grid={}, trial=trial, measure=measure)
-        found = self._batch(sweep, cells, Options(seeds=0, live=times), times)
-        self._began += time.monotonic() - began
+        try:
+            found = self._batch(sweep, cells, Options(seeds=0, live=times), times, together)
+        finally:
+            self._began += time.monotonic() - began
         self.untried = "its trials were void"
         return found
 
-    def _batch(self, sweep: Sweep, cells: Sequence[Point], options: Options, least: int) -> list[pd.DataFrame]:
+    def _batch(
+        self, sweep: Sweep, cells: Sequence[Point], options: Options, least: int, together: bool = False
+    ) -> list[pd.DataFrame]:
         first = {name: values[0] for name, values in resolve(sweep.grid).items()}
         keys = [repr(sorted((first | each).items())) for each in cells]
         points = dict(zip(keys, (first | each for each in cells), strict=True))
@@ -137,19 +152,23 @@ class Trials:
         if not made:
             return []
         same: dict[str, Cell] = {}  # two settings may come to the same trial, which a sweep refuses
-        place = {key: same.setdefault(cell.template.key(""), replace(cell, index=len(same))).index
+        place = {key: same.setdefault(cell.template.key(""), replace(cell, index=len(same), waits=together)).index
                  for key, cell in zip(points, made, strict=True)}  # fmt: skip
         check_cells(list(same.values()), sweep.runs)
         name = "trials-" + xxhash.xxh3_64_hexdigest(f"{self._version} {sweep.runs} {options.live} {keys}".encode())[:8]
         description = Description(
             name=name, question="Trials of an answer", seeds=options.seeds or 0, live=options.live or 0
         )
-        options = replace(options, jobs=self._jobs, out=self._folder / name, resolved=True)
         total = len(same) * (description.seeds + description.live)
-        progress = _Progress(total, self._began, self._quiet)
+        jobs = min(total, self._lanes) if together else self._jobs
+        options = replace(options, jobs=jobs, out=self._folder / name, resolved=True)
+        progress = _Progress(total, self._started, self._quiet)
+        if description.live:
+            progress.expect([cell.template for cell in same.values()] * description.live, jobs if together else 1)
         runner = _Batch(description, list(same.values()), options, entry=sweep.runs, progress=lambda _: progress)
         runner.least = least * len(same)
-        result = runner.run()
+        with closing(progress):
+            result = runner.run()
         if result.interrupted:
             raise KeyboardInterrupt
         rows = tuple(row for row in result.rows if description.live or row.result.seed <= description.seeds)
@@ -220,10 +239,26 @@ class _Progress:
         self.total, self.began, self.quiet = total, began, quiet
         self.done = 0
         self.last = time.monotonic() - EVERY_S
+        self._closed = threading.Event()
+
+    def expect(self, trials: Sequence[Trial], at_once: int) -> None:
+        """Say how long these live trials take, and go on reporting while they wait for the server's timers."""
+        lanes = [0.0] * at_once
+        for each in trials:
+            lanes[lanes.index(min(lanes))] += each.duration / 1e9 + SERVERS_S
+        ends = time.monotonic() + max(lanes)
+        self.note(f"{plural(self.total, 'trial')} on real {trials[0].protocol}, about {_tens(max(lanes))}")
+
+        def report() -> None:
+            while not self._closed.wait(LIVE_EVERY_S):
+                left_s = ends - time.monotonic()
+                left = f"about {_tens(left_s)} left" if left_s > 0 else "the servers take longer than estimated"
+                self.note(f"{self.done} of {plural(self.total, 'live trial')} done, {left}")
+
+        threading.Thread(target=report, daemon=True).start()
 
     def phase(self, text: str) -> None:
-        if text.startswith("live"):
-            self.note(text)
+        return
 
     def note(self, text: str) -> None:
         if not self.quiet and not text.startswith("The budget"):
@@ -236,4 +271,8 @@ class _Progress:
             self.note(f"{self.done:,} of {plural(self.total, 'trial')} simulated")
 
     def close(self) -> None:
-        return
+        self._closed.set()
+
+
+def _tens(seconds: float) -> str:
+    return shown(10 * math.ceil(seconds / 10), "s")

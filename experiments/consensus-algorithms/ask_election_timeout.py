@@ -250,6 +250,7 @@ def decide(given: Situation, trials: Trials) -> Decision:
     unseen = "Longer stalls than those given, and long outages of the network."
     if search.short:
         unseen = "Your file covers less than a month or an unknown time, so longer stalls may occur than it shows."
+    live = confirm(search.cluster, {each: tried[each] for each in (current, best or current)}, trials, system.name)
     return Decision(
         recommendation=search.advice(tried),
         table=table(search, best, tried),
@@ -260,7 +261,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
         not_covered=[unseen, *system.not_covered],
         # Each kind of leases has a key of its own. The input is only there for CockroachDB.
         rests_on={"leases": "leader leases"} | rests_on(given, search, best, rates),
-        confirmed=confirm(search.cluster, list(dict.fromkeys((current, best or current))), trials, system.name),
+        confirmed=live.text,
+        checks=live.checks,
     )
 
 

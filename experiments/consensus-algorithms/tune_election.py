@@ -18,7 +18,7 @@ from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.record import RunRecord, writes_again
 from bench.tune import Accepts, Choice, Constraint, Default, Objective, Rate, Real, Study, main
 from bench.tune.known import ELECTIONS, Known
-from bench.tune.timeouts import etcd_flags
+from bench.tune.timeouts import etcd_flags, etcd_params
 from bench.units import nanoseconds, parse_duration, seconds
 from bench.workload.spec import Workload
 
@@ -134,8 +134,9 @@ def trial(
 
 
 def etcd_trial(
-    network: str, nodes: int, rtt_s: float, jitter: float, stall_s: float, timeout_s: float, beats: float, **_: Any
-) -> Trial:
+    network: str, nodes: int, rtt_s: float, jitter: float, stall_s: float, timeout_s: float, beats: float,
+    pre_vote: bool = True, **_: Any,
+) -> Trial:  # fmt: skip
     """The same course with real etcd: stalls of whoever leads, then a crash. Connections lose nothing."""
     after_s = max(4.0, 3.0 * timeout_s + 2.0)
     apart_s = stall_s + timeout_s + 1.0  # an election is over by then
@@ -144,7 +145,7 @@ def etcd_trial(
     return Trial(
         protocol="etcd",
         nodes=nodes,
-        params={"election_timeout_s": timeout_ms / 1e3, "heartbeat_s": heartbeat_ms / 1e3},
+        params=etcd_params(timeout_ms, heartbeat_ms) | ({} if pre_vote else {"pre_vote": False}),
         duration=nanoseconds(crash_s + after_s),
         network=between(network, rtt_s, jitter, 0.0)[0],
         workload=Workload(clients=4, rate=RATE, arrival="constant"),

@@ -16,7 +16,8 @@ import msgspec
 
 from bench.errors import UsageError
 from bench.questions import Configuration, Decision, Distribution, Links, Question, Trials, inputs, shown
-from bench.questions.subjects import flapping, membership
+from bench.questions.confirming import Confirmation
+from bench.questions.subjects import flapping, live_gossip, membership
 from bench.questions.subjects.flapping import Outcome, Pausing, Setting
 from bench.theory.silences import Probes
 from protocols.membership.swim.config import SwimConfig
@@ -177,13 +178,9 @@ def on_serf(given: Situation, outcome: Outcome, trials: Trials) -> str:
     for each in tried.values():
         profile = each.setting.label if given.system == "serf" else "lan"
         small = Probes.of(SwimConfig(**PROFILES[profile]), membership.SERF_AGENTS, 0.0)
-        stall_s, limit_s = outcome.given.deciding_s, each.setting.model.rides_out_s
-        stall_s = stall_s / limit_s * small.rides_out_s if stall_s < limit_s else each.setting.pause_in(small, stall_s)
-        stall_s = round(max(0.5, stall_s), 1)
+        stall_s = live_gossip.scaled_s(each.setting, small, outcome.given.deciding_s)
         cells.append({"profile": profile, "paused": 2, "pause_s": stall_s, "detection_s": small.detection_s})
     frames = trials.on_server("serf", cells, trial=membership.serf, measure=membership.flaps)
-    if given.system != "serf" and trials.untried == "add --live":
-        trials.untried = "--live runs serf instead, which has the same gossip"
     if frames is None or any(frame.empty for frame in frames):
         return ""
     seen = [
@@ -193,16 +190,29 @@ def on_serf(given: Situation, outcome: Outcome, trials: Trials) -> str:
     ]
     refuted = outcome.chosen is not None and bool(frames[-1]["flapped"].sum())
     return (
-        f"Not tried on {NAMES[given.system]}. " * (given.system != "serf")
-        + f"On {membership.SERF_AGENTS} real agents of serf, with your stalls scaled to their suspicion timeout, "
-        + f"{', and '.join(seen)}.{' This contradicts the recommendation.' * refuted}"
+        f"On {membership.SERF_AGENTS} real agents of serf, with your stalls scaled to their suspicion timeout, "
+        f"{', and '.join(seen)}.{' This contradicts the recommendation.' * refuted}"
     )
+
+
+def confirm(given: Situation, outcome: Outcome, trials: Trials) -> Confirmation:
+    """Try Consul, which has memberlist's keys. Where it does not run, serf stands in with the same gossip."""
+    if given.system == "serf":
+        return Confirmation(on_serf(given, outcome, trials))
+    live = live_gossip.confirm(outcome, given.members, given.network, trials)
+    if live.text or not trials.live:
+        return live
+    why = trials.untried
+    instead = on_serf(given, outcome, trials)
+    trials.untried = why
+    return Confirmation(instead and f"Not tried on Consul: {why}. {instead}")
 
 
 def decide(given: Situation, trials: Trials) -> Decision:
     """Choose among the settings, and say what the choice rests on."""
     pausing = given.pausing
     outcome = flapping.choose(pausing, *settings(given), trials, membership.swim, seeds=20)
+    live = confirm(given, outcome, trials)
     where = {"consul": "JSON configuration of every agent", "serf": "flags of every agent", "memberlist": "Go"}
     heading = "profile" if given.system == "serf" else "interval, timeout, mult"
     scaled = f" on {SIMULATED} members, scaled to {given.members:,} by its formula" * (given.members > SIMULATED)
@@ -227,7 +237,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
             *pausing.limit(),
         ],
         rests_on=outcome.rests_on("stalls of up to 5 s"),
-        confirmed=on_serf(given, outcome, trials),
+        confirmed=live.text,
+        checks=live.checks,
     )
 
 

@@ -29,7 +29,7 @@ from bench.questions import (
 from bench.questions.forms import or_auto, or_milliseconds, or_seconds
 from bench.questions.plots import Curve, over_setting
 from bench.questions.subjects import failover_timers as timers
-from bench.questions.subjects import leases, primaries
+from bench.questions.subjects import leases, live_failover, primaries
 from bench.questions.subjects.failover_timers import Timers
 from bench.questions.subjects.leases import DAY, MARGIN, ROUND, YEAR, longest
 from bench.questions.subjects.primaries import NAMES, for_patroni
@@ -323,9 +323,18 @@ def decide(given: Situation, trials: Trials) -> Decision:
             label = f"{each.timeout_s:g} / {each.beat_s:g} / {each.lasts_s - each.beat_s:g} s"
         return Choice(label, (rate, seen[each][0], worst, seen[each][1]), each == now, each == best)
 
+    def claim(each: Timers) -> live_failover.Claim:
+        tolerates_s = given.tolerates(each)
+        pause_s = min(longest(given.pauses), tolerates_s if each == best else given.outage_s(each) + 5)
+        return live_failover.Claim(
+            each, row(each).label, tolerates_s, pause_s, given.outage_s(each), seen[each][1].value
+        )
+
+    claims = [claim(each) for each in dict.fromkeys((now, best or quickest(given) or now))]
+    live = live_failover.confirm(name, claims, given.replicas, given.network, trials)
     pause = shown(float(f"{longest(given.pauses):.2g}"), "s")
     assumes = [
-        f"The trials run a model with the keys of {name}, not the real server.",
+        f"The table comes from a model with the keys of {name}, not from the real server.",
         f"{leases.pauses_text(given.pauses, given.per_day)}. The outage is that of a primary that falls silent, and "
         f"includes {RECONNECT_S:g} s for clients to find its successor.",
         ASSUMES[name],
@@ -361,6 +370,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
             NOT_COVERED[name],
         ],
         rests_on=rests_on,
+        confirmed=live.text,
+        checks=live.checks,
     )
 
 

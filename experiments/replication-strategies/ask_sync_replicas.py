@@ -29,7 +29,7 @@ from bench.questions import (
 )
 from bench.questions.forms import or_milliseconds, or_seconds
 from bench.questions.plots import by_setting
-from bench.questions.subjects import commits, primaries
+from bench.questions.subjects import commits, live_commits, primaries
 from bench.questions.subjects.commits import Commit
 from bench.questions.subjects.leases import DAY, with_words
 from bench.questions.subjects.primaries import NAMES, for_patroni
@@ -310,7 +310,7 @@ def assumptions(given: Situation) -> list[str]:
     """What the answer rests on beside the inputs."""
     name, rate = NAMES[given.system], min(max(given.rate, RATES[0]), RATES[1])
     return [
-        f"The trials run a model with the keys of {name}, not the real server. 'Can lose' is the model's promise "
+        f"The table comes from a model with the keys of {name}, not from the real server. 'Can lose' is its promise "
         "or a bound, not a count of trials.",
         ASSUMES[name],
         f"The p99 is that of the commit alone, at {shown(rate)} writes per second from clients next to the primary. "
@@ -319,7 +319,7 @@ def assumptions(given: Situation) -> list[str]:
     ]
 
 
-def nearest(given: Situation, safe: list[Commit], listed: list[Commit]) -> list[Configuration]:
+def nearest(given: Situation, safe: list[Commit], listed: list[Commit]) -> tuple[Commit, list[Configuration]]:
     """What to set if no setting meets every bound. The loss comes first, and each place names the bound it misses."""
     if serving := [each for each in safe if given.serves(each)]:
         found, misses = serving[0], "slower than your p99"
@@ -328,8 +328,8 @@ def nearest(given: Situation, safe: list[Commit], listed: list[Commit]) -> list[
     elif given.system == "redis":
         found, misses = next(each for each in reversed(listed) if each.gap), "no guarantee"
     else:
-        return []
-    return [Configuration(f"{each.where} ({misses})", each.lines) for each in found.configuration]
+        return listed[0], []
+    return found, [Configuration(f"{each.where} ({misses})", each.lines) for each in found.configuration]
 
 
 def decide(given: Situation, trials: Trials) -> Decision:
@@ -338,7 +338,9 @@ def decide(given: Situation, trials: Trials) -> Decision:
     now, seen = listed[0], simulate(given, listed, trials)
     safe = [each for each in listed if each.within(given.loss, given.replicas) and seen[each].lost_s <= given.loss]
     best = next((each for each in safe if given.serves(each) and fast(given, seen[each])), None)
-    configuration = list(best.configuration) if best else nearest(given, safe, listed)
+    advised, configuration = (best, list(best.configuration)) if best else nearest(given, safe, listed)
+    stalls_s = {each: seen[each].stall.value for each in (now, advised)}
+    live = live_commits.confirm(name, stalls_s, given.replicas, given.down, given.network, trials)
 
     def row(each: Commit) -> Choice:
         lost = number(float(f"{seen[each].lost_s:.2g}"), "s", "simulated")
@@ -377,6 +379,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
             * (best is not None and best.needs == given.replicas),
         ],
         rests_on=rests_on,
+        confirmed=live.text,
+        checks=live.checks,
     )
 
 

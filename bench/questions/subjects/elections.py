@@ -8,9 +8,11 @@ from typing import Any
 from msgspec.structs import replace
 
 from bench.faults.spec import Crash, Fault, Pause
+from bench.network import Network
 from bench.questions.forms import links_or_pairs
+from bench.questions.inputs import Links
 from bench.trial import Result, ServiceTimes, Trial
-from bench.trial.record import RunRecord
+from bench.trial.record import RunRecord, writes_again
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
 
@@ -24,6 +26,8 @@ GOLDEN = 0.618
 """Multiples of it spread the faults evenly over the heartbeat interval."""
 LIVE_S = 30.0
 """The most that the stalls of one live trial take."""
+NEAR_S = 0.005
+"""Consul runs without shorter round trips than these, since delays between its servers need network namespaces."""
 
 
 def trial(
@@ -101,26 +105,48 @@ def live_stalls(timeout_s: float, stall_s: float) -> int:
     return min(5, int(LIVE_S / (stall_s + min(timeout_s, 3.0) + 2.0))) if timeout_s <= LIVE_S else 0
 
 
+def live_network(system: str, network: Links) -> Network:
+    """The network between the real servers."""
+    return Network() if system == "consul" and network.longest_s <= NEAR_S else network.network
+
+
+def network_differs(system: str, network: Links) -> list[str]:
+    """What :func:`live_network` does not reproduce, as a sentence."""
+    if live_network(system, network) is not network.network:
+        return ["The servers talk over loopback, without added delay."]
+    return ["Regions are only delays between processes."] * (network.network.regions is not None)
+
+
 def live_trial(
-    system: str, members: int, network: str, params: tuple[tuple[str, Any], ...], stall_s: float, timeout_s: float
-) -> Trial:
-    """The leader of the real system is stopped several times. ``timeout_s`` is the longest of those compared."""
+    system: str, members: int, network: str, params: tuple[tuple[str, Any], ...], stall_s: float, timeout_s: float,
+    settle_s: float = 0.0, down_s: float = 0.0,
+) -> Trial:  # fmt: skip
+    """The leader of the real system is stopped several times. ``timeout_s`` is the longest of those compared.
+
+    ``settle_s`` later it is killed for ``down_s``, unless that is 0.
+    """
     apart_s = stall_s + min(timeout_s, 3.0) + 2.0
     starts = [1.0 + number * apart_s for number in range(live_stalls(timeout_s, stall_s))]
-    end_s = starts[-1] + apart_s
+    end_s = starts[-1] + apart_s + settle_s
     stalls = (Pause(at=nanoseconds(at), target="leader", length=nanoseconds(stall_s)) for at in starts)
+    # The adapter counts terms up to the first crash. That of a follower starts no election.
+    crash = Crash(at=nanoseconds(end_s), target="leader" if down_s else "follower", down=nanoseconds(down_s or 0.5))
     return Trial(
         protocol=system,
         nodes=members,
         params=dict(params),
-        duration=nanoseconds(end_s + 1.0),
-        network=links_or_pairs(network).network,
-        workload=Workload(clients=2, rate=5.0, arrival="constant"),
-        # The adapter counts terms up to the first crash. That of a follower starts no election.
-        faults=(*stalls, Crash(at=nanoseconds(end_s), target="follower", down=nanoseconds(0.5))),
+        duration=nanoseconds(end_s + down_s + 1.0),
+        network=live_network(system, links_or_pairs(network)),
+        workload=Workload(clients=4, rate=10.0, arrival="constant", mix=(("write", 1.0),), keys=1000),
+        faults=(*stalls, crash),
     )
 
 
 def live_measure(result: Result, record: RunRecord) -> Mapping[str, float | None]:
-    """The elections that the stalls caused."""
-    return {"elections": result.figures.get("system.terms_before_crash", max(0, len(record.leaders) - 1))}
+    """The elections that the stalls caused, and the seconds from the crash to the next write, or to the end."""
+    crashes = [each.start for each in record.faults if each.kind == "crash" and each.targets]
+    outage_s = writes_again(record.history, crashes)
+    return {
+        "elections": result.figures.get("system.terms_before_crash", max(0, len(record.leaders) - 1)),
+        "outage_s": (record.run_end - crashes[0]) / 1e9 if crashes and outage_s is None else outage_s,
+    }

@@ -2,17 +2,20 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 import numpy as np
 
 from ...network.latency import Lognormal
-from ...report.results.answer import Metric, Source, counted, number, shown, words
-from ...theory.elections import Timers, detection, failover
+from ...report.results.answer import Check, Metric, Source, counted, number, shown, words
+from ...theory.elections import Timers, deposed, detection, failover
 from ...theory.sampling import Samples
 from ...tune.timeouts import Setting
+from ...units import plural
+from ..confirming import NOTHING, Confirmation, Seen, about, observed, summed_up, within
 from ..inputs import Links
 from ..trials import Trials
 from . import elections
@@ -22,6 +25,8 @@ if TYPE_CHECKING:
 
 SHARE = 0.9
 """Of all failovers, that end within the time which is reported."""
+CLIENT_S = 1.0
+"""The timeout of a real client, for which its request may wait at the dead leader."""
 
 
 def median_s(network: Links) -> float:
@@ -90,8 +95,8 @@ def simulate(cluster: Cluster, settings: Sequence[Setting], trials: Trials) -> d
             times = noticed + np.resize(_pooled(frame, "election_s"), len(noticed))
             found[each] = Tried(None, number(float(np.quantile(times, SHARE)), "s", "extrapolated"))
         else:
-            deposed = counted(frame["deposed"].sum(), frame["stalls"].sum())
-            found[each] = Tried(deposed, _percentile(_pooled(frame, "failover_s"), "simulated"))
+            timed_out = counted(frame["deposed"].sum(), frame["stalls"].sum())
+            found[each] = Tried(timed_out, _percentile(_pooled(frame, "failover_s"), "simulated"))
     return found
 
 
@@ -108,26 +113,65 @@ def _percentile(times: Samples, source: Source) -> Metric:
     return Metric(text=shown(found.estimate, "s"), value=found.estimate, unit="s", source=source, low=low, high=high)
 
 
-def confirm(cluster: Cluster, settings: Sequence[Setting], trials: Trials, system: str) -> str:
-    """What the real server did with these settings, as a sentence; empty if it was not tried."""
-    timeout_s = max(each.timeout_s for each in settings)
-    stall_s = max(0.01, cluster.stall_s)
-    stalls = elections.live_stalls(timeout_s, stall_s)
-    if settings[0].params and not (stalls and all(cluster.elects(each.timers) for each in settings)):
+def longest_s(cluster: Cluster, setting: Setting, p90_s: float) -> float:
+    """What a single real failover may take: one in ten exceeds the p90, as a split vote costs a further timeout."""
+    return p90_s + max(setting.timers.high_s, 2 * setting.timers.polled_s) + CLIENT_S + cluster.network.longest_s
+
+
+def checks(cluster: Cluster, setting: Setting, stalls: int, p90_s: float | None, seen: Seen) -> list[Check]:
+    """The elections that the stalls caused, and the failover after the kill if ``p90_s`` predicts one."""
+    timers, stall_s, delay_s = setting.timers, cluster.stall_s, cluster.network.longest_s
+    tolerated = stall_s <= timers.tolerated_s(delay_s)
+    # The formula is an upper estimate. Only a stall that outlasts every timer and the election must cause one.
+    certain = stall_s > max(timers.high_s, 3 * timers.polled_s) + 3 * delay_s + CLIENT_S
+    chance = float(deposed(timers, cluster.members - 1, [stall_s], delay_s)[0])
+    predicted = "none" if tolerated else "some" if certain else f"up to {shown(chance, 'share')} of the stalls"
+    what = f"elections in {plural(stalls, 'stall')} of {shown(stall_s, 's')}"
+    found = [Check(setting.label, what, predicted, NOTHING, None)]
+    if "elections" in seen:
+        count = round(seen["elections"])
+        agrees = not tolerated if count else True if tolerated else False if certain else None
+        found = [Check(setting.label, what, predicted, str(count or "none"), agrees)]
+    if p90_s is not None:
+        bound_s, p90 = longest_s(cluster, setting, p90_s), f"p90 {about(p90_s)}"
+        found.append(within(setting.label, "outage, leader killed", seen.get("outage_s"), 0.0, bound_s, p90))
+    return found
+
+
+def confirm(cluster: Cluster, tried: Mapping[Setting, Tried], trials: Trials, system: str) -> Confirmation:
+    """Stall the real leader under each of these settings, and then kill it."""
+    timeout_s = max(each.timeout_s for each in tried)
+    cluster = replace(cluster, stall_s=max(0.01, cluster.stall_s))
+    if not all(each.params for each in tried):
+        trials.untried = "there is no adapter for it"
+        return Confirmation()
+    stalls = elections.live_stalls(timeout_s, cluster.stall_s)
+    if not (stalls and all(cluster.elects(each.timers) for each in tried)):
         trials.untried = "these timeouts and stalls do not fit into a short live trial"
-        return ""
+        return Confirmation()
+    # ZooKeeper notices a killed leader at once, so its timeouts predict nothing about that.
+    p90_s = {each: None if cluster.system == "zookeeper" else found.failover.value for each, found in tried.items()}
     common = {"system": cluster.system, "members": cluster.members, "network": cluster.network.text}
-    cells = [
-        common | {"params": tuple(each.params.items()), "stall_s": stall_s, "timeout_s": timeout_s} for each in settings
+    cells = []
+    for each, p90 in p90_s.items():
+        bound_s = 0.0 if p90 is None else math.ceil(longest_s(cluster, each, p90))
+        # An election that the last stall has set off must be over before the kill, or it would not be counted.
+        settle_s = bound_s * (cluster.stall_s > each.timers.tolerated_s(cluster.network.longest_s))
+        times = {
+            "stall_s": cluster.stall_s,
+            "timeout_s": timeout_s,
+            "settle_s": settle_s,
+            "down_s": bound_s and bound_s + 2,
+        }
+        cells.append(common | times | {"params": tuple(each.params.items())})
+    seen = observed(
+        trials, cluster.system, cells, trial=elections.live_trial, measure=elections.live_measure, together=False
+    )
+    if seen is None:
+        return Confirmation()
+    rows = [
+        row for each, live in zip(tried, seen, strict=True) for row in checks(cluster, each, stalls, p90_s[each], live)
     ]
-    frames = trials.on_server(cluster.system, cells, trial=elections.live_trial, measure=elections.live_measure)
-    if frames is None or all(frame.empty for frame in frames):
-        return ""
-    parts = []
-    for each, frame in zip(settings, frames, strict=True):
-        count = None if frame.empty else round(frame["elections"].sum())
-        surprise = count and stall_s <= each.timers.tolerated_s(cluster.network.longest_s)
-        told = "a void trial" if count is None else f"{count} election{'s' * (count != 1)}"
-        parts.append(f"{told} with {each.name}" + ", which contradicts the table" * bool(surprise))
-    stopped = f"{stalls} times" if stalls > 1 else "once"
-    return f"On real {system}, the leader was stopped {stopped} for {shown(stall_s, 's')}: {'; '.join(parts)}."
+    differs = ["Stalls stop the whole process, and syncs take as long as they do here."]
+    differs += ["The members run with PreVote."] * (cluster.system == "etcd")
+    return summed_up(system, rows, differs + elections.network_differs(cluster.system, cluster.network))

@@ -105,14 +105,19 @@ def packed(params: Params) -> str:
     return json.dumps(params, sort_keys=True)
 
 
+def placed(network: str, nodes: int, clients: int) -> Network:
+    """Links keep their order, as TCP does, and the clients are next to the first primary."""
+    found: Network = replace(links_or_pairs(network).network, fifo=True, client_latency=NETWORKS["lan"].latency)
+    if (regions := found.regions) is None:
+        return found
+    turn = regions.place or tuple(range(len(regions.names)))
+    place = (*(turn[at % len(turn)] for at in range(nodes)), *[turn[0]] * clients)
+    return replace(found, regions=replace(regions, place=place))
+
+
 def _cluster(params: str, replicas: int, network: str, nodes: int) -> dict[str, Any]:
-    """The fields of a trial. Links keep their order, as TCP does, and the clients are next to the first primary."""
-    links = links_or_pairs(network)
-    found: Network = replace(links.network, fifo=True, client_latency=NETWORKS["lan"].latency)
-    if (regions := found.regions) is not None:
-        turn = regions.place or tuple(range(len(regions.names)))
-        place = (*(turn[at % len(turn)] for at in range(nodes)), *[turn[0]] * CLIENTS)
-        found = replace(found, regions=replace(regions, place=place))
+    """The fields of a trial."""
+    links, found = links_or_pairs(network), placed(network, nodes, CLIENTS)
     again_s = max(0.1, 2 * links.longest_s)
     times = {"retransmit_s": again_s, "retry_s": again_s, "retry_cap_s": max(0.4, again_s)}
     times["operation_timeout_s"] = max(PATIENCE_S, 5 * again_s)

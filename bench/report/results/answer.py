@@ -225,6 +225,22 @@ class Given(msgspec.Struct, frozen=True):
     note: str = ""
 
 
+class Check(msgspec.Struct, frozen=True):
+    """One prediction of an answer beside what a real server did.
+
+    Attributes:
+        setting, what: the setting that was tried, and what was observed under which fault.
+        predicted, measured: for people.
+        agrees: None if the trial could not decide it.
+    """
+
+    setting: str
+    what: str
+    predicted: str
+    measured: str
+    agrees: bool | None
+
+
 class Answer(msgspec.Struct, frozen=True, kw_only=True):
     """What ``bench ask`` prints, writes as JSON and renders as a page.
 
@@ -238,6 +254,7 @@ class Answer(msgspec.Struct, frozen=True, kw_only=True):
         assumes: further assumptions, a sentence each.
         not_covered: what the answer does not protect against, a sentence each.
         live: what a real server confirmed, or that none was tried.
+        checks: the predictions that were compared with it.
         verdict: of all trials: ``valid``, ``invalid`` if a protocol broke its promise, or ``unknown``.
         trials: how many ran and how they ended, as a sentence.
         plot, caption: the title of the plot, and how to read it.
@@ -255,6 +272,7 @@ class Answer(msgspec.Struct, frozen=True, kw_only=True):
     assumes: tuple[str, ...] = ()
     not_covered: tuple[str, ...] = ()
     live: str = ""
+    checks: tuple[Check, ...] = ()
     verdict: str = "valid"
     trials: str = ""
     plot: str = ""
@@ -272,6 +290,21 @@ class Answer(msgspec.Struct, frozen=True, kw_only=True):
     def current(self) -> Choice:
         """The row of the present setting."""
         return next(row for row in self.table.rows if row.current)
+
+    @property
+    def contradicted(self) -> bool:
+        """Whether a real server disagreed with a prediction."""
+        return any(each.agrees is False for each in self.checks)
+
+    @property
+    def checked(self) -> Comparison:
+        """The checks as a table."""
+        said = {True: "yes", False: "NO", None: "undecided"}
+        rows = (
+            Choice(each.setting, tuple(map(words, (each.what, each.predicted, each.measured, said[each.agrees]))))
+            for each in self.checks
+        )
+        return Comparison(("observed", "predicted", "measured", "agrees"), tuple(rows))
 
     def __str__(self) -> str:
         return as_text(self)

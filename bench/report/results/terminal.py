@@ -60,16 +60,19 @@ def as_text(answer: Answer) -> str:
     def paragraph(text: str, indent: str = "  ") -> str:
         return textwrap.fill(text, _width(), subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
 
-    parts = [paragraph(answer.recommendation, ""), "", table_text(answer.table), ""]
+    warning = ["A real server disagrees with this answer: see below."] * answer.contradicted
+    parts = [paragraph(answer.recommendation, ""), *warning, "", table_text(answer.table), ""]
     for block in answer.configuration:
         parts += [f"{block.where}:", *(f"    {line}" for line in block.lines), ""]
+    if answer.checks:
+        parts += [paragraph(answer.live, ""), "", table_text(answer.checked), ""]
     notes = [f"{each.name}={one_line(each.value)}: {each.note}." for each in answer.inputs if each.note]
     listed = {
         "You gave": [typed([each for each in answer.inputs if not each.default])],
         "Defaults": [typed([each for each in answer.inputs if each.default])],
         "Assumes": [*answer.assumes, *notes],
         "Not covered": list(answer.not_covered),
-        "Trials": [f"{answer.trials} {answer.live}".strip()],
+        "Trials": [answer.trials if answer.checks else f"{answer.trials} {answer.live}".strip()],
     }
     for name, texts in listed.items():
         if len(texts) > 1:
