@@ -389,13 +389,6 @@ question = Question(
         "system=mongodb pauses=p50:500ms,p99:8s",
         "system=redis down-after=2s pauses=..4s",
     ),
-    keywords=(
-        "postgres",
-        "RTO",
-        "ttl",
-        "Orchestrator",
-        "electionTimeoutMillis",
-        "down-after-milliseconds",
-        "switchover",
-    ),
-)
+    keywords=("postgres", "RTO", "ttl", "Orchestrator", "electionTimeoutMillis", "down-after-milliseconds",
+              "switchover"),
+)  # fmt: skip

@@ -11,28 +11,14 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from bench.errors import UsageError
-from bench.questions import (
-    Choice,
-    Comparison,
-    Configuration,
-    Decision,
-    Links,
-    Metric,
-    Panel,
-    Question,
-    Trials,
-    averaged,
-    inputs,
-    number,
-    shown,
-    words,
-)
+from bench.questions import Choice, Comparison, Configuration, Decision, Links, Metric, Panel, Question, Trials, inputs
 from bench.questions.forms import or_milliseconds, or_seconds
 from bench.questions.plots import by_setting
 from bench.questions.subjects import commits, live_commits, primaries
 from bench.questions.subjects.commits import Commit
 from bench.questions.subjects.leases import DAY, with_words
 from bench.questions.subjects.primaries import NAMES, for_patroni
+from bench.report.results.answer import averaged, number, shown, words
 from bench.units import plural
 
 CUT_S, CUT_WRITES, DOWN_S = 90.0, 300, 40.0

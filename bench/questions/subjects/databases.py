@@ -122,7 +122,7 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     if len(faults) < len(result.spec.faults) or not all(each.targets or each.kind == "cut" for each in faults):
         return {}  # a fault found no leader
     cost = failovers.cost(result, replace(record, faults=faults[-1:]))
-    until = faults[1].start if len(faults) > 1 else record.load_end
+    until = next((each.start for each in faults[1:] if each.kind != "crash"), record.load_end)  # replicas die together
     first = record.leaders[0][1] if record.leaders else ""
     others = [at for at, leader in record.leaders if leader != first]
     harm = result.harm.get("lost_writes")
