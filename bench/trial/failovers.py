@@ -76,10 +76,10 @@ def cost(result: Result, record: RunRecord) -> dict[str, float | None]:
         ``outage_s``: the time from the fault until the first answer of :data:`IN_A_ROW` successes in a row, among the
         clients that can reach the majority. Without such a run it is the rest of the load. ``failed_over`` is 1 if the
         outage ended before the fault did. ``stranded`` is the share of the clients on the old leader's side of a
-        partition. Nothing is returned for a trial without a fault.
+        partition. All are None for a trial without a fault.
     """
     if not record.faults:
-        return {}
+        return dict.fromkeys(("outage_s", "failed_over", "stranded"))
     fault, history = record.faults[0], record.history
     behind = stranded(fault)
     rows = np.flatnonzero(
