@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from typing import Any
 
 import numpy as np
@@ -21,7 +21,7 @@ EARLIEST_S = 3.0
 GOLDEN = 0.6180339887498949
 """Its multiples, modulo 1, cover the unit interval evenly for any number of seeds."""
 IN_A_ROW = 30
-"""So many successes in a row end an outage. Fewer could all have missed the one shard of three that is down."""
+"""So many successes in a row end a disruption. Fewer could all have missed the one shard of three that is down."""
 
 
 def writes(kind: str = "register", rate: float = RATE) -> Workload:
@@ -69,28 +69,36 @@ def stranded(fault: FaultRecord) -> set[int]:
     return {int(source[1:]) - 1 for source, _ in fault.links if source.startswith("c") and source not in away}
 
 
-def cost(result: Result, record: RunRecord) -> dict[str, float | None]:
-    """What the first fault of a trial cost its clients.
+def cost(result: Result, record: RunRecord, affected: Callable[[int], bool] | None = None) -> dict[str, float | None]:
+    """What the first fault of a trial cost the clients that can reach the majority.
+
+    Args:
+        result, record: of the trial.
+        affected: whether a key belongs to the leader that fails, where there are several shards.
 
     Returns:
-        ``outage_s``: the time from the fault until the first answer of :data:`IN_A_ROW` successes in a row, among the
-        clients that can reach the majority. Without such a run it is the rest of the load. ``failed_over`` is 1 if the
-        outage ended before the fault did. ``stranded`` is the share of the clients on the old leader's side of a
+        ``outage_s``: the longest time without an answer, from the fault to the end of the load. ``failed_over``: 1 if
+        that ended before the fault did. ``disrupted_s``: the time from the fault until :data:`IN_A_ROW` requests in a
+        row succeed, or the rest of the load. ``stranded``: the share of the clients on the old leader's side of a
         partition. All are None for a trial without a fault.
     """
     if not record.faults:
-        return dict.fromkeys(("outage_s", "failed_over", "stranded"))
-    fault, history = record.faults[0], record.history
+        return dict.fromkeys(("outage_s", "failed_over", "disrupted_s", "stranded"))
+    fault, history, end = record.faults[0], record.history, record.load_end
     behind = stranded(fault)
-    rows = np.flatnonzero(
-        (history.invoked >= fault.start) & (history.invoked < record.load_end) & ~np.isin(history.client, list(behind))
-    )
+    counts = (history.invoked >= fault.start) & (history.invoked < end) & ~np.isin(history.client, list(behind))
+    rows = np.flatnonzero(counts)
     rows = rows[np.argsort(history.invoked[rows], kind="stable")]
-    so_far = np.concatenate(([0], np.cumsum(history.outcome[rows] == OK)))
-    starts = np.flatnonzero(so_far[IN_A_ROW:] - so_far[:-IN_A_ROW] == IN_A_ROW)
-    back = int(history.completed[rows[starts[0] : starts[0] + IN_A_ROW]].min()) if len(starts) else record.load_end
+    ok = history.outcome[rows] == OK
+    answered = [int(history.completed[row]) for row in rows[ok] if affected is None or affected(int(history.key[row]))]
+    times = np.sort(np.minimum([fault.start, *answered, end], end))
+    longest = int(np.diff(times).argmax())
+    so_far = np.concatenate(([0], np.cumsum(ok)))
+    runs = np.flatnonzero(so_far[IN_A_ROW:] - so_far[:-IN_A_ROW] == IN_A_ROW)
+    calm = int(history.completed[rows[runs[0] : runs[0] + IN_A_ROW]].min()) if len(runs) else end
     return {
-        "outage_s": (back - fault.start) / 1e9,
-        "failed_over": float(back < min(record.load_end, fault.end or record.load_end)),
+        "outage_s": float(times[longest + 1] - times[longest]) / 1e9,
+        "failed_over": float(times[longest + 1] < min(end, fault.end or end)),
+        "disrupted_s": (calm - fault.start) / 1e9,
         "stranded": len(behind) / result.spec.workload.clients,
     }
