@@ -17,6 +17,7 @@ HELP = """List the real servers: which run on this machine, and what to install 
 Examples:
   bench systems              what is installed here, and what is not
   bench systems etcd         its settings, what it promises, which faults it takes
+  bench systems --install    the commands that install all of them
   bench run etcd --rate 500 --fault "crash leader at 2s for 2s"
 """
 
@@ -28,7 +29,7 @@ def systems() -> None:
     from ..runtime.systems import OURS, system_named, system_names
     from .tables import table
 
-    runs, lacks = [], []
+    runs, lacks, absent = [], [], []
     for name in system_names():
         try:
             system = system_named(name)
@@ -38,11 +39,35 @@ def systems() -> None:
         about = system.about if name in OURS else f"{system.about} [{origin('systems', name)}]"
         if missing := system.missing():
             lacks.append((name, f"{about}. {missing}."))
+            absent.append(name)
         else:
             runs.append((name, f"{system.version()}: {about}"))
     table("Run here (bench run NAME)", runs)
     if lacks:
         table("Missing here", lacks)
+    _how_to_install(absent)
+
+
+def _how_to_install(names: list[str]) -> None:
+    """Print the commands for those of them that are packaged. Lines are not wrapped, so that they can be pasted."""
+    from ..runtime.systems.installing import NEEDS, commands
+
+    if known := [name for name in names if name in NEEDS]:
+        click.echo(f"To install {known[0] if len(known) == 1 else f'{len(known)} of them'} on Debian or Ubuntu:")
+        click.echo("".join(f"  {line}\n" for line in commands(known)))
+
+
+def _script(names: tuple[str, ...]) -> None:
+    """Print only the commands, whatever is installed already."""
+    from ..errors import UsageError
+    from ..runtime.systems import system_named
+    from ..runtime.systems.installing import NEEDS, commands
+
+    for name in names:
+        if name not in NEEDS:
+            how = system_named(name).missing() or "it is installed already"
+            raise UsageError(f"neither Debian nor conda-forge has {name}; {how}")
+    click.echo("\n".join(commands(names or NEEDS)))
 
 
 def _offers(system: Description[Any]) -> list[tuple[str, str]]:
@@ -72,6 +97,8 @@ def _system(name: str) -> None:
     missing = system.missing()
     click.echo(f"{name}{'' if missing else ' ' + system.version()}: {system.about}")
     click.echo(f"{missing}.\n" if missing else "")
+    if missing:
+        _how_to_install([name])
     links = "partitions, slow and lossy links; latency"
     faults = "crashes, pauses" + ", clock jumps" * system.clock_jumps
     if "partition" in common_faults([system]):
@@ -87,7 +114,7 @@ def _system(name: str) -> None:
     layout, failover_s = system.layout(defaults, system.nodes), system.failover_s(defaults)
     rows = [
         ("promises", promises or "nothing: it is measured"),
-        ("at best", f"{system.promises}: settings decide" if weaker else ""),
+        ("also measured", f"{system.promises}, which the default settings do not promise" if weaker else ""),
         ("workloads", ", ".join(dict.fromkeys((family.kind, *family.kinds)))),
         ("roles", "; ".join(f"{role}: {', '.join(layout.of(role))}" for role in layout.roles)),
         ("shards", ", ".join(layout.shards)),
@@ -104,11 +131,15 @@ def _system(name: str) -> None:
 
 
 @verb("systems", HELP)
-@click.argument("name", required=False)
-def command(name: str | None) -> int:
-    """Print all, or one."""
-    if name is None:
+@click.argument("names", nargs=-1, metavar="[NAME]...")
+@click.option("--install", is_flag=True, help="Print the shell commands that install them, or all, and nothing else.")
+def command(names: tuple[str, ...], install: bool) -> int:
+    """Print all, or some."""
+    if install:
+        _script(names)
+    elif not names:
         systems()
     else:
-        _system(name)
+        for name in names:
+            _system(name)
     return 0

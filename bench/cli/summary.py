@@ -13,6 +13,7 @@ from ..checkers import harm
 from ..console import Console
 from ..faults.notation import exact_duration
 from ..report.matters import beyond_clock_bound, matters
+from ..run import real_system
 from ..stats.bias import doubts
 from ..trial import ClockReport, Latency, Result, Trial
 from ..trial.mutation import brought, load_family
@@ -57,7 +58,7 @@ def title(trial: Trial) -> str:
         (
             f"{trial.protocol}{mutant}",
             nodes,
-            trial.runtime,
+            "real servers" if trial.runtime == "ray" and real_system(trial.protocol) else trial.runtime,
             f"seed {trial.seed}",
             f"{exact_duration(trial.duration)} of load",
             f"{clients}, {loop}",

@@ -20,7 +20,7 @@ _OWN: Final = frozenset({"type", "f", "op", "operation", "process", "input", "va
 
 
 _NO_JSON = re.compile(
-    r'''("(?:[^"\\\n]++|\\.)*+") | ^[ \t]*(?:\#|//|;|```)[^\n]* | ,(?=\s*[\]}]) | (?<![\w.])(-?Infinity|NaN)\b''',
+    r"""("(?:[^"\\\n]++|\\.)*+") | ^[ \t]*(?:\#|//|;|```)[^\n]* | ,(?=\s*[\]}]) | (?<![\w.])(-?Infinity|NaN)\b""",
     re.VERBOSE | re.MULTILINE,
 )
 """A string; or a comment, a comma before the end, and what Python writes for a missing number."""
@@ -34,7 +34,7 @@ def as_json(text: str) -> str:
 def first_object(source: Source) -> dict[str, Any]:
     """The first object in it, or in its only array; empty if there is none."""
     text = as_json(source.head(1 << 20))
-    start = re.match(r'[^{]*(?:\{[^{\[]*\[\s*(?=\{))?', text)
+    start = re.match(r"[^{]*(?:\{[^{\[]*\[\s*(?=\{))?", text)
     try:
         record, _ = json.JSONDecoder().raw_decode(text, start.end() if start else 0)
     except (ValueError, RecursionError):

@@ -33,12 +33,18 @@ class TestSystems:
         monkeypatch.setenv("PATH", "")
         missing = bench("systems").stdout.partition("Missing here")[2]
         assert "etcd" in missing and "etcd-server" in missing
+        assert "-c conda-forge consul\n" in missing.partition("To install")[2]
+
+    def test_install_prints_only_commands(self, bench):
+        lines = bench("systems", "--install", "redis", "nats").stdout.splitlines()
+        assert [line.split()[-2:] for line in lines] == [["nats-server", "redis-server"], ["hiredis", "nats-py"]]
+        assert bench("systems", "--install", "tansu").exit_code == bench("systems", "--install", "rdis").exit_code == 2
 
     def test_one_with_its_settings(self, bench):
         told = bench("systems", "etcd").stdout
         assert "election_timeout_s=1 " in told and "partitions" in told and "cas-register" in told
         told = " ".join(bench("systems", "redis").stdout.split())
-        assert "read-consistency" in told and "at best cas-register" in told, "as its settings are"
+        assert "read-consistency" in told and "also measured cas-register" in told, "as its settings are"
         assert "persistence=rdb One of none, rdb, everysec, always" in told
         assert bench("systems", "etdc").exit_code == 2
 

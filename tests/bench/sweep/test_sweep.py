@@ -21,7 +21,7 @@ from bench.errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, HarnessErro
 from bench.provenance import ROOT
 from bench.report.results.store import alone
 from bench.runtime.calibration import keep
-from bench.sweep import Options, Sweep, SweepResult, Threshold, pools
+from bench.sweep import Options, Sweep, SweepResult, Threshold, pools, runner
 from bench.sweep import live as live_module
 from bench.sweep.progress import Tally
 from bench.sweep.worker import run_one
@@ -149,6 +149,31 @@ def test_a_script_says_which_cells_are_run_live_too(
     assert [point["nodes"] for point in alone_.description.points] == [2]
     with pytest.raises(UsageError, match="none of these cells has live trials"):
         run(some, tmp_path / "none", runtime="ray", cells=1)
+
+
+def meeting(trial: Trial, **_: Any) -> tuple[Result, None]:
+    """A trial that ends once the other has begun, which it never would if they ran one after the other."""
+    folder = Path(trial.params["folder"])
+    (folder / str(trial.seed)).touch()
+    deadline = time.monotonic() + 60
+    while len(list(folder.iterdir())) < 2 and time.monotonic() < deadline:
+        time.sleep(0.01)
+    return fake.result(trial, figures={"met": float(len(list(folder.iterdir())))}), None
+
+
+@pytest.mark.live
+def test_trials_that_wait_share_the_machine_and_the_others_follow(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (folder := tmp_path / "begun").mkdir()
+    monkeypatch.setattr(live_module, "needs_ray", lambda address, trials: False)
+    monkeypatch.setattr(runner, "ENTRY", f"{__name__}:meeting")
+    waiting = sweep(
+        trial=lambda nodes: Trial(protocol="raft", nodes=nodes, params={"folder": str(folder)}),
+        waits=lambda nodes: nodes == 2,
+    )
+    rows = run(waiting, tmp_path / "run", seeds=0, live=2, jobs=2).rows
+    assert [(row.result.nodes, row.result.figures["met"]) for row in rows] == [(2, 2), (2, 2), (1, 2), (1, 2)]
 
 
 def test_a_failed_trial_is_a_row_with_its_error_and_the_rest_goes_on(tmp_path: Path) -> None:
