@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -70,6 +71,8 @@ def summed_up(system: str, checks: Sequence[Check], differs: Sequence[str]) -> C
     decided = [each for each in checks if each.agrees is not None]
     if wrong := [each for each in decided if not each.agrees]:
         text = f"Real {system} disagrees with {len(wrong)} of {plural(len(decided), 'prediction')}."
+        if (load := os.getloadavg()[1]) > (cores := os.cpu_count() or 1):
+            text += f" The machine was busy (load {load:.0f} on {plural(cores, 'core')}), so try again when it is idle."
     elif decided:
         text = f"Real {system} agrees with {len(decided)} of {plural(len(decided), 'prediction')}."
     else:

@@ -38,8 +38,8 @@ BUDGET_S = 60.0
 RESERVE_S = 10.0
 """Of the budget, kept for the last trials to end and for the report; of a small budget, a quarter."""
 EVERY_S, LIVE_EVERY_S = 5.0, 15.0
-SERVERS_S = 25.0
-"""An allowance for real servers to start, recover after the load, and stop."""
+SERVERS_S = 15.0
+"""An allowance for real servers to start and stop."""
 VIOLATIONS = "violations"
 """The metric in which a ``compute`` function returns how many of the trials that it ran itself were invalid."""
 
@@ -128,6 +128,8 @@ class Trials:
         missing = "there is no adapter for it" if system is None else system.missing()
         if missing or not self.live:
             self.untried = missing if missing and (self.live or system is None) else "add --live"
+            if system is not None and missing and self.live:
+                self.untried += f"; bench systems {adapter} --install prints the commands"
             return None
         began = time.monotonic()
         sweep = Sweep(name="", question="", grid={}, trial=trial, measure=measure)
@@ -164,7 +166,7 @@ class Trials:
         options = replace(options, jobs=jobs, out=self._folder / name, resolved=True)
         progress = _Progress(total, self._started, self._quiet)
         if description.live:
-            progress.expect([cell.template for cell in same.values()] * description.live, jobs if together else 1)
+            progress.expect([cell.template for cell in same.values()] * description.live, jobs if together else 1, together)
         runner = _Batch(description, list(same.values()), options, entry=sweep.runs, progress=lambda _: progress)
         runner.least = least * len(same)
         with closing(progress):
@@ -241,11 +243,14 @@ class _Progress:
         self.last = time.monotonic() - EVERY_S
         self._closed = threading.Event()
 
-    def expect(self, trials: Sequence[Trial], at_once: int) -> None:
-        """Say how long these live trials take, and go on reporting while they wait for the server's timers."""
+    def expect(self, trials: Sequence[Trial], at_once: int, failovers: bool) -> None:
+        """Say how long these live trials take, and go on reporting while they wait for the server's timers.
+
+        After ``failovers`` the recovery and the search for lost writes take about as long again as the load.
+        """
         lanes = [0.0] * at_once
         for each in trials:
-            lanes[lanes.index(min(lanes))] += each.duration / 1e9 + SERVERS_S
+            lanes[lanes.index(min(lanes))] += (1 + failovers) * (each.duration / 1e9 + SERVERS_S)
         ends = time.monotonic() + max(lanes)
         self.note(f"{plural(self.total, 'trial')} on real {trials[0].protocol}, about {_tens(max(lanes))}")
 

@@ -33,7 +33,10 @@ WHOLE = ("ttl_s", "loop_wait_s", "retry_timeout_s", "heartbeat_timeout_s")
 """Timers that the servers take in whole seconds only."""
 START_S, TAIL_S = 3.0, 3.0
 """Of load before the first fault, and after the last."""
-RATE = failovers.RATE
+RATE = 10.0
+CONNECT_S = 5.0
+"""The timeout of Patroni's clients. PostgreSQL forks for each connection, so on a busy machine clients that give up
+after 1 s keep a new primary from ever answering."""
 
 
 def real_keys(params: Params) -> dict[str, Any]:
@@ -101,11 +104,11 @@ def trial(params: str, replicas: int, network: str, steps: tuple[tuple[str, floa
     return Trial(
         protocol=ADAPTERS[preset],
         nodes=count,
-        params=real_keys(model),
+        params=real_keys(model) | ({"request_timeout_s": CONNECT_S} if preset == "patroni" else {}),
         duration=nanoseconds(at_s),
         warmup=0,
         network=primaries.placed(network, count, failovers.CLIENTS),
-        workload=failovers.writes(),
+        workload=failovers.writes(rate=RATE),
         faults=tuple(faults),
     )
 
