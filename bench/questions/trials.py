@@ -166,7 +166,9 @@ class Trials:
         options = replace(options, jobs=jobs, out=self._folder / name, resolved=True)
         progress = _Progress(total, self._started, self._quiet)
         if description.live:
-            progress.expect([cell.template for cell in same.values()] * description.live, jobs if together else 1, together)
+            progress.expect(
+                [cell.template for cell in same.values()] * description.live, jobs if together else 1, together
+            )
         runner = _Batch(description, list(same.values()), options, entry=sweep.runs, progress=lambda _: progress)
         runner.least = least * len(same)
         with closing(progress):

@@ -163,7 +163,9 @@ def test_the_answer_says_why_no_server_ran(tmp_path: Path, monkeypatch: pytest.M
     assert untried(timers.mongodb(10), False) == "add --live"
     assert "--live stops at 5 min" in untried(timers.mongodb(600), True)
     monkeypatch.setattr("bench.runtime.systems.declared.roles.Program.path", lambda self: "")
-    assert untried(timers.mongodb(10), True).endswith("on the PATH; bench systems mongodb --install prints the commands")
+    assert untried(timers.mongodb(10), True).endswith(
+        "on the PATH; bench systems mongodb --install prints the commands"
+    )
 
 
 def needs(adapter: str, name: str, typed: str) -> Any:
