@@ -62,7 +62,7 @@ def etcd(timeout_ms: int, heartbeat_ms: int) -> Setting:
         f"--election-timeout={timeout_ms}",
         f"{timeout_ms} ms, heartbeat {heartbeat_ms} ms",
         tuple(etcd_flags({"--election-timeout": timeout_ms, "--heartbeat-interval": heartbeat_ms}).splitlines()),
-        etcd_params(timeout_ms, heartbeat_ms),
+        {"election_timeout_s": timeout_ms / 1e3, "heartbeat_s": beat_s},
     )
 
 

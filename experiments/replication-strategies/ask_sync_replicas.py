@@ -305,17 +305,21 @@ def assumptions(given: Situation) -> list[str]:
     ]
 
 
-def nearest(given: Situation, safe: list[Commit], listed: list[Commit]) -> tuple[Commit, list[Configuration]]:
-    """What to set if no setting meets every bound. The loss comes first, and each place names the bound it misses."""
+def compromise(given: Situation, safe: list[Commit], listed: list[Commit]) -> tuple[Commit, str]:
+    """What to set if no setting meets every bound, and the bound that it misses, if it helps. The loss comes first."""
     if serving := [each for each in safe if given.serves(each)]:
-        found, misses = serving[0], "slower than your p99"
-    elif safe:
-        found, misses = min(safe, key=lambda e: e.needs), f"writes stop with {plural(given.down, 'replica')} down"
-    elif given.system == "redis":
-        found, misses = next(each for each in reversed(listed) if each.gap), "no guarantee"
-    else:
-        return listed[0], []
-    return found, [Configuration(f"{each.where} ({misses})", each.lines) for each in found.configuration]
+        return serving[0], "slower than your p99"
+    if safe:
+        return min(safe, key=lambda each: each.needs), f"writes stop with {plural(given.down, 'replica')} down"
+    if given.system == "redis":
+        return next(each for each in reversed(listed) if each.gap), "no guarantee"
+    return listed[0], ""
+
+
+def nearest(given: Situation, safe: list[Commit], listed: list[Commit]) -> list[Configuration]:
+    """The lines of the compromise. Each place names the bound that it misses."""
+    found, misses = compromise(given, safe, listed)
+    return [Configuration(f"{each.where} ({misses})", each.lines) for each in found.configuration if misses]
 
 
 def decide(given: Situation, trials: Trials) -> Decision:
@@ -324,8 +328,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
     now, seen = listed[0], simulate(given, listed, trials)
     safe = [each for each in listed if each.within(given.loss, given.replicas) and seen[each].lost_s <= given.loss]
     best = next((each for each in safe if given.serves(each) and fast(given, seen[each])), None)
-    advised, configuration = (best, list(best.configuration)) if best else nearest(given, safe, listed)
-    stalls_s = {each: seen[each].stall.value for each in (now, advised)}
+    configuration = list(best.configuration) if best else nearest(given, safe, listed)
+    stalls_s = {each: seen[each].stall.value for each in (now, best or compromise(given, safe, listed)[0])}
     live = live_commits.confirm(name, stalls_s, given.replicas, given.down, given.network, trials)
 
     def row(each: Commit) -> Choice:

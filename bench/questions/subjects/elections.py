@@ -13,6 +13,7 @@ from bench.questions.forms import links_or_pairs
 from bench.questions.inputs import Links
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.record import RunRecord, writes_again
+from bench.tune.timeouts import etcd_params
 from bench.units import nanoseconds
 from bench.workload.spec import Call, Workload
 
@@ -131,10 +132,13 @@ def live_trial(
     stalls = (Pause(at=nanoseconds(at), target="leader", length=nanoseconds(stall_s)) for at in starts)
     # The adapter counts terms up to the first crash. That of a follower starts no election.
     crash = Crash(at=nanoseconds(end_s), target="leader" if down_s else "follower", down=nanoseconds(down_s or 0.5))
+    keys = dict(params)
+    if system == "etcd":
+        keys = etcd_params(round(keys["election_timeout_s"] * 1e3), round(keys["heartbeat_s"] * 1e3))
     return Trial(
         protocol=system,
         nodes=members,
-        params=dict(params),
+        params=keys,
         duration=nanoseconds(end_s + down_s + 1.0),
         network=live_network(system, links_or_pairs(network)),
         workload=Workload(clients=4, rate=10.0, arrival="constant", mix=(("write", 1.0),), keys=1000),
