@@ -50,7 +50,9 @@ def observed(
         return None
     if frames is None or all(frame.empty for frame in frames):
         return None
-    return [{} if frame.empty else frame.iloc[0].dropna().to_dict() for frame in frames]
+    return [
+        {} if each.empty else {str(name): value for name, value in each.iloc[0].dropna().items()} for each in frames
+    ]
 
 
 def within(setting: str, what: str, seen_s: float | None, low_s: float, high_s: float, note: str = "") -> Check:

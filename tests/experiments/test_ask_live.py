@@ -195,7 +195,7 @@ def needs(adapter: str, name: str, typed: str) -> Any:
     ],
 )
 def test_the_real_server_agrees(name: str, typed: str, tmp_path: Path) -> None:
-    answer = bench.ask(name, live=True, budget=10, out=tmp_path, **dict(pairs(typed)))
+    answer = bench.ask(name, live=True, budget=10, jobs=None, out=tmp_path, **dict(pairs(typed)))
     check_shape(answer)
     assert sum(each.agrees is True for each in answer.checks) >= 2, f"too little was decided in time: {answer}"
     assert not answer.contradicted, f"a busy machine may not answer in time: {answer}"

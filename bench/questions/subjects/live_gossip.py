@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
@@ -71,7 +71,7 @@ def confirm(outcome: Outcome, members: int, network: Links, trials: Trials) -> C
         trials.untried = "round trips outlast the probe interval, so the pool would never settle"
         return Confirmation()
     agents = min(max(3, members), AGENTS)
-    cells = []
+    cells: list[dict[str, Any]] = []
     for each in listed:
         params = tuple((key, value) for key, value in each.cell["params"] if key in KEYS)
         small = Probes.of(SwimConfig(**dict(params)), agents, network.rtt_s)
