@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+import numpy as np
 import pandas as pd
 import pytest
 
@@ -129,7 +130,8 @@ def test_a_server_can_contradict_a_failover_timeout() -> None:
 )  # fmt: skip
 def test_a_server_can_contradict_what_is_lost(strict: bool, lost: int, replaced: int, agrees: bool | None) -> None:
     commit = commits.patroni("on" if strict else "off", strict, window_s=40.0)
-    assert live_commits.loss(commit, 2, 0.0 if strict else 15.0, {"lost": lost, "replaced": replaced}).agrees is agrees
+    seen = {"lost": np.float64(lost), "replaced": np.float64(replaced)}
+    assert live_commits.loss(commit, 2, 0.0 if strict else 15.0, seen).agrees is agrees
     assert live_commits.loss(commit, 2, 0.0, {"replaced": 1}).agrees is None, "an unread loss is not none"
 
 

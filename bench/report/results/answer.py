@@ -240,6 +240,10 @@ class Check(msgspec.Struct, frozen=True):
     measured: str
     agrees: bool | None
 
+    def __post_init__(self) -> None:
+        """See :class:`Choice`. A disagreement is also recognized by ``is False``."""
+        msgspec.structs.force_setattr(self, "agrees", None if self.agrees is None else bool(self.agrees))
+
 
 class Answer(msgspec.Struct, frozen=True, kw_only=True):
     """What ``bench ask`` prints, writes as JSON and renders as a page.
