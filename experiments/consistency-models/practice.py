@@ -7,8 +7,9 @@ Three sites are 20 ms apart, with a server and six clients each. Every row gets 
 - from 7 to 9 s the clients of another site have moved to the cut-off one, and read there what they had seen or written;
 - at 12 s, three seconds after the heal and the last write, every client reads once more.
 
-PostgreSQL, Redis, etcd and ZooKeeper are real servers. DynamoDB, Cassandra and Spanner are models: this project's
-protocols with the products' published defaults. practice.md lists the sources, and what each model leaves out.
+PostgreSQL, Redis, etcd, ZooKeeper, MongoDB and Consul are real servers. DynamoDB, Cassandra and Spanner are models:
+this project's protocols with the products' published defaults. practice.md lists the sources, and what each model
+leaves out.
 """
 
 from __future__ import annotations
@@ -106,6 +107,18 @@ STORES = {
     "zookeeper-local": Store(
         "ZooKeeper, local reads", "measured", "sequential", "zookeeper", REAL | {"reads": "local"}
     ),
+    "mongodb-linearizable": Store(
+        "MongoDB, linearizable reads", "measured", "linearizable", "mongodb", REAL | {"read_concern": "linearizable"}
+    ),
+    "mongodb-primary": Store("MongoDB, reads at the primary", "measured", "eventual", "mongodb", REAL),
+    "mongodb-secondary": Store(
+        "MongoDB, reads at secondaries", "measured", "eventual", "mongodb", REAL | {"read_preference": "secondary"}
+    ),
+    "consul-consistent": Store(
+        "Consul, consistent reads", "measured", "linearizable", "consul", REAL | {"reads": "consistent"}
+    ),
+    "consul-default": Store("Consul, default reads", "measured", "linearizable until a failover", "consul", REAL),
+    "consul-stale": Store("Consul, stale reads", "measured", "eventual", "consul", REAL | {"reads": "stale"}),
     "dynamodb-strong": Store("DynamoDB, strong reads", "modelled", "linearizable", "primary", DYNAMODB),
     "dynamodb-eventual": Store("DynamoDB, eventual reads", "modelled", "eventual", "primary", DYNAMODB | NEAREST),
     "spanner-strong": Store("Spanner, strong reads", "modelled", "linearizable", "primary", SPANNER),
@@ -338,9 +351,9 @@ sweep = Sweep(
     metric="read_s",
     conclude=conclude,
     axes={
-        "store": "The store and its way to read. Those of postgres, redis, etcd and zookeeper are real servers and "
-        "need live trials. Those of dynamodb, spanner and cassandra are simulated models with published defaults. The "
-        "others are this project's own protocols.",
+        "store": "The store and its way to read. Those of postgres, redis, etcd, zookeeper, mongodb and consul are "
+        "real servers and need live trials. Those of dynamodb, spanner and cassandra are simulated models with "
+        "published defaults. The others are this project's own protocols.",
     },
     biases=(
         *LEFT_OUT,
