@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections import Counter
 from functools import partial
 from typing import Any
 
 from .declared import Cluster, Member, Options, Pool
+from .declared.votes import elected
 from .programs.consul import CONSUL, ERRORS, GOSSIP, RAFT, Http, connect, told
 
 SERVER = "server"
@@ -32,20 +32,13 @@ def joining(cluster: Cluster[Any], member: Member) -> Options:
 
 
 async def leader(cluster: Cluster[Any], shard: str) -> Member | None:
-    """The server that a majority names. Paused servers are not waited for once there is one."""
+    """The server that a majority names."""
     servers = {f"{each.address}:{each.ports[RAFT]}": each for each in cluster.of(SERVER)}
-    asked = [asyncio.create_task(told(each, "status/leader")) for each in servers.values() if each.alive]
-    votes: Counter[str] = Counter()
-    try:
-        for answer in asyncio.as_completed(asked):
-            named = await answer
-            votes[named] += 1
-            if 2 * votes[named] > len(servers):
-                return servers.get(named)
-        return None
-    finally:
-        for task in asked:
-            task.cancel()
+
+    async def named_by(member: Member) -> Member | None:
+        return servers.get(await told(member, "status/leader"))
+
+    return await elected(cluster.of(SERVER), named_by)
 
 
 async def terms(cluster: Cluster[Any]) -> int | None:

@@ -21,6 +21,7 @@ DATABASE, COLLECTION = "quorumbench", "registers"
 MOST_VOTERS = 7
 OPLOG_FETCH_S = 5.0
 """``oplogNetworkTimeoutBufferSeconds``: a secondary waits at least so long for a silent member that it copies from."""
+TIMERS = ("election_timeout_s", "heartbeat_interval_s", "heartbeat_timeout_s")
 
 
 class MongoSettings(Settings, frozen=True, kw_only=True):
@@ -80,7 +81,7 @@ def allows(settings: MongoSettings, kind: str) -> Mapping[str, str]:
     """Why harm breaks no promise."""
     reasons = {}
     if settings.w != "majority":
-        rollback = f"a failover rolls back writes that a majority does not have (w={settings.w})"
+        rollback = f"a write is acknowledged before a majority is known to have synced it (w={settings.w})"
         reasons = {"lost_writes": rollback, "stale_reads": rollback}
     if settings.read_preference == "secondary":
         reasons["stale_reads"] = "secondaries lag (read_preference=secondary)"
@@ -286,6 +287,7 @@ DECLARED: Declared[MongoSettings, MongoCluster] = Declared(
     kinds=kinds,
     allows=allows,
     failover_s=failover_s,
+    background=TIMERS,
     capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),
     cluster=MongoCluster,
     roles=_roles,

@@ -7,7 +7,6 @@ import json
 import re
 import time
 from base64 import b64decode
-from collections import Counter
 from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
@@ -17,14 +16,16 @@ from protocols.requests.log import Consume, Produce
 
 from ...errors import HarnessError
 from .declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, Settings, Unsure
+from .declared.votes import elected
 from .programs.nats import CLUSTERED, ERRORS, ROUTE, SYNCING, ApiError, connect, monitored, request
 
 SERVER, STREAM = "server", "log"
 DEFAULT_SYNC, ALWAYS = "2m", "always"
 REPLICAS = range(3, 6)
 """Fewer survive no failure, and JetStream allows no more."""
-FAILOVER_S = 10.0
-"""A follower starts an election after 4 to 9 s without a heartbeat, which no setting changes."""
+FAILOVER_S = 18.0
+"""A follower starts an election after 4 to 9 s without a heartbeat, which no setting changes. A split vote takes two
+such timeouts, and a restart of all members more than one."""
 START_S, MONITOR_S, POLL_S = 60.0, 1.0, 0.1
 NO_MESSAGE = 10037
 """JetStream's error code for a message that does not exist."""
@@ -117,27 +118,17 @@ class Connections:
 class NatsCluster(Cluster[NatsSettings]):
     """The members, and their stream."""
 
-    async def _group(self, member: Member) -> Mapping[str, Any]:
-        """What a member knows of the stream's Raft group."""
+    async def _named_by(self, member: Member) -> Member | None:
+        """The leader of the stream's Raft group, as far as a member knows."""
         page = await monitored(member, "/jsz?accounts=true&streams=true", MONITOR_S)
         streams = (each for account in page.get("account_details", ()) for each in account.get("stream_detail", ()))
-        return next((each.get("cluster", {}) for each in streams if each["name"] == STREAM), {})
+        group: Any = next((each.get("cluster", {}) for each in streams if each["name"] == STREAM), {})
+        return self.member.get(group.get("leader", ""))
 
     async def stream_leader(self, shard: str = "") -> Member | None:
         """The living member that a majority names as the leader of the stream, not that of JetStream's metadata."""
-        members = self.of(SERVER)
-        asked = [asyncio.create_task(self._group(each)) for each in members if each.alive]
-        votes: Counter[str] = Counter()
-        try:
-            for answer in asyncio.as_completed(asked):  # a paused member must not delay the result
-                name = (await answer).get("leader", "")
-                votes[name] += 1
-                if name in self.member and 2 * votes[name] > len(members):
-                    return self.member[name] if self.member[name].alive else None
-        finally:
-            for task in asked:
-                task.cancel()
-        return None
+        found = await elected(self.of(SERVER), self._named_by)
+        return found if found is not None and found.alive else None
 
     async def create_stream(self) -> None:
         """Create the stream, and wait until all its replicas are current.

@@ -10,7 +10,7 @@ from functools import partial
 from typing import Any, Literal
 
 from protocols.parameters import Delay
-from protocols.requests import Cas, Read, Write
+from protocols.requests import Read
 
 from ...errors import HarnessError, UsageError
 from .declared import (
@@ -127,6 +127,14 @@ def allows(settings: PatroniSettings, kind: str) -> Mapping[str, str]:
     if settings.replica_reads:
         stale = "standbys lag (replica_reads=true)"
     return {"stale_reads": stale, **({"lost_writes": lost} if lost else {})}
+
+
+def notes(settings: PatroniSettings, kind: str) -> Sequence[str]:
+    """Settings that look synchronous and are not."""
+    waits = settings.synchronous_commit.startswith("remote") or settings.synchronous_node_count > 1
+    if waits and settings.synchronous_mode == "off":
+        return ("with synchronous_mode=off no commit waits for a standby: set it to on or quorum",)
+    return ()
 
 
 class PatroniCluster(Cluster[PatroniSettings]):
@@ -334,9 +342,9 @@ DECLARED: Declared[PatroniSettings, PatroniCluster] = Declared(
     does_more="SQL, many versions of each row on disk, indexes and access control",
     settings=PatroniSettings,
     nodes=4,
-    requests=(Read, Write, Cas),
-    kinds=lambda settings: {"register": ("read-consistency",)},
+    promises="read-consistency",
     allows=allows,
+    notes=notes,
     failover_s=lambda settings: settings.ttl_s + settings.loop_wait_s + PROMOTION_S,
     capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),
     background=(*LEAST, "cancel_after_s"),

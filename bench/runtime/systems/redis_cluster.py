@@ -8,6 +8,8 @@ from functools import partial
 from itertools import combinations
 from typing import Any
 
+import msgspec
+
 from protocols.requests import Read
 
 from ...errors import HarnessError
@@ -33,7 +35,7 @@ from .redis import DECLARED as SINGLE
 from .redis import SERVER, Persistence, carry_out
 from .redis_replication import (
     ALLOWS,
-    REGISTER,
+    PROMISED,
     Replicated,
     check_replication,
     majority,
@@ -46,6 +48,8 @@ from .redis_slots import SLOTS, SlotMap, move, owner, slot_of
 
 SHARDS: Mapping[str, range] = {f"s{at + 1}": range(SLOTS * at // 3, SLOTS * (at + 1) // 3) for at in range(3)}
 """The slots with which each shard starts. Its first one never moves, so the master of that slot leads the shard."""
+TAG = "{b}"
+"""A hash tag that puts a key into slot 3300, which s1 has."""
 ELECTION_S = 3.0
 """An allowance for the election of a replica, which waits up to a second, and another for each replica ahead of it."""
 RESUME_S = 60.0
@@ -66,6 +70,8 @@ class ClusterSettings(Settings, frozen=True, kw_only=True):
         wait_replicas: Replicas that must confirm each write, by WAIT, within half of request_timeout_s.
         persistence: Nothing, snapshots, or a log that is synced each second or before each answer.
         slots_per_move: The most slots that the action move-slots moves. It takes only slots that hold keys.
+        one_shard: Whether a hash tag puts all keys into s1. Otherwise the other shards answer during its failover,
+            and hide its outage.
     """
 
     cluster_node_timeout_s: float = 15.0
@@ -75,6 +81,7 @@ class ClusterSettings(Settings, frozen=True, kw_only=True):
     wait_replicas: int = 0
     persistence: Persistence = "rdb"
     slots_per_move: int = 100
+    one_shard: bool = False
 
     def validate(self, nodes: int) -> None:
         """Refuse shards of unequal size, or without a replica."""
@@ -252,6 +259,8 @@ class ClusterClient:
             await self._cluster.converge()
             await self.refresh()
             self._converged = True
+        if self._cluster.settings.one_shard:
+            request = msgspec.structs.replace(request, key=TAG + request.key)
         reads, asking = isinstance(request, Read), False
 
         async def find(shard: str) -> Member | None:
@@ -300,7 +309,7 @@ DECLARED: Declared[ClusterSettings, Sharded] = Declared(
     does_more=SINGLE.does_more,
     settings=ClusterSettings,
     nodes=6,
-    kinds=lambda settings: {"register": REGISTER},
+    promises=PROMISED,
     allows=lambda settings, kind: ALLOWS,
     failover_s=failover_s,
     background=("cluster_node_timeout_s", "min_replicas_max_lag_s"),

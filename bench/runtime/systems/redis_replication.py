@@ -24,7 +24,7 @@ S = TypeVar("S", bound=Settings)
 LOOK_S = 0.5
 """The time that a member has for a question of our own; a paused one never answers."""
 POLL_S = 0.1
-REGISTER = ("read-consistency",)
+PROMISED = "read-consistency"
 """All that is promised at any setting: by Redis' documentation, even ``WAIT`` does not make it strongly consistent."""
 ALLOWS: Mapping[str, str] = {
     "lost_writes": "a member that lacks acknowledged writes can become the master",

@@ -16,7 +16,7 @@ from .redis import DECLARED as SINGLE
 from .redis import SERVER, Persistence, ScriptedLocking, carry_out
 from .redis_replication import (
     ALLOWS,
-    REGISTER,
+    PROMISED,
     Replicated,
     check_replication,
     majority,
@@ -239,8 +239,9 @@ DECLARED: Declared[SentinelSettings, Monitored] = Declared(
     settings=SentinelSettings,
     nodes=6,
     requests=(Read, Write, Cas, Update, Inspect),
+    promises=PROMISED,
     # Even a fence promises nothing: the counter of tokens is replicated like any key, so a failover can repeat a token.
-    kinds=lambda settings: {"register": REGISTER, "lock": ()},
+    kinds=lambda settings: {"lock": ()},
     allows=lambda settings, kind: LOCK_ALLOWS if kind == "lock" else ALLOWS,
     failover_s=failover_s,
     background=("down_after_s", "failover_timeout_s", "min_replicas_max_lag_s", "refresh_s"),

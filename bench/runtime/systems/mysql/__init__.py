@@ -74,7 +74,11 @@ DECLARED: Declared[MysqlSettings, MysqlCluster] = Declared(
     allows=allows,
     notes=_notes,
     failover_s=failover_s,
-    background=("rpl_semi_sync_source_timeout_s",),  # with all members up, no commit waits for it
+    background=(
+        "group_replication_member_expel_timeout_s",
+        "replica_net_timeout_s",
+        "rpl_semi_sync_source_timeout_s",  # with all members up, no commit waits for it
+    ),
     capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),
     cluster=MysqlCluster,
     roles=_roles,

@@ -1,12 +1,21 @@
-"""Clusters that tests start by hand."""
+"""Clusters that tests start."""
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Any
+
+import pytest
 
 from bench.runtime.systems import description_of
 from bench.runtime.systems.declared.description import Surroundings
 from bench.runtime.systems.members.servers import LOOPBACK, Servers
+
+
+def starts(name: str) -> Callable[[Any], Any]:
+    """Mark a test that starts the servers of a system, and skip it where they are not installed."""
+    marks, reason = pytest.mark, description_of(name).missing()
+    return lambda test: marks.live(marks.external(marks.long(marks.skipif(bool(reason), reason=str(reason))(test))))
 
 
 async def exposed(name: str, address: str = LOOPBACK, **surroundings: Any) -> Any:

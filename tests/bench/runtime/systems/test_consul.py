@@ -14,7 +14,7 @@ from bench.faults.notation import parse_fault
 from bench.run import run_trial
 from bench.runtime.lockclients.consul import NODE
 from bench.runtime.opinions import DEEMED_DOWN
-from bench.runtime.systems import Unsure, consul, system_named
+from bench.runtime.systems import Unsure, consul
 from bench.runtime.systems.consul_gossip import ConsulGossip
 from bench.runtime.systems.course.family import family_of
 from bench.runtime.systems.course.run import SystemRun
@@ -27,15 +27,13 @@ from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
+from tests.bench.runtime.systems.clusters import starts
 
-MISSING = system_named("consul").missing()
 FEW_KEYS = Workload(clients=6, rate=50.0, keys=2)
 MANY_KEYS = Workload(clients=6, rate=50.0, keys=100_000)
 
 
-def real(test: Any) -> Any:
-    skip = pytest.mark.skipif(MISSING is not None, reason=str(MISSING))
-    return skip(pytest.mark.live(pytest.mark.long(pytest.mark.external(test))))
+real = starts("consul")
 
 
 def run(

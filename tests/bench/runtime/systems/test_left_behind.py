@@ -33,13 +33,19 @@ def present(name: str) -> pytest.MarkDecorator:
     return pytest.mark.skipif(reason is not None, reason=str(reason))
 
 
-@pytest.fixture
-def disk() -> Iterator[Path]:
+@contextlib.contextmanager
+def data_folder() -> Iterator[Path]:
     """A folder for the data of servers; not below pytest's, which other users, as PostgreSQL's, cannot enter."""
     folder = Path(tempfile.mkdtemp(prefix="quorumbench-test-"))
     folder.chmod(0o755)
     yield folder
     shutil.rmtree(folder)
+
+
+@pytest.fixture
+def disk() -> Iterator[Path]:
+    with data_folder() as folder:
+        yield folder
 
 
 def inhabitants(disk: Path) -> list[psutil.Process]:

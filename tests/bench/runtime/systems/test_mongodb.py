@@ -16,6 +16,7 @@ from bench.runtime.systems.programs.mongodb import ERRORS, ROUTED_ERRORS, Comman
 from bench.trial import Result, Trial
 from bench.workload.spec import Workload
 from protocols.requests import Cas, Read, Write
+from tests.bench.runtime.systems.clusters import starts
 
 SECOND = 1_000_000_000
 SHARDED = "mongodb-sharded"
@@ -23,13 +24,9 @@ QUICK = {"election_timeout_s": 3.0, "heartbeat_timeout_s": 1.0}
 LINEARIZABLE = {"linearizable": "valid", "liveness": "valid"}
 MANY = Workload(clients=4, keys=100_000, rate=20)
 FEW = Workload(clients=4, keys=10, rate=30)
-MISSING = description_of(SHARDED).missing()
 
 
-def real(test: Any) -> Any:
-    """Mark a test that starts servers."""
-    skip = pytest.mark.skipif(MISSING is not None, reason=str(MISSING))
-    return pytest.mark.long(pytest.mark.live(pytest.mark.external(skip(test))))
+real = starts(SHARDED)
 
 
 def run(load: Workload, seconds: int, *faults: str, system: str = "mongodb", more: Any = (), **params: Any) -> Result:

@@ -10,7 +10,6 @@ import pytest
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
-from bench.runtime.systems import description_of
 from bench.runtime.systems.mysql.group import LEADING, Status, lost, primary_of
 from bench.runtime.systems.mysql.settings import MysqlSettings, allows, kinds
 from bench.runtime.systems.mysql.topology import transactions
@@ -18,6 +17,7 @@ from bench.runtime.systems.programs.mysql import MYSQL
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.workload.spec import Workload
+from tests.bench.runtime.systems.clusters import starts
 
 SECOND = 1_000_000_000
 FOLLOWING, SILENT = Status("ONLINE", "SECONDARY"), Status("UNREACHABLE", "SECONDARY")
@@ -83,14 +83,10 @@ def test_the_size_of_a_gtid_set() -> None:
     assert transactions("3e11fa47-71ca:1-5:8,\n2174b383-5441:1000001-1000002") == 8
 
 
-def real(test: Any) -> Any:
-    """Mark a test that starts servers."""
-    return pytest.mark.long(pytest.mark.live(pytest.mark.external(test)))
+real = starts("mysql")
 
 
 def run(seconds: int, workload: Workload, *faults: str, **params: Any) -> tuple[Result, RunRecord]:
-    if reason := description_of("mysql").missing():
-        pytest.skip(reason)
     given: dict[str, Any] = {"duration": seconds * SECOND, "faults": tuple(map(parse_fault, faults)), "params": params}
     result, record = run_trial(Trial(protocol="mysql", runtime="ray", workload=workload, **given))
     assert set(result.checks.values()) == {"valid"}
@@ -116,11 +112,21 @@ def test_before_is_linearizable_through_a_switchover_a_pause_and_a_crash() -> No
 
 
 @real
-@pytest.mark.parametrize(("level", "stale"), [("EVENTUAL", True), ("BEFORE", False)])
+@pytest.mark.parametrize(
+    ("level", "stale"), [("EVENTUAL", True), ("BEFORE", False), ("AFTER", False), ("BEFORE_AND_AFTER", False)]
+)
 def test_a_secondary_that_lags_answers_stale_reads_unless_they_wait(level: str, stale: bool) -> None:
     lag = "cut n1-n3,n2-n3 at 1s for 2s"
     result, _ = run(4, CONTENDED, lag, group_replication_consistency=level, replica_reads=True)
     assert (result.harm["stale_reads"].count > 0) == stale
+
+
+@real
+def test_several_primaries_lose_no_write_to_the_same_rows() -> None:
+    """The delay makes transactions at different members conflict, and certification aborts all but one of them."""
+    result, _ = run(5, CONTENDED, "slow-link n1 by 30ms at 1s for 4s", group_replication_single_primary_mode=False)
+    assert result.operations.info > 0
+    assert result.harm["lost_writes"].count == 0 < result.harm["lost_writes"].of
 
 
 @real

@@ -21,6 +21,7 @@ from bench.trial.record import RunRecord
 from bench.workload.loads import served
 from bench.workload.log import KIND
 from bench.workload.spec import Workload
+from tests.bench.runtime.systems.clusters import starts
 
 from .test_disks import mounts
 
@@ -28,9 +29,7 @@ SECOND = 1_000_000_000
 POWER = "power-loss at 2s for 500ms"
 
 
-def real(test: Any) -> Any:
-    """Mark a test that starts servers."""
-    return pytest.mark.long(pytest.mark.live(pytest.mark.external(test)))
+real = starts("nats")
 
 
 def run(fault: str, seconds: int, **params: Any) -> tuple[Result, RunRecord]:

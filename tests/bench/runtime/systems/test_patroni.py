@@ -9,24 +9,20 @@ import pytest
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import run_trial
-from bench.runtime.systems import description_of
+from bench.runtime.systems.patroni import PatroniSettings, notes
 from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
-from bench.trial.timing import timing_of
 from bench.workload.spec import Workload
+from tests.bench.runtime.systems.clusters import starts
 
 SECOND = 1_000_000_000
-MISSING = description_of("patroni").missing()
 FAST = {"ttl_s": 20, "loop_wait_s": 2, "retry_timeout_s": 3}
 STRICT = {"synchronous_mode": "on", "synchronous_mode_strict": True}
 ISOLATED = "isolate leader at 2s for 26s"
 
 
-def real(test: Any) -> Any:
-    """Mark a test that starts the servers."""
-    skip = pytest.mark.skipif(MISSING is not None, reason=str(MISSING))
-    return pytest.mark.live(pytest.mark.external(pytest.mark.long(skip(test))))
+real = starts("patroni")
 
 
 def trial(seconds: int, *faults: str, **params: Any) -> Trial:
@@ -63,10 +59,9 @@ def test_what_patroni_would_replace_or_ignore_is_refused(params: dict[str, Any],
         build_configs(load_family("patroni", None), params, nodes)
 
 
-def test_its_loop_does_not_count_as_work_of_each_operation() -> None:
-    """It would make the time for liveness, and with it the final read after a loss, last for many minutes."""
-    given = trial(30)
-    assert timing_of(given, load_family("patroni", None)).liveness == given.liveness
+def test_a_commit_level_that_waits_for_nobody_is_pointed_out() -> None:
+    assert "synchronous_mode=off" in notes(PatroniSettings(synchronous_commit="remote_apply"), "register")[0]
+    assert not notes(PatroniSettings(synchronous_commit="remote_apply", synchronous_mode="on"), "register")
 
 
 @real
@@ -122,3 +117,11 @@ def test_standbys_answer_stale_reads_unless_commits_wait_for_them(commit: str, s
     result, _ = run_trial(given)
     assert result.verdict == "valid"
     assert (result.harm["stale_reads"].count > 0) is stale
+
+
+@real
+@pytest.mark.parametrize(("commit", "loses"), [("off", True), ("remote_write", False)])
+def test_a_strict_failover_loses_writes_whose_commits_wait_for_no_standby(commit: str, loses: bool) -> None:
+    result, leaders = outcome(trial(30, ISOLATED, synchronous_commit=commit, **STRICT))
+    assert len(leaders) == 2
+    assert (result.harm["lost_writes"].count > 0) is loses

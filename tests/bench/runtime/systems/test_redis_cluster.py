@@ -20,10 +20,14 @@ from protocols.requests import Cas, Read, Write
 from tests.bench.runtime.systems.test_redis_sentinel import MANY, SECOND, real
 
 
-def run(fault: str, seconds: int, load: Workload = MANY, then: tuple[str, ...] = ()) -> Result:
+def run(fault: str, seconds: int, load: Workload = MANY, then: tuple[str, ...] = (), **more: Any) -> Result:
     """A valid run in which each fault has hit a member."""
     faults = tuple(map(parse_fault, (fault, *then)))
-    given: dict[str, Any] = {"params": {"cluster_node_timeout_s": 2.0}, "faults": faults}
+    given: dict[str, Any] = {
+        "params": {"cluster_node_timeout_s": 2.0, **more},
+        "faults": faults,
+        "measure": ("cas-register",),
+    }
     trial = Trial(protocol="redis-cluster", runtime="ray", nodes=6, workload=load, duration=seconds * SECOND, **given)
     result, _ = run_trial(trial)
     assert (result.violations, result.checks["liveness"]) == ((), "valid")
@@ -41,7 +45,9 @@ def test_an_isolated_master_loses_writes() -> None:
 @real
 @pytest.mark.parametrize("fault", ["crash leader at 1s for 8s", "pause leader at 1s for 8s"])
 def test_a_replica_takes_over(fault: str) -> None:
-    assert run(fault, 10).leader_changes >= 1
+    result = run(fault, 10, one_shard=True)
+    assert result.leader_changes >= 1
+    assert result.figures["system.back_s"] > 1.5, "no other shard hides the outage"
 
 
 @real

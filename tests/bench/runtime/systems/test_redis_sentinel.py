@@ -6,36 +6,36 @@ from typing import Any
 
 import pytest
 
+from bench.checkers.harm.registers import Registers
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
-from bench.runtime.systems import description_of
-from bench.runtime.systems.course.family import family_of
 from bench.trial import Result, Trial
-from bench.trial.timing import timing_of
+from bench.trial.record import RunRecord
 from bench.workload.spec import Workload
+from tests.bench.runtime.systems.clusters import starts
 
 NAME = "redis-sentinel"
 SECOND = 1_000_000_000
-MISSING = description_of(NAME).missing()
 MANY = Workload(clients=8, keys=100_000, rate=50)
 CUT = "isolate leader at 1s for 8s"
 
 
-def real(test: Any) -> Any:
-    """Mark a test that starts servers."""
-    marks = pytest.mark
-    return marks.live(marks.external(marks.long(marks.skipif(MISSING is not None, reason=str(MISSING))(test))))
+real = starts(NAME)
 
 
-def run(fault: str, seconds: int, load: Workload = MANY, **settings: object) -> Result:
+def run(fault: str, seconds: int, load: Workload = MANY, **settings: Any) -> Result:
+    return outcome(fault, seconds, load, **settings)[0]
+
+
+def outcome(fault: str, seconds: int, load: Workload = MANY, **settings: Any) -> tuple[Result, RunRecord]:
     """A valid run in which the fault has made the Sentinels replace the master."""
     params = {"down_after_s": 1.0, "failover_timeout_s": 2.0, **settings}
     times: dict[str, Any] = {"duration": seconds * SECOND, "faults": (parse_fault(fault),)}
-    result, _ = run_trial(Trial(protocol=NAME, runtime="ray", nodes=6, params=params, workload=load, **times))
+    result, record = run_trial(Trial(protocol=NAME, runtime="ray", nodes=6, params=params, workload=load, **times))
     assert (result.violations, result.checks["liveness"]) == ((), "valid")
     assert result.leader_changes >= 1
-    return result
+    return result, record
 
 
 @real
@@ -50,6 +50,15 @@ def test_wait_keeps_an_isolated_master_from_acknowledging_writes() -> None:
     result = run(CUT, 10, wait_replicas=1)
     assert result.harm["lost_writes"].count == 0
     assert result.operations.info > 0
+
+
+@real
+def test_min_replicas_to_write_limits_the_loss_to_its_lag() -> None:
+    """Without it the old master would take writes for all 8 s of the partition."""
+    result, record = outcome(CUT, 10, min_replicas_to_write=1, min_replicas_max_lag_s=1.0)
+    assert result.harm["lost_writes"].count > 0
+    lost = Registers(record.history).lost(record.load_end, current=False)[0]
+    assert record.history.invoked[lost].max() < record.faults[0].start + 5 * SECOND, "it stopped in time"
 
 
 @real
@@ -77,10 +86,3 @@ def test_a_replica_takes_over(fault: str) -> None:
 def test_invalid_settings_are_refused(nodes: int, params: dict[str, Any], message: str) -> None:
     with pytest.raises(UsageError, match=message):
         prepare(Trial(protocol=NAME, runtime="ray", nodes=nodes, params=params))
-
-
-@pytest.mark.parametrize("name", [NAME, "redis-cluster"])
-def test_the_timeouts_of_servers_do_not_count_as_work_of_each_request(name: str) -> None:
-    """That would stretch the time for liveness, and with it the final read, to many minutes."""
-    trial = Trial(protocol=name, runtime="ray", nodes=6, duration=60 * SECOND)
-    assert timing_of(trial, family_of(description_of(name))).liveness < 30 * SECOND
