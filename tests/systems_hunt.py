@@ -24,19 +24,27 @@ SECONDS = 10
 LOCK = "--workload lock --clients 3 --keys 2 --rate 12 --param lock_fence=true --param lock_work_s=0.05"
 LOADS = ("--keys 3 --rate 40", "--workload list-append --keys 3 --rate 30", "--workload bank --keys 4 --rate 30")
 ALWAYS = "--param persistence=always"
-MONGODB = "--param read_concern=linearizable --param election_timeout_s=2 --param heartbeat_timeout_s=1"
-CONSUL = "--param reads=consistent --param raft_multiplier=1 --param lock_ttl_s=1 --param lock_delay_s=1"
+MONGODB = "--param election_timeout_s=2 --param heartbeat_timeout_s=1"
+CONCERNS = ("--param read_concern=local", "--param read_concern=linearizable")
+CONSUL = "--param raft_multiplier=1 --param lock_ttl_s=1 --param lock_delay_s=1"
+LINKS = "--nemesis crash,pause,partition,slow-link,lossy-link"
+"""A plain nemesis leaves out the faults that need network namespaces."""
+MYSQL = "--param group_replication_member_expel_timeout_s=0 --duration 14 --fault 'isolate leader at 1s for 10s'"
+PATRONI = (
+    "--param synchronous_mode_strict=true --param ttl_s=20 --param loop_wait_s=2 --param retry_timeout_s=3 "
+    "--keys 20 --rate 20 --duration 35 --fault 'isolate leader at 2s for 28s'"
+)
+"""The faults of a nemesis are too short to depose a primary of MySQL or Patroni."""
 WAITING = f"{ALWAYS} --param wait_replicas=1"
-STRICT = "--param synchronous_mode=on --param synchronous_mode_strict=true"
 STRONGEST = {
-    "consul": tuple(f"{CONSUL} {load}" for load in (LOADS[0], LOCK)),
+    "consul": tuple(f"{CONSUL} {LINKS} {load}" for load in (LOADS[0], f"--param reads=consistent {LOADS[0]}", LOCK)),
     "consul-gossip": ("--rate 20 --nodes 4 --fault 'crash n4 at 200ms for 9s'",),
     "etcd": (LOADS[0], LOCK),
     "nats": (LOADS[0] if SYNCING.missing() else f"{LOADS[0]} --param sync_interval=always",),
-    "mongodb": (f"{MONGODB} {LOADS[0]}",),
-    "mongodb-sharded": (f"{MONGODB} {LOADS[0]} --fault 'action move-range at 2s'",),
-    "mysql": (f"--param group_replication_consistency=BEFORE {LOADS[0]}",),
-    "patroni": (f"{STRICT} {LOADS[0]}",),
+    "mongodb": tuple(f"{MONGODB} {each} {LOADS[0]}" for each in CONCERNS),
+    "mongodb-sharded": tuple(f"{MONGODB} {each} {LOADS[0]} --fault 'action move-range at 2s'" for each in CONCERNS),
+    "mysql": tuple(f"{MYSQL} {each} {LOADS[0]}" for each in ("", "--param group_replication_consistency=BEFORE")),
+    "patroni": tuple(f"{PATRONI} --param synchronous_mode={mode}" for mode in ("on", "quorum")),
     "pgkeys": ("--rate 15",),
     "pgoutbox": ("--rate 15 --keys 3",),
     "postgres": (*LOADS, LOCK),
@@ -53,15 +61,18 @@ STRONGEST = {
     "xa": tuple(f"--workload {load} --keys 6 --clients 3 --rate 7" for load in ("register", "list-append", "bank")),
     "zookeeper": tuple(f"--param reads=quorum --param election_timeout_s=2 {load}" for load in (LOADS[0], LOCK)),
 }
-"""The options of each system; seeds take them in turns. The positive controls are left out: they are wrong."""
+"""The options of each system; seeds take them in turns, and they override the general ones.
+
+The positive controls are left out: they are wrong.
+"""
 
 
 def arguments(name: str, seed: int) -> list[str]:
     """The arguments of ``bench`` for one run: a nemesis, lost packets where links allow, and faults of clients."""
     system, rng, loads = description_of(name), Random(seed), STRONGEST[name]
     can = system.capabilities
-    words = ["run", name, *shlex.split(loads[seed % len(loads)]), "--duration", str(SECONDS), "--seed", str(seed)]
-    words += ["--nemesis", "--nemesis-interval", "1500ms"]
+    words = ["run", name, "--duration", str(SECONDS), "--seed", str(seed), "--nemesis", "--nemesis-interval", "1500ms"]
+    words += shlex.split(loads[seed % len(loads)])
     if can.client_links and (can.member_links or can.packet_links or system.nodes == 1):
         words += ["--loss", "0.03"]
     elif can.client_links:

@@ -170,6 +170,7 @@ DECLARED: Declared[ConsulSettings, Cluster[ConsulSettings]] = Declared(
     requests=(Read, Write, Cas, Update, Inspect),
     kinds=kinds,
     allows=allows,
+    durable=lambda settings: settings.reads in STALE,  # otherwise linearizability says so already
     notes=notes,
     failover_s=failover_s,
     blocked_s=blocked_s,

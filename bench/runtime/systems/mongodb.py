@@ -77,6 +77,11 @@ def kinds(settings: MongoSettings) -> Mapping[str, tuple[str, ...]]:
     return {"register": ("cas-register",) if strong else ("read-consistency", "bounded-staleness")}
 
 
+def durable(settings: MongoSettings) -> bool:
+    """Whether it keeps every acknowledged write, where linearizability does not say so already."""
+    return settings.w == "majority" and settings.read_concern != "linearizable"
+
+
 def allows(settings: MongoSettings, kind: str) -> Mapping[str, str]:
     """Why harm breaks no promise."""
     reasons = {}
@@ -286,6 +291,7 @@ DECLARED: Declared[MongoSettings, MongoCluster] = Declared(
     settings=MongoSettings,
     kinds=kinds,
     allows=allows,
+    durable=durable,
     failover_s=failover_s,
     background=TIMERS,
     capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),

@@ -126,7 +126,7 @@ def allows(settings: PatroniSettings, kind: str) -> Mapping[str, str]:
     stale = lost or "a deposed primary answers reads until Patroni demotes it"  # reads of a lost write are stale too
     if settings.replica_reads:
         stale = "standbys lag (replica_reads=true)"
-    return {"stale_reads": stale, **({"lost_writes": lost} if lost else {})}
+    return {"stale_reads": stale, "lost_writes": lost or "a forced failover promotes a standby whatever it lacks"}
 
 
 def notes(settings: PatroniSettings, kind: str) -> Sequence[str]:
@@ -345,6 +345,8 @@ DECLARED: Declared[PatroniSettings, PatroniCluster] = Declared(
     promises="read-consistency",
     allows=allows,
     notes=notes,
+    durable=lambda settings: not _why_lost(settings),
+    lossy_actions=("failover",),
     failover_s=lambda settings: settings.ttl_s + settings.loop_wait_s + PROMOTION_S,
     capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),
     background=(*LEAST, "cancel_after_s"),

@@ -21,6 +21,7 @@ from .settings import LockSettings, Settings
 
 if TYPE_CHECKING:
     from ....checkers.verdict import Verdict
+    from ....history import History
     from ..interface import Asked
     from .system import Declared
 
@@ -48,6 +49,7 @@ class Cluster(Processes, Started, Generic[S]):
         self.guarded = Guarded(isinstance(settings, LockSettings) and settings.lock_fence)
         self.told = self.guarded.told
         self.settled = False
+        self._durable = system.durable(settings)
         self._links = surroundings.links
         self._disks = surroundings.disks
         self._roles = system.roles(settings, nodes)
@@ -197,12 +199,19 @@ class Cluster(Processes, Started, Generic[S]):
         """The verdicts of the system's audit."""
         return () if self.system.audit is None else await self.system.audit(self)
 
+    def judged(self, history: History, healed: int) -> Sequence[Verdict]:
+        """The verdict on durability, if that is promised and the history is one of registers."""
+        from . import durability
+
+        return durability.check(history, healed) if self._durable and history.details is None else ()
+
     async def jump_clock(self, member: str, offset: int) -> bool:
         """Move a member's clock."""
         return self.system.jump_clock is not None and await self.system.jump_clock(self, self.member[member], offset)
 
     async def act(self, action: str, member: str) -> None:
         """Carry out a named action."""
+        self._durable &= action not in self.system.lossy_actions
         await self.system.actions[action](self, self.member[member])
 
     def events(self) -> tuple[Sequence[tuple[int, str, Any]], bool]:

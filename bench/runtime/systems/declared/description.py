@@ -19,6 +19,7 @@ from .layout import Layout
 
 if TYPE_CHECKING:
     from ....checkers.verdict import Verdict
+    from ....history import History
     from ..interface import Asked
     from ..members.links import Links
     from ..members.machines import Machines
@@ -107,6 +108,10 @@ class Started(ABC):
     @abstractmethod
     def events(self) -> tuple[Sequence[tuple[int, str, Any]], bool]:
         """The events so far as (ns, node, event), and whether no more of them would come."""
+
+    def judged(self, history: History, healed: int) -> Sequence[Verdict]:
+        """Verdicts on promises that no model expresses; ``healed``: the ns at which the load ended."""
+        return ()
 
     async def act(self, action: str, member: str) -> None:
         """Have a member carry out one of :attr:`Description.action_names`, to its end.

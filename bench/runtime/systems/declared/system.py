@@ -44,6 +44,9 @@ class Declared(Description[S], Generic[S, C]):
         jump_clock: ``async (cluster, member, ns)``. Moves a wall clock, and returns whether the member was reached.
         actions: By name, ``async (cluster, member)``. What an operator can do, such as a switchover. Each returns when
             it is done, within a bounded time, or raises ``Refused``.
+        durable: ``(settings)``. Whether it promises to keep every acknowledged write to a register although reads may
+            be stale. The check ``durability`` then fails if one is lost.
+        lossy_actions: The actions that cancel this promise, such as a forced failover.
         audit: ``async (cluster)``. Verdicts on what is left after the faults and the liveness phase.
         disconnect: ``async (cluster)``. Closes the connections that the cluster owns, before members are stopped.
         libraries: Python modules that its clients need beyond those of its programs, each with its package.
@@ -60,6 +63,8 @@ class Declared(Description[S], Generic[S, C]):
     killed: Callable[[C, Member], None] | None = None
     jump_clock: Callable[[C, Member, int], Awaitable[bool]] | None = None
     actions: Mapping[str, Callable[[C, Member], Awaitable[None]]] = field(default_factory=dict)
+    durable: Callable[[S], bool] = lambda settings: False
+    lossy_actions: tuple[str, ...] = ()
     audit: Callable[[C], Awaitable[Sequence[Verdict]]] | None = None
     disconnect: Callable[[C], Awaitable[None]] | None = None
     libraries: tuple[tuple[str, str], ...] = ()

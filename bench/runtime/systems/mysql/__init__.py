@@ -11,7 +11,7 @@ from ..programs.mysql import MYSQL
 from .client import MEMBER, MysqlClient
 from .group import Group
 from .semisync import SemiSync
-from .settings import MysqlSettings, allows, failover_s, kinds
+from .settings import MysqlSettings, allows, durable, failover_s, kinds
 from .topology import Topology
 
 
@@ -72,6 +72,7 @@ DECLARED: Declared[MysqlSettings, MysqlCluster] = Declared(
     settings=MysqlSettings,
     kinds=kinds,
     allows=allows,
+    durable=durable,
     notes=_notes,
     failover_s=failover_s,
     background=(

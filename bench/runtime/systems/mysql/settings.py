@@ -113,6 +113,11 @@ def kinds(settings: MysqlSettings) -> Mapping[str, tuple[str, ...]]:
     return {"register": ("cas-register",) if linearizable(settings) else ("read-consistency", "bounded-staleness")}
 
 
+def durable(settings: MysqlSettings) -> bool:
+    """Whether it keeps every acknowledged write, where linearizability does not say so already."""
+    return settings.grouped and not settings.multi_primary and not linearizable(settings)
+
+
 def allows(settings: MysqlSettings, kind: str) -> Mapping[str, str]:
     """Why harm breaks no promise."""
     if not settings.grouped:

@@ -57,13 +57,13 @@ def test_it_takes_every_kind_of_fault_and_leaves_nothing_behind(name: str, disk:
         "slow-link leader by 20ms at 1s for 1s",
         "pause leader at 2500ms for 300ms",
         f"isolate leader at 4s for {failover_s}s",
-        f"crash leader at {healed + 1}s for 500ms",
+        f"crash leader at {healed + 1}s for 4s",  # a power loss would wait for a member that is restarting
         f"power-loss at {healed + 3}s for 500ms",
     )
     load = Workload(clients=6, rate=20.0, keys=3 if system.kind == "log" else 100_000)
     trial = Trial(
         protocol=name, runtime="ray", nodes=system.nodes, params=params, workload=load,
-        faults=tuple(map(parse_fault, faults)), duration=(healed + 18) * SECOND,
+        faults=tuple(map(parse_fault, faults)), duration=(healed + 8) * SECOND,
     )  # fmt: skip
     result, _ = run_trial(trial)
     assert (result.verdict, result.violations) == ("valid", ()), result.void_reason or result.checks
