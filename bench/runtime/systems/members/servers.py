@@ -33,7 +33,7 @@ from ...ray.machine.listen import PORTS, allowed_ports
 from ...ray.workers.cluster import Janitor
 from .disks import Disk
 from .environment import account, open_to_all, server_environment
-from .sockets import holds, sockets_at
+from .sockets import descendants, holds, sockets_at
 
 LOOPBACK = "127.0.0.1"
 
@@ -237,8 +237,11 @@ class Servers:
             if holds(pid, sockets):
                 return name
         # only now, as it is slower: a standby of PostgreSQL connects from a child
-        children = ((name, child) for name, pid in running.items() if sockets for child in self._children(pid))
-        return next((name for name, child in children if holds(child.pid, sockets)), "")
+        for below in (descendants, lambda pid: [each.pid for each in self._children(pid)]) if sockets else ():
+            for name, pid in running.items():
+                if any(holds(child, sockets) for child in below(pid)):
+                    return name
+        return ""
 
     def alive(self, name: str) -> bool:
         """Whether a member's process exists, stopped or not."""

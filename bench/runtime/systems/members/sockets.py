@@ -68,3 +68,17 @@ def holds(pid: int, sockets: Collection[str]) -> bool:
                 if os.readlink(descriptor) in sockets:
                     return True
     return False
+
+
+def descendants(pid: int) -> list[int]:
+    """The processes below one, as far as the kernel lists them: it may omit some, or have no such list.
+
+    psutil would read the state of every process of the machine, which can outlast a member's timeout on a busy one.
+    """
+    found = [pid]
+    for parent in found:  # it grows meanwhile
+        with suppress(OSError):
+            for thread in os.listdir(f"/proc/{parent}/task"):
+                with suppress(OSError):
+                    found += map(int, Path(f"/proc/{parent}/task/{thread}/children").read_text().split())
+    return found[1:]

@@ -68,10 +68,11 @@ class PatroniProgram(Program):
         return {"HOME": str(member.path), "TMPDIR": str(member.path)}
 
     def command(self, member: Member, options: Options) -> list[str]:
-        """Patroni under a parent that adopts PostgreSQL. JSON is valid YAML."""
+        """Patroni under a parent that restarts it and adopts PostgreSQL. JSON is valid YAML."""
         file = member.put("patroni.yml", json.dumps(_configuration(member, options)))
         member.servers.give(member.name, file, USER)
-        return [sys.executable, "-P", str(REAPER), *as_user(USER, [self.path(), file])]
+        created = str(member.path / "data" / "PG_VERSION")
+        return [sys.executable, "-P", str(REAPER), created, *as_user(USER, [self.path(), file])]
 
     async def answers(self, member: Member) -> bool:
         """Whether it runs. It opens no port until it reaches etcd, which a fault may prevent for any time."""

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import subprocess
+import sys
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -10,6 +13,7 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import run_trial
 from bench.runtime.systems.patroni import PatroniSettings, notes
+from bench.runtime.systems.programs.patroni import REAPER
 from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
@@ -62,6 +66,18 @@ def test_what_patroni_would_replace_or_ignore_is_refused(params: dict[str, Any],
 def test_a_commit_level_that_waits_for_nobody_is_pointed_out() -> None:
     assert "synchronous_mode=off" in notes(PatroniSettings(synchronous_commit="remote_apply"), "register")[0]
     assert not notes(PatroniSettings(synchronous_commit="remote_apply", synchronous_mode="on"), "register")
+
+
+@pytest.mark.live
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux has subreapers")
+@pytest.mark.parametrize(("worked", "code"), [(True, 0), (False, 3)])
+def test_a_member_that_fails_is_started_again_if_it_has_worked_before(worked: bool, code: int, tmp_path: Path) -> None:
+    """Otherwise a restart while etcd is away ends it for good, and Patroni is blamed for not recovering."""
+    if worked:
+        (tmp_path / "proof").touch()
+    fails_once = ["sh", "-c", "test -e tried || { touch tried; exit 3; }"]
+    command = [sys.executable, "-P", str(REAPER), "proof", *fails_once]
+    assert subprocess.run(command, cwd=tmp_path, check=False).returncode == code
 
 
 @real

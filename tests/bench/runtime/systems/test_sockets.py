@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import os
 import socket
+import subprocess
 
 import pytest
 
 from bench.runtime.systems.members import sockets
+from bench.runtime.systems.members.sockets import descendants
 
 
 def test_a_port_is_found_without_reading_the_whole_table(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -22,3 +24,12 @@ def test_a_port_is_found_without_reading_the_whole_table(monkeypatch: pytest.Mon
         found = sockets.sockets_at(port)
         assert name in found
         assert f"socket:[{os.fstat(server.fileno()).st_ino}]" not in found
+
+
+@pytest.mark.skipif(not os.path.exists("/proc/thread-self/children"), reason="the kernel does not list children")
+def test_a_grandchild_is_a_descendant() -> None:
+    pipe = subprocess.PIPE
+    with subprocess.Popen(["sh", "-c", "sh -c 'echo $$; read line'; true"], stdin=pipe, stdout=pipe) as child:
+        assert child.stdout is not None
+        grandchild = int(child.stdout.readline())
+        assert {child.pid, grandchild} <= set(descendants(os.getpid()))
