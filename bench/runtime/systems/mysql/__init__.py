@@ -22,6 +22,11 @@ class MysqlCluster(Cluster[MysqlSettings]):
         """Choose the kind of replication."""
         self.topology: Topology = Group(self) if self.settings.grouped else SemiSync(self)
 
+    def lose_power(self, member: str) -> None:
+        """Discard what a member had not synced, which includes the ends of its relay logs."""
+        super().lose_power(member)
+        self.topology.torn.add(member)
+
 
 def _options(cluster: MysqlCluster, member: Member) -> Options:
     return {

@@ -15,6 +15,7 @@ from .topology import Topology
 
 MEMBERS = "performance_schema.replication_group_members"
 SELF = f"SELECT 1 FROM {MEMBERS} WHERE member_id = @@server_uuid AND member_state = 'ONLINE'"
+APPLIER, RECOVERY = "group_replication_applier", "group_replication_recovery"
 CONFIRM_S = 1.0
 """Between two looks at a group that seems lost: members are not asked at the same instant."""
 
@@ -150,13 +151,23 @@ class Group(Topology):
                 if expelled and member.name in self._views and not inside(self._views, member.name):
                     await self.attempt(self._join(member))
 
+    async def _stop(self, member: Member) -> None:
+        """Take a member out of its group, and discard torn relay logs, with which it could never join or start one.
+
+        An acknowledged transaction is still in the binary log of the member that ran it.
+        """
+        await self.sql(member, "STOP GROUP_REPLICATION")
+        if member.name in self.torn:
+            await self.sql(member, *(f"RESET REPLICA FOR CHANNEL '{each}'" for each in (APPLIER, RECOVERY)))
+            self.torn.discard(member.name)
+
     async def _join(self, member: Member, *, bootstrap: bool = False) -> None:
         if inside({member.name: await self._view(member)}, member.name):
             return
+        await self._stop(member)
         await self.sql(
             member,
-            "STOP GROUP_REPLICATION",
-            f"CHANGE REPLICATION SOURCE TO SOURCE_USER = '{ADMIN}' FOR CHANNEL 'group_replication_recovery'",
+            f"CHANGE REPLICATION SOURCE TO SOURCE_USER = '{ADMIN}' FOR CHANNEL '{RECOVERY}'",
             f"SET GLOBAL offline_mode = OFF, GLOBAL group_replication_bootstrap_group = {int(bootstrap)}",
             "START GROUP_REPLICATION",
             "SET GLOBAL group_replication_bootstrap_group = OFF",
@@ -171,8 +182,8 @@ class Group(Topology):
             if not lost(await self._all_views()):
                 return
         for member in self.members:
-            await self.sql(member, "STOP GROUP_REPLICATION")
-        first, _ = await self.most_advanced(self.members, "group_replication_applier")
+            await self._stop(member)
+        first, _ = await self.most_advanced(self.members, APPLIER)
         await self._join(first, bootstrap=True)
 
     async def _all_views(self) -> Views:

@@ -36,6 +36,7 @@ class Topology(ABC):
         serves: An SQL condition that holds at a member to which a router would send reads.
         leads: One that holds at a member which takes writes.
         fresh: The statements after which a session at such a member reads all that was committed.
+        torn: The members whose relay logs may end in a broken event, after a power loss.
     """
 
     serves: ClassVar[str]
@@ -45,6 +46,7 @@ class Topology(ABC):
     def __init__(self, cluster: Cluster[MysqlSettings]) -> None:
         self.cluster = cluster
         self.settings = cluster.settings
+        self.torn: set[str] = set()
         self._pool: Pool[Any] = Pool(
             lambda member: connect((member.address, member.port), ADMIN),
             lambda connection: connection.close(),
