@@ -11,7 +11,7 @@ from ..programs.mysql import MYSQL
 from .client import MEMBER, MysqlClient
 from .group import Group
 from .semisync import SemiSync
-from .settings import MysqlSettings, allows, failover_s, kinds
+from .settings import MysqlSettings, allows, durable, failover_s, kinds
 from .topology import Topology
 
 
@@ -21,6 +21,11 @@ class MysqlCluster(Cluster[MysqlSettings]):
     def open(self) -> None:
         """Choose the kind of replication."""
         self.topology: Topology = Group(self) if self.settings.grouped else SemiSync(self)
+
+    def lose_power(self, member: str) -> None:
+        """Discard what a member had not synced, which includes the ends of its relay logs."""
+        super().lose_power(member)
+        self.topology.torn.add(member)
 
 
 def _options(cluster: MysqlCluster, member: Member) -> Options:
@@ -72,9 +77,14 @@ DECLARED: Declared[MysqlSettings, MysqlCluster] = Declared(
     settings=MysqlSettings,
     kinds=kinds,
     allows=allows,
+    durable=durable,
     notes=_notes,
     failover_s=failover_s,
-    background=("rpl_semi_sync_source_timeout_s",),  # with all members up, no commit waits for it
+    background=(
+        "group_replication_member_expel_timeout_s",
+        "replica_net_timeout_s",
+        "rpl_semi_sync_source_timeout_s",  # with all members up, no commit waits for it
+    ),
     capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),
     cluster=MysqlCluster,
     roles=_roles,
