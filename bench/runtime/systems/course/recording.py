@@ -44,7 +44,11 @@ def record_of(run: SystemRun, dead: str, cpu_s: Mapping[str, float]) -> RunRecor
     record = RunRecord(
         history=history,
         faults=faults,
-        verdicts=[Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead), *run.audited],
+        verdicts=[
+            Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead),
+            *run.audited,
+            *run.group.judged(history, run.trial.duration),
+        ],
         leaders=run.observer.leaders,
         offered=load.offered,
         shed=load.shed,

@@ -73,6 +73,7 @@ def test_it_takes_every_kind_of_fault_and_leaves_nothing_behind(name: str, disk:
     lost = result.harm["lost_writes"]
     assert lost.of > 10
     assert (lost.count == 0) is keeps
+    assert ("durability" in result.checks) is keeps
     assert ([*disk.iterdir()], inhabitants(disk), traces(disk)) == ([], [], [])
 
 
