@@ -47,7 +47,11 @@ family = Family(
     glance=glance,
     converged=converged,
     lagging=lagging,
-    background=(*(name for keys in KEYS.values() for name in keys if name.endswith("_s")), "flush_interval_s"),
+    background=(
+        *(name for keys in KEYS.values() for name in keys if name.endswith("_s")),
+        "flush_interval_s",
+        "report_timeout_s",
+    ),
     variants=VARIANTS,
     knobs=KNOBS,
     audits=audits,

@@ -57,7 +57,12 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
             Default: six times failover_timeout_s.
         promote_delay_s: seconds from an election until the new primary serves. Default: 0.
         silent_delay_s: further seconds that a new primary waits if the old one neither answers nor has closed its
-            connections. Default: 0.
+            connections. With preset=mongodb it waits only for the rest of a heartbeat that is under way. Default: 0.
+        fetch_timeout_s: seconds after a primary fell silent until a replica stops waiting for its entries, and takes
+            those of its successor. Default: 0.
+        fetch_retry_s: further seconds for which the replica waits if it knew of no successor by then. Default: 0.
+        report_timeout_s: seconds after a primary fell silent until a replica stops waiting for an answer to its
+            report of progress. Until then it acknowledges the successor's writes only once per heartbeat. Default: 0.
         demote_delay_s: seconds for which a primary goes on after it has heard of a later epoch. Default: 0.
         fencing: what stops a primary that is cut off. lease (default): it demotes itself before a successor can be
             elected. majority: it steps down after failover_timeout_s, which may be too late. none: nothing does.
@@ -101,8 +106,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         election_timeout_s: MongoDB's electionTimeoutMillis, in seconds: the silence after which a secondary stands for
             election and a primary steps down. Default: 10.
         heartbeat_interval_s: MongoDB's heartbeatIntervalMillis, in seconds. Default: 2.
-        heartbeat_timeout_s: MongoDB's heartbeatTimeoutSecs: seconds for which a new primary waits for a silent
-            predecessor. Default: 10.
+        heartbeat_timeout_s: MongoDB's heartbeatTimeoutSecs: the longest time in seconds for which a new primary waits
+            for a silent predecessor. Default: 10.
         down_after_s: Sentinel's down-after-milliseconds, in seconds: how long a ping may go unanswered. Default: 30.
         min_replicas_to_write: Redis: the master refuses writes with fewer replicas in reach. Default: 0.
         min_replicas_max_lag_s: Redis' min-replicas-max-lag: seconds of silence after which a replica does not count for
@@ -137,6 +142,9 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
     operator_delay_s: Delay | None = None
     promote_delay_s: Delay | None = None
     silent_delay_s: Delay | None = None
+    fetch_timeout_s: Delay | None = None
+    fetch_retry_s: Delay | None = None
+    report_timeout_s: Delay | None = None
     demote_delay_s: Delay | None = None
     fencing: Literal["default", "lease", "majority", "none"] = "default"
     successor: Literal["synchronous", "advanced"] | None = None

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from ....node import Context
 from .messages import ORIGIN, STRIDE, Nominate, Poll, Status
-from .successor import last_primary, successors
+from .successor import last_primary, silent_wait, successors
 
 if TYPE_CHECKING:
     from .server import Server
@@ -24,6 +24,7 @@ class Election:
         epoch: that this server is nominated for; 0 during a poll.
         polls: since the primary was last heard.
         reported: the end of the primary's log in its last heartbeat.
+        heard_at, beaten_at: when the primary was last heard, and when its last heartbeat came.
         closed: the primary's connection has broken since then, so nobody has to wait for its answer.
     """
 
@@ -33,11 +34,13 @@ class Election:
         self.reported, self.epoch = ORIGIN, 0
         self.answers: dict[str, Status] | None = None
         self.heard(ctx)  # it may have granted a lease just before it crashed
+        self.beaten_at = self.heard_at
 
     def heard(self, ctx: Context) -> None:
         """The primary is alive."""
         timeout, settings = self.settings.failover_timeout, self.settings
-        self.free_at, self.polls, self.closed = ctx.monotonic() + timeout, 0, False
+        self.heard_at = ctx.monotonic()
+        self.free_at, self.polls, self.closed = self.heard_at + timeout, 0, False
         self.wait(ctx, timeout + settings.operator_delay, timeout * settings.failover_jitter)
 
     def vacated(self, ctx: Context, delay: int) -> None:
@@ -106,7 +109,8 @@ class Election:
             ctx.mark("elected", term=self.epoch)
             if previous != ctx.id:
                 ctx.mark("failover", term=self.epoch, previous=previous)
-            server.promote(ctx, self.epoch, tuple(answers), settings.promote_delay + settings.silent_delay * silent)
+            delay = settings.promote_delay + silent * silent_wait(settings, ctx.monotonic() - self.beaten_at)
+            server.promote(ctx, self.epoch, tuple(answers), delay)
 
     def _wins(self, ctx: Context, answers: dict[str, Status]) -> bool:
         server = self.server

@@ -95,6 +95,10 @@ def mongodb(keys: Values) -> Values:
         "heartbeat_s": keys["heartbeat_interval_s"],
         "failover_jitter": 0.15,
         "silent_delay_s": keys["heartbeat_timeout_s"],
+        "asks_for_beats": True,
+        "fetch_timeout_s": min(keys["election_timeout_s"] / 2, 30.0) + 5.0,  # oplogNetworkTimeoutBufferSeconds is 5
+        "fetch_retry_s": 2.0 + 5.0,  # oplogRetriedFindMaxSeconds, and the same buffer
+        "report_timeout_s": 30.0,  # syncSourceFeedbackNetworkTimeoutSecs
         "resumes": False,
         "log_is_heartbeat": True,
     }

@@ -18,11 +18,12 @@ class Replica:
     Attributes:
         attached: the log is a prefix of the primary's, so that an index alone identifies an entry.
         early: entries that have overtaken others, by index, as in TCP's receive buffer.
+        reported: the progress that counts for commits while a report hangs; see :class:`.hanging.Hanging`.
     """
 
     def __init__(self, server: Server, primary: str, epoch: int) -> None:
         self.server, self.log, self.store, self.primary, self.epoch = server, server.log, server.store, primary, epoch
-        self.attached, self.commit = False, 0
+        self.attached, self.commit, self.reported = False, 0, 0
         self.early: dict[int, Entry] = {}
 
     def beat(self, ctx: Context, message: Beat) -> None:
@@ -49,12 +50,23 @@ class Replica:
         for index, entry in enumerate(message.entries, message.after + 1):
             if log.last < index <= log.last + WINDOW * self.server.config.max_batch:
                 early[index] = entry
+        if self._append(ctx, message.commit):
+            self.acknowledge(ctx)
+
+    def _append(self, ctx: Context, commit: int) -> bool:
+        log, early = self.log, self.early
         entries: list[Entry] = []
-        while (index := log.last + len(entries) + 1) in early:
+        while (index := log.last + len(entries) + 1) in early and not self.server.hanging.fetch:
             entries.append(early.pop(index))
         log.append(ctx, entries)
-        self._release(ctx, message.commit)
-        if entries:
+        self._release(ctx, commit)
+        return bool(entries)
+
+    def resume(self, ctx: Context, *, report: bool) -> None:
+        """Take the entries that a hanging fetch has kept waiting, if it has ended."""
+        if self.attached:
+            self._append(ctx, self.commit)
+            self.reported = self._reached() if report else self.reported
             self.acknowledge(ctx)
 
     def copy(self, ctx: Context, message: Copy) -> None:
@@ -74,8 +86,11 @@ class Replica:
         visible = last if self.server.config.read_concern == "local" else min(last, self.commit)
         self.store.release(ctx, visible, lagging=True)
 
+    def _reached(self) -> int:
+        return self.store.applied if self.server.settings.ack == "applied" else self.log.last
+
     def _progress(self) -> tuple[int, int]:
-        reached = self.store.applied if self.server.settings.ack == "applied" else self.log.last
+        reached = self.reported if self.server.hanging.report else self._reached()
         return (self.log.last, reached) if self.attached else (UNRELATED, 0)
 
     def acknowledge(self, ctx: Context) -> None:

@@ -123,7 +123,7 @@ def _follows(node: Server) -> Check:
         acks = [sent for _, sent in turn.sends if type(sent) is Ack]
         if (kind is Ship and acks and position == end) or (turn.timer == "apply" and bool(acks) != applies):
             return "does not acknowledge exactly when it has made progress"
-        if acks and not applies and acks[-1].reached < acks[-1].held:
+        if acks and not applies and acks[-1].reached < acks[-1].held and not node.hanging.report:
             return "acknowledges less than it holds"
         return None
 

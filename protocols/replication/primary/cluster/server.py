@@ -12,6 +12,7 @@ from ....node import Context, Drain, Durable, Node, on, on_admin, on_batch_end, 
 from ....sessions import NONE
 from .config import ServerConfig
 from .election import Election
+from .hanging import Hanging
 from .log import Log
 from .messages import (
     STRIDE,
@@ -91,7 +92,7 @@ class Server(Node):
         self.ballot: Ballot = durable.get("ballot", Ballot(self.servers[0], leading=ctx.id == self.servers[0]))
         if durable.lost or durable.corrupt:
             self.save(ctx, recovering=True, leading=False)
-        self.election = Election(ctx, self)
+        self.election, self.hanging = Election(ctx, self), Hanging(self)
         epoch = self.ballot.epoch + 1
         if self.ballot.recovering:
             self.election.stand(ctx)
@@ -168,17 +169,29 @@ class Server(Node):
         if message.epoch < self.ballot.promised:
             ctx.send(source, Superseded(self.ballot.promised))
         elif self.primary is None and not self.ballot.recovering:
+            election, followed = self.election, self.replica
+            if followed is not None and followed.primary != source and self.has_data and not election.closed:
+                self.hanging.begin(ctx, followed.primary, ctx.monotonic() - election.heard_at)
             if message.epoch > self.ballot.epoch:
                 self.save(ctx, primary=source, epoch=message.epoch, promised=message.epoch, leading=False)
             if self.replica is None or self.replica.epoch != message.epoch:
                 self.replica = Replica(self, source, message.epoch)
-            self.election.heard(ctx)
-            self.election.reported = max(self.election.reported, message.history[-1])
+            election.heard(ctx)
+            election.beaten_at, election.reported = election.heard_at, max(election.reported, message.history[-1])
             self.replica.beat(ctx, message)
 
     def _following(self, epoch: int) -> Replica | None:
         replica = self.replica
         return replica if replica is not None and replica.epoch == epoch == self.ballot.promised else None
+
+    def following(self) -> Replica | None:
+        """Its end of the last known primary's stream, unless it has promised a later epoch."""
+        return self._following(self.ballot.epoch)
+
+    @on_timer("hanging")
+    def hanging_due(self, ctx: Context, key: str) -> None:
+        """Requests to the previous primary have gone unanswered for a while longer."""
+        self.hanging.due(ctx, key)
 
     @on(Ship)
     def shipped(self, ctx: Context, source: str, message: Ship) -> None:
@@ -200,7 +213,7 @@ class Server(Node):
         self.store.catch_up(ctx, ctx.monotonic())
         if self.primary is not None:
             self.primary.advance(ctx)
-        elif self.settings.ack == "applied" and (replica := self._following(self.ballot.epoch)):
+        elif self.settings.ack == "applied" and (replica := self.following()):
             replica.acknowledge(ctx)
 
     @on_timer("flush")
@@ -263,6 +276,8 @@ class Server(Node):
     def disconnected(self, ctx: Context, peer: str) -> None:
         """A dead process is noticed sooner than a silent one."""
         self.election.closed = self.election.closed or peer == self.ballot.primary
+        if peer == self.hanging.at:
+            self.hanging.end(ctx)
         if self.primary is not None and peer in self.primary.shipping.replicas:
             self.primary.shipping.replicas[peer].heard = NONE
 
@@ -291,7 +306,9 @@ class Server(Node):
 
     @on(Status)
     def answered(self, ctx: Context, source: str, message: Status) -> None:
-        """A server answers this candidate."""
+        """A server answers this candidate, or the requests that hung."""
+        if source == self.hanging.at:
+            self.hanging.end(ctx)
         self.election.answered(ctx, source, message)
 
     # --- clients -----------------------------------------------------------------------------------------------------

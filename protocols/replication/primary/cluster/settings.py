@@ -27,6 +27,9 @@ STANDARD: dict[str, Any] = {
     "heartbeat_s": None,
     "operator_delay_s": None,
     "silent_delay_s": 0.0,
+    "fetch_timeout_s": 0.0,
+    "fetch_retry_s": 0.0,
+    "report_timeout_s": 0.0,
     "promote_delay_s": 0.0,
     "demote_delay_s": 0.0,
     "fencing": "lease",
@@ -52,6 +55,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
         round: the time for one step of an election.
         resumes: a primary that restarts is still the primary.
         log_is_heartbeat: shipped entries also postpone a failover.
+        asks_for_beats: ``silent_delay`` is the timeout of a replica's request for a heartbeat, which may be under way.
         min_replicas, min_replicas_lag: writes are refused unless so many replicas have answered within that time.
     """
 
@@ -74,6 +78,9 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     round: int
     operator_delay: int
     silent_delay: int
+    fetch_timeout: int = 0
+    fetch_retry: int = 0
+    report_timeout: int = 0
     promote_delay: int
     demote_delay: int
     fencing: str
@@ -81,6 +88,7 @@ class Settings(msgspec.Struct, frozen=True, kw_only=True):
     max_promotion_lag: int | None
     resumes: bool
     log_is_heartbeat: bool
+    asks_for_beats: bool = False
     min_replicas: int
     min_replicas_lag: int
 
@@ -133,6 +141,7 @@ def derive(config: ServerConfig, nodes: int) -> Settings:
         round=ns(min(values["failover_timeout_s"] / 3, 20 * config.retransmit_s)),
         resumes=values.get("resumes", True),
         log_is_heartbeat=values.get("log_is_heartbeat", False),
+        asks_for_beats=values.get("asks_for_beats", False),
         min_replicas=values.get("min_replicas", 0),
         min_replicas_lag=ns(values.get("min_replicas_lag_s", 0)),
         lease=ns(values["lease_s"]),

@@ -1,4 +1,4 @@
-"""Which servers may be promoted, as a pure function of what a majority has said."""
+"""Which servers may be promoted, as a pure function of what a majority has said, and how long the winner waits."""
 
 from __future__ import annotations
 
@@ -11,6 +11,18 @@ from .settings import Settings
 def last_primary(statuses: Mapping[str, Status]) -> str:
     """The primary of the latest epoch that any of these servers knows of."""
     return max((each.ballot.epoch, each.ballot.primary) for each in statuses.values())[1]
+
+
+def silent_wait(settings: Settings, since_beat: int) -> int:
+    """How long a new primary waits for a silent predecessor, whose last heartbeat was ``since_beat`` ago.
+
+    A MongoDB member asks for heartbeats itself. One that is under way keeps its deadline after an election; between two
+    of them, the winner sends a new one and waits for the whole timeout (``prepareHeartbeatRequestV1``).
+    """
+    timeout, interval = settings.silent_delay, settings.heartbeat
+    if not settings.asks_for_beats:
+        return timeout
+    return min(timeout, interval + timeout - since_beat % (interval + timeout))
 
 
 def successors(

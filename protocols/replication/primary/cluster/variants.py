@@ -7,6 +7,7 @@ from typing import Any
 _MAJORITY = {"read_concern": "majority", "apply_jitter_s": 0.02}
 _PATRONI = {"preset": "patroni", "ttl_s": 0.3, "loop_wait_s": 0.08, "retry_timeout_s": 0.1, "silent_delay_s": 0.02}
 _MONGODB = {"preset": "mongodb", "election_timeout_s": 0.25, "heartbeat_interval_s": 0.06, "heartbeat_timeout_s": 0.05}
+_MONGODB |= {"fetch_timeout_s": 0.28, "fetch_retry_s": 0.1, "report_timeout_s": 0.6}
 
 VARIANTS: tuple[dict[str, Any], ...] = (
     {},
