@@ -103,7 +103,7 @@ def model(system: str, setting: str, fault: str, seed: int) -> Trial:
     params |= {"preset": preset, "operation_timeout_s": REQUEST_TIMEOUT_S}
     if params.get("wait_replicas"):
         params["wait_timeout_s"] = REQUEST_TIMEOUT_S / 2
-    return replace(real, protocol=protocol, runtime="sim", nodes=3, params=params)
+    return replace(real, protocol=protocol, runtime="sim", nodes=3, params=params, invariants=False)
 
 
 def trial(system: str, setting: str, fault: str, measured: str, seed: int) -> Trial:

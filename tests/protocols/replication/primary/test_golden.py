@@ -58,6 +58,7 @@ MONGODB = {"preset": "mongodb", "w": 1, "election_timeout_s": 1, "heartbeat_inte
         (PATRONI, "pause", 22.5),
         ({"preset": "mongodb"}, "crash", 10.5),
         ({"preset": "mongodb"}, "pause", 21.0),
+        (MONGODB | {"w": "majority"}, "pause", 5.7),
         (REDIS, "crash", 2.4),
         (REDIS, "pause", 3.1),
     ],
