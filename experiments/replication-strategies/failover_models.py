@@ -154,10 +154,11 @@ def _against(axes: Axes, df: pd.DataFrame, metric: str, label: str, least: float
     ends = [0, top]
     axes.fill_between(ends, [0, top * (1 - TOLERANCE)], [0, top * (1 + TOLERANCE)], color=RULE, alpha=0.5, lw=0)
     axes.plot(ends, ends, color=FAINT, lw=0.7)
-    for (system, setting, fault), cell in df.set_index(CELL).iterrows():  # type: ignore[misc]
-        colour = COLOURS[list(MODELS).index(system)]
-        style = {"marker": FAULTS[fault][1], "color": colour, "mfc": colour if setting == "default" else "none"}
-        axes.plot(cell[f"{metric}_real"], cell[metric], ms=6, mew=1.1, alpha=0.85, ls="", **style)
+    axes.grid(visible=False)
+    for cell in df.to_dict("records"):
+        colour, marker = COLOURS[list(MODELS).index(cell["system"])], FAULTS[cell["fault"]][1]
+        face = colour if cell["setting"] == "default" else "none"
+        axes.plot(cell[f"{metric}_real"], cell[metric], marker, color=colour, mfc=face, ms=6, mew=1.1, alpha=0.85)
     axes.set(xlim=(-0.04 * top, top), ylim=(-0.04 * top, top), aspect="equal", title=label)
     axes.set(xlabel="measured on the server", ylabel="predicted by the model")
 
@@ -170,20 +171,21 @@ def _plot(df: pd.DataFrame) -> Panel:
         from bench.report.canvas import COLOURS, FAINT, INK
         from bench.report.plots import HEIGHT, WIDTH
 
-        figure = Figure(figsize=(WIDTH * 1.3, HEIGHT * 1.25))
+        figure = Figure(figsize=(WIDTH * 1.3, HEIGHT * 1.2))
         outage, lost = figure.subplots(1, 2)
         _against(outage, df, "outage_s", "Outage [s]", 1)
-        _against(lost, df, "lost", "Lost writes per trial", 10)
-        if intact := int(((df["lost"] == 0) & (df["lost_real"] == 0)).sum()):
-            said = f"{intact} of {len(df)} cells lose nothing in both"
-            lost.annotate(said, (0, 0), (24, 0), textcoords="offset points", va="center", size="small", color=FAINT)
+        intact = (df["lost"] == 0) & (df["lost_real"] == 0)
+        _against(lost, df[~intact], "lost", "Lost writes per trial", 10)
+        said = f"Not drawn: {intact.sum()} of {len(df)} cells in which\nneither loses a write"
+        lost.text(0.98, 0.03, said, transform=lost.transAxes, ha="right", size="small", color=FAINT)
         systems = [(COST.PRODUCTS[name], colour) for name, colour in zip(MODELS, COLOURS, strict=False)]
-        keys = [Line2D([], [], color=colour, lw=5, solid_capstyle="butt", label=name) for name, colour in systems]
-        keys += [Line2D([], [], color=INK, marker=mark, ls="", label=name) for name, mark in FAULTS.values()]
-        blank = Line2D([], [], ls="", label=" ")
-        filled = Line2D([], [], color=INK, marker="o", ls="", label="filled: default")
-        hollow = Line2D([], [], color=INK, marker="o", ls="", mfc="none", label="hollow: tuned")
-        figure.legend(handles=[*keys, blank, filled, hollow], loc="outside lower center", ncols=5)
+        above = [Line2D([], [], color=colour, lw=5, solid_capstyle="butt", label=name) for name, colour in systems]
+        above.append(Line2D([], [], ls="", label=" "))
+        below = [Line2D([], [], color=INK, marker=mark, ls="", label=name) for name, mark in FAULTS.values()]
+        below.append(Line2D([], [], color=INK, marker="o", ls="", label="filled: default"))
+        below.append(Line2D([], [], color=INK, marker="o", ls="", mfc="none", label="hollow: tuned"))
+        keys = [key for column in zip(above, below, strict=True) for key in column]
+        figure.legend(handles=keys, loc="outside lower center", ncols=5, borderpad=0.8)
         return figure
 
     caption = (
@@ -205,7 +207,7 @@ def conclude(result: SweepResult) -> Conclusion:
         return Conclusion(answer=f"None of these cells was measured: {HOW}.")
     answer = (
         f"The model agrees with the real server in {df['agrees'].sum()} of {len(df)} cells: its median outage is "
-        f"within {TOLERANCE:.0%}, and it loses writes exactly where the server does. "
+        f"within {TOLERANCE:.0%}, and writes are lost in both or in neither. "
         f"The outage is off by {df['error'].abs().median():.0%} in the median, and by {df['error'].abs().max():.0%} "
         "at most."
     )

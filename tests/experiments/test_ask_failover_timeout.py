@@ -70,7 +70,8 @@ def test_the_formulas_agree_with_trials(system: str) -> None:
     assert not any(each["deposed"] for each in paused(given.tolerates(now) - 0.01, 6))
     assert all(each["deposed"] for each in paused(max(now.lasts_s, now.timeout_s) * 1.02 + 0.1, 3))
     worst = given.outage_s(now)
-    assert all(worst - now.beat_s - 4 <= (each["outage_s"] or 0) <= worst for each in paused(worst + 10, 4))
+    least = worst - now.beat_s - 4 - (given.heartbeat_timeout or 0) / 2  # MongoDB seldom waits for all of that
+    assert all(least <= (each["outage_s"] or 0) <= worst for each in paused(worst + 10, 4))
 
 
 @pytest.mark.long

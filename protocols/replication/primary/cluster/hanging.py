@@ -48,7 +48,9 @@ class Hanging:
         if key == "beat" or not (self.fetch or self.report):
             self._go_on(ctx)
         if replica := self.server.following():
-            replica.resume(ctx, report=key == "beat" or not self.report)
+            # The end of the fetch is reported at once. A new primary of this model takes no write before it hears of
+            # that, so its first write would otherwise wait for two heartbeats, and MongoDB's waits for one.
+            replica.resume(ctx)
 
     def end(self, ctx: Context) -> None:
         """The server has answered, or has closed its connections."""

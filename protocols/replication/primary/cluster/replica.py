@@ -62,11 +62,11 @@ class Replica:
         self._release(ctx, commit)
         return bool(entries)
 
-    def resume(self, ctx: Context, *, report: bool) -> None:
-        """Take the entries that a hanging fetch has kept waiting, if it has ended."""
+    def resume(self, ctx: Context) -> None:
+        """Take the entries that a hanging fetch has kept waiting, if it has ended, and report the progress."""
         if self.attached:
             self._append(ctx, self.commit)
-            self.reported = self._reached() if report else self.reported
+            self.reported = self._reached()
             self.acknowledge(ctx)
 
     def copy(self, ctx: Context, message: Copy) -> None:

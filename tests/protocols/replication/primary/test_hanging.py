@@ -37,6 +37,12 @@ def test_commits_wait_for_heartbeats_while_a_report_hangs(timeout_s: float, slow
     assert (result.latency_s.p50 or 0) == pytest.approx(0.05 if slow else 0.005, abs=0.025)
 
 
+def test_the_first_write_after_a_hanging_fetch_waits_for_one_heartbeat_only() -> None:
+    param = {"fetch_timeout_s": 0.7, "report_timeout_s": 5.0, "heartbeat_s": 0.2, "retry_cap_s": 0.1}
+    result = run(param, SILENT, duration=1.5, rate=40, mix="write=1")
+    assert 0.6 < (result.unavailable_s or 0) < 0.9
+
+
 @pytest.mark.parametrize(("since_beat_s", "wait_s"), [(1, 10), (10.5, 1.5), (11.9, 0.1), (12.5, 10), (15, 9)])
 def test_mongodb_waits_for_the_rest_of_the_heartbeat_under_way(since_beat_s: float, wait_s: float) -> None:
     assert silent_wait(derive(ServerConfig(preset="mongodb"), 3), ns(since_beat_s)) == ns(wait_s)
