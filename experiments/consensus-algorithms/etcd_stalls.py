@@ -132,10 +132,15 @@ def outages_of(title: str, case: pd.DataFrame) -> Panel:
 sweep = Sweep(
     name="etcd-stalls",
     question="Does the advised setting spare real etcd needless elections, and what does it cost after a crash?",
-    grid={"setting": ["1000ms/100ms", "1020ms/20ms"], "network": ["ec2-2013:VA+OR+CA"], "stall_s": [0.9]},
+    grid={
+        "setting": ["1000ms/100ms", "1020ms/20ms", "1500ms/100ms"],
+        "network": ["ec2-2013:VA+OR+CA"],
+        "stall_s": [0.9],
+    },
     files={"stall_s": FromFile("stall", "longest")},
     trial=trial,
     measure=measure,
+    waits=lambda **_: True,
     seeds=0,
     live=40,
     metric="outage_s",
