@@ -73,7 +73,8 @@ class Sweep:
         grid: axis -> values, or the name of a preset (``"@lan-to-wan"``, :mod:`bench.trial.presets`); names ending in
             ``_s`` hold seconds, ranges are tuples. The last axis varies fastest.
         trial: called with one value of each axis by name, returns the trial of that cell. Its runtime and seed are
-            filled in by the sweep. A parameter ``seed`` gets that, for trials that differ by it in more than chance.
+            filled in by the sweep. A parameter ``seed`` without a default gets that, for trials that differ by it in
+            more than chance.
         seeds: simulated trials a cell. With a budget, more follow round-robin until it is spent.
         precision: instead of a number of seeds, how narrow the interval of each cell must become.
         saturation: after the grid, search for the highest load each setting carries, by bisection.

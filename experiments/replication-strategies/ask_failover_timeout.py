@@ -298,8 +298,7 @@ NOT_COVERED = {
     "standby is promoted that lags by more than maximum_lag_on_failover. If only etcd is down, failsafe_mode: true "
     "(Patroni 3) keeps a primary that reaches all members, with no longer ttl.",
     "MySQL": "Nothing stops the old source from taking writes after a false failover: your tool must fence it.",
-    "MongoDB": "With both timeouts at 1 s, a real replica set needed 5.7 s after a pause and the model about 2 s, so "
-    "do not count on outages below 6 s.",
+    "MongoDB": "For 30 s after a primary falls silent, each majority write may wait for a heartbeat, up to 2 s.",
     "Redis": "After a false failover the old master takes writes for about 10 s more, and loses them.",
 }
 

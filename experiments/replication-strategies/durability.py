@@ -38,7 +38,7 @@ FAULTS = {"crash": "SIGKILL", "power-loss": "power loss"}
 EARLIEST_S, DOWN_S = 2.0, 0.1
 
 
-def trial(setting: str, fault: str, rate: float, seed: int = 1) -> Trial:
+def trial(setting: str, fault: str, rate: float, seed: int) -> Trial:
     """The fault comes at a random moment of the server's rhythm of syncs, and no later write hides what it took."""
     system, _, params = SETTINGS[setting]
     at, down = nanoseconds(round(EARLIEST_S + Random(seed).random(), 3)), nanoseconds(DOWN_S)

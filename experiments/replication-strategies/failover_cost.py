@@ -68,12 +68,13 @@ NODES = {"patroni": 4, "redis-sentinel": 6, "redis-cluster": 6}
 """Others have three servers. Patroni also has an etcd, Sentinel three Sentinels, and each of three shards a replica."""
 CALM = "none"
 CALM_RATE, CALM_S, WARMUP_S = 200.0, 4.0, 1.0
+QUICK_BEAT_S = 2.0
 STRAY_S = 12.0
 """Sentinel leaves a master that returns writable for 10 s, so its load goes on for this long after the fault."""
 
 
-def trial(system: str, setting: str, fault: str, seed: int = 1) -> Trial:
-    """One failover, or a short load without a fault."""
+def timed(system: str, setting: str, fault: str, seed: int) -> Trial:
+    """One failover at a moment of the heartbeat that the seed picks, or a short load without a fault."""
     chosen, kind = SETTINGS[system, setting], "log" if system == "nats" else "register"
     nodes = NODES.get(system, 3)
     if fault == CALM:
@@ -85,6 +86,11 @@ def trial(system: str, setting: str, fault: str, seed: int = 1) -> Trial:
         system, chosen.params, fault, seed, length_s=chosen.length_s, beat_s=chosen.beat_s, kind=kind, nodes=nodes,
         tail_s=STRAY_S if system == "redis-sentinel" else 2.0, runtime="ray",
     )  # fmt: skip
+
+
+def trial(system: str, setting: str, fault: str, seed: int) -> Trial:
+    """The fault's moment varies only where the heartbeat is slow enough to decide the outage."""
+    return timed(system, setting, fault, seed if SETTINGS[system, setting].beat_s > QUICK_BEAT_S else 1)
 
 
 def _in_first_shard(key: int) -> bool:

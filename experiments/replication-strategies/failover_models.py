@@ -97,7 +97,7 @@ def measurements(measured: str) -> pd.DataFrame:
 
 def model(system: str, setting: str, fault: str, seed: int) -> Trial:
     """The real server's trial, with its model. Each of its three servers stands for a member of etcd or a Sentinel."""
-    real: Trial = COST.trial(system, setting, fault, seed)
+    real: Trial = COST.timed(system, setting, fault, seed)
     protocol, preset = MODELS[system]
     params = {RENAMED.get(name, name): value for name, value in real.params.items()}
     params |= {"preset": preset, "operation_timeout_s": REQUEST_TIMEOUT_S}

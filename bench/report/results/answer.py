@@ -315,5 +315,5 @@ class Answer(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def sentences(text: str) -> list[str]:
-    """The sentences of a text. One ends at a line break, or at a full stop that a blank and no lowercase word follow."""
+    """The sentences of a text. One ends at a line break, or at a full stop before a blank and no lowercase word."""
     return [each for each in re.split(r"\n+|(?<=[.!?])\s+(?=[^a-z\s])", text.strip()) if each]
