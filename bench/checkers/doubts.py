@@ -7,13 +7,14 @@ from collections.abc import Iterator
 import msgspec
 
 from ..history.history import OK, History
+from ..history.packed import Packed
 from ..history.readers import Read
 from ..history.transactions import Transactions
 from .verdict import Verdict
 
 
 def _acknowledged(history: Read) -> bool:
-    if isinstance(history, (History, Transactions)):
+    if isinstance(history, (History, Transactions, Packed)):
         return bool((history.outcome == OK).any())
     return any(each.outcome == OK for each in history)
 

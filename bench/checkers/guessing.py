@@ -7,6 +7,7 @@ from pathlib import Path
 from ..errors import UsageError
 from ..history.emitted import Events
 from ..history.history import OK, History
+from ..history.packed import Packed
 from ..history.readers import Read
 from ..history.readers.columns import operations_of
 from ..history.readers.events import refuse, shown
@@ -31,6 +32,8 @@ def model_of(history: Read | Events, path: Path | str = "history", *, test: str 
             return found[0]
         what = f"it could be any of {', '.join(sorted(found))}" if found else "no model reads any of its events"
         raise UsageError(f"{path}: {what}: give --model")
+    if isinstance(history, Packed):
+        history = history.examples()
     content = Content({operation.function for operation in history}, history, test)
     found = _best(content, events=False)
     if content.steps and (not found or found[0] in _REGISTERS):

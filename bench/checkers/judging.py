@@ -13,6 +13,7 @@ from ..errors import UsageError
 from ..history.emitted import Events
 from ..history.history import History
 from ..history.operations import Operation
+from ..history.packed import Packed, PackedRegisters, PackedTransactions
 from ..history.readers import Read
 from ..history.readers.columns import columns_of, operations_of
 from ..history.readers.micro import are_micro_operations, transactions_of, transactions_of_registers
@@ -66,6 +67,7 @@ def judge(
     if isinstance(history, History) and (idle := [name for name in told.told() if name in _MEANINGS]):
         words = "in a run recorded here keys begin as nil, and every answer says what it saw"
         raise UsageError(f"{path}: {flag(idle[0])} says nothing: {words}")
+    history = _unpacked(history, chosen)
     if chosen.kind == "plug-in":
         history = shaped(history, model, path)
     told = replace(told, initial=apart(told.initial))
@@ -73,6 +75,15 @@ def judge(
     if "nil_reads" in chosen.options and told.nil_reads is None:
         verdicts = [nil_was_read(verdict, history) for verdict in verdicts]
     return [doubted(verdict, history) for verdict in verdicts] or list(nothing_told(history))
+
+
+def _unpacked(history: Read, model: Model) -> Read:
+    """A packed history as a list, unless the model works on its columns: each pass would make its operations anew."""
+    if isinstance(history, PackedRegisters) and model.name in ("register", "cas-register"):
+        return history
+    if isinstance(history, PackedTransactions) and model.kind in ("isolation", "level", "session"):
+        return history
+    return list(history) if isinstance(history, Packed) else history
 
 
 def _judged_events(log: Read | Events, model: Model, budget_s: float, path: Path | str) -> Verdict:
@@ -118,6 +129,8 @@ _IMPLIED = "linearizable, which implies it"
 
 def _single(history: Sequence[Operation]) -> bool:
     """Whether these are operations on registers, no transactions."""
+    if isinstance(history, Packed):
+        history = history.examples()
     return not (history and all(are_micro_operations(each.argument) for each in history))
 
 
@@ -163,6 +176,9 @@ def shaped(history: Read | Events, model: str, path: Path | str = "history") -> 
         from .logs import judging as events
 
         return events.operations_of(history)
+    history = _unpacked(history, chosen)
+    if isinstance(history, Packed):  # its reader has made sure of all that is looked at below
+        return history.transactions() if isinstance(history, PackedTransactions) else history
     if isinstance(history, History):
         if chosen.name in ("register", "cas-register", "none") or chosen.kind in ("session", "plug-in"):
             return history

@@ -12,6 +12,7 @@ import msgspec
 from ..errors import UsageError
 from ..history import NEVER
 from ..history.operations import Operation
+from ..history.packed import Packed
 from ..history.readers import Recorded, names
 from ..history.readers.micro import are_micro_operations
 from ..units import format_duration
@@ -69,7 +70,7 @@ def judge_recorded(
     timed = {each: getattr(options, each) for each in _TIMED if getattr(options, each) is not None}
     if timed and not recorded.clock:
         raise UsageError(f"{path} has no times: {flag(next(iter(timed)))} says nothing to it")
-    operations = recorded.history if isinstance(recorded.history, list | tuple) else ()
+    operations = recorded.history if isinstance(recorded.history, list | tuple | Packed) else ()
     if not recorded.names_clients:
         _refuse_anonymous(recorded, operations, chosen, options)
     notes = _ignored(operations, chosen)
@@ -103,6 +104,8 @@ def _refuse_anonymous(recorded: Recorded, operations: Sequence[Operation], model
 
 def _ignored(operations: Sequence[Operation], model: Model) -> list[str]:
     """A note on the fields that another model would use. The readers name those that none does."""
+    if isinstance(operations, Packed):
+        operations = operations.examples()
     told = dict.fromkeys(name for each in operations for name, _ in each.extra)
     ignored = [name for name in told if names.plain(name) in names.MARKS - set(model.reads)]
     keyed = next((each for each in operations if each.key is not None), None)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import gc
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -72,7 +74,8 @@ def check(name: str, request: Request, note: Callable[[str], None]) -> Outcome:
     of_events = model is not None and model_named(model).kind == "events"
     foreign = Path(name).is_file() or _is_foreign(name)
     path = Path(name) if foreign else store.find_events(name) if of_events else store.find_history(name)
-    recorded = read(path, request.format, encoding=request.encoding, time_unit=request.time_unit)
+    with _without_collector():
+        recorded = read(path, request.format, encoding=request.encoding, time_unit=request.time_unit, packed=True)
     for each in recorded.notes:
         note(each)
     if model is not None and not request.with_harm:
@@ -99,6 +102,18 @@ def check(name: str, request: Request, note: Callable[[str], None]) -> Outcome:
         _note_what_is_missing(run, note)
     harm, reason = ({}, "") if run is None or not request.with_harm else run.harm()
     return Outcome(name, recorded, found, options, harm, reason if as_run and found.word != "invalid" else "", as_run)
+
+
+@contextmanager
+def _without_collector() -> Iterator[None]:
+    """Pause the garbage collector. Readers make no cycles, and it would go over their millions of objects in vain."""
+    enabled = gc.isenabled()
+    gc.disable()
+    try:
+        yield
+    finally:
+        if enabled:
+            gc.enable()
 
 
 def _is_foreign(name: str) -> bool:

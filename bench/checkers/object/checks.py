@@ -13,6 +13,7 @@ import numpy as np
 from ...errors import UsageError
 from ...history.history import OK
 from ...history.operations import Operation
+from ...history.packed import Packed
 from ...history.readers.columns import columns_of
 from ..register import zones
 from ..verdict import Verdict, merge
@@ -61,7 +62,7 @@ def registers(
     unequal, unknown = failed_cas == "unequal", nil_reads == "unknown"
     model = sequential.cas_register(initial, nil_read_is_unknown=unknown, fail_is_unequal=unequal)
     if len(operations) < _MANY:
-        return models.check(operations, model, budget_s)
+        return models.check(list(operations), model, budget_s)
     # Keys whose values all differ are decided all at once, the others by the model, in the words of the source.
     began = perf_counter()
     columns = columns_of(operations, initial, nil_read_is_unknown=unknown, fail_is_unequal=unequal)
@@ -69,7 +70,8 @@ def registers(
         rows = np.flatnonzero(np.isin(columns.key, zones.undecided(columns))).tolist()
     except ValueError:  # an operation ended before it began: the model says which
         rows = list(range(len(operations)))
-    verdict = models.check([operations[row] for row in rows], model, budget_s)
+    left = operations.take(np.array(rows, np.int64)) if isinstance(operations, Packed) else [operations[row] for row in rows]
+    verdict = models.check(left, model, budget_s)
     shown_by = tuple(rows[row] for row in verdict.rows if row >= 0)
     return msgspec.structs.replace(verdict, rows=shown_by, took_s=perf_counter() - began)
 

@@ -13,8 +13,8 @@ from . import locks, queues, sets, stacks
 from .cells import Cells, is_cell, say, where
 from .decision import VALID, Decision
 from .evidence import SHRINK_S, shrink
-from .jit import Call, Found, Machine, StepFunction, search
-from .lookahead import Seen
+from .jit import Call, Machine, StepFunction, search
+from .lookahead import Seen, of_store
 from .sequential import Model, owner, refuse_unknown
 
 _ELEMENTS = 2_000_000
@@ -142,7 +142,10 @@ class _Judge:
             return Decision(
                 "unknown", f"{found.why} after {found.configurations} configurations of {len(calls)} operations"
             )
-        part = self._evidence(rows, found) or calls
+        # The lookahead of a store only merges states that no operation here can tell apart, so it serves for any part.
+        exact = self.model.lookahead in (None, of_store)
+        assert found.stuck is not None
+        part = (shrink(calls, found.stuck, machine) if exact else self._evidence(rows)) or calls
         last = max(part, key=lambda call: call.end)
         if len(part) == 1:
             words = f"{self.describe(last.row)} is impossible, whatever came before it"
@@ -151,13 +154,12 @@ class _Judge:
             words += f"; {self.describe(last.row)} cannot be placed"
         return Decision("invalid", words, tuple(sorted(call.row for call in part)))
 
-    def _evidence(self, rows: Sequence[int], found: Found) -> list[Call]:
+    def _evidence(self, rows: Sequence[int]) -> list[Call]:
         """Few calls that show the violation; none if that is too hard."""
         # With operations left out, other states have hope; and what was known beforehand obstructs too early.
         machine = Machine(self.model.initial, self.model.step)
         calls = self._calls(rows, machine)
-        if self.model.lookahead is not None:
-            found = search(calls, machine, min(self.deadline, monotonic() + SHRINK_S))
+        found = search(calls, machine, min(self.deadline, monotonic() + SHRINK_S))
         return shrink(calls, found.stuck, machine) if found.stuck is not None else []
 
     def _calls(self, rows: Sequence[int], machine: Machine) -> list[Call]:

@@ -27,6 +27,10 @@ Ints = NDArray[np.int64]
 
 DIRECT = 1024
 """Anti-dependencies of one version that are still written out one by one."""
+LARGE = 500_000
+"""Edges from which on it pays to import SciPy, which tells in a fraction of the time and memory that there is no cycle."""
+_BATCH = 1 << 9
+"""Edges that are Python objects at one time: too few to wake the garbage collector."""
 
 
 def ints(values: object) -> Ints:
@@ -175,20 +179,23 @@ class Edges:
         """Each edge once; no edge from a transaction to itself; no anti-dependency where a dependency says more."""
         if not self._parts:
             return Graph(self.transactions, self.nodes, *(np.empty(0, np.int64) for _ in range(6)))
-        source, target, kind, key, before, after = (
-            np.concatenate([part[column] for part in self._parts]) for column in range(6)
-        )
-        pair = source * self.nodes + target
-        keep = source != target
-        depends = np.unique(pair[(kind & (WW | WR)) != 0])
-        anti = kind == RW
-        if len(depends) and anti.any():
-            place = np.minimum(np.searchsorted(depends, pair[anti]), len(depends) - 1)
-            keep[np.flatnonzero(anti)[depends[place] == pair[anti]]] = False
-        keep = np.flatnonzero(keep)
-        keep = keep[np.unique(pair[keep] * 64 + kind[keep], return_index=True)[1]]
-        columns = (each[keep] for each in (source, target, kind, key, before, after))
-        return Graph(self.transactions, self.nodes, *columns)
+        keep = self._kept()
+        # A column at a time: all six, before and after, would be most of the memory that a check takes.
+        return Graph(self.transactions, self.nodes, *(self._column(column)[keep] for column in range(6)))
+
+    def _column(self, column: int) -> Ints:
+        return np.concatenate([part[column] for part in self._parts])
+
+    def _kept(self) -> Ints:
+        """The first edge of each source, target and kind, in that order."""
+        code = np.concatenate([(part[0] * self.nodes + part[1]) * 64 + part[2] for part in self._parts])
+        order = np.argsort(code, kind="stable")
+        code = code[order]
+        keep = np.concatenate([part[0] != part[1] for part in self._parts])[order]
+        keep[1:] &= code[1:] != code[:-1]
+        # WW and WR sort right before RW, so an RW with one of them beside it differs from the edge before by under 4.
+        keep[1:] &= ((code[1:] & 63) != RW) | (code[1:] - code[:-1] >= RW)
+        return order[keep]
 
 
 def components(nodes: int, source: Ints, target: Ints) -> list[list[int]]:
@@ -197,6 +204,8 @@ def components(nodes: int, source: Ints, target: Ints) -> list[list[int]]:
     Nodes without an edge in or out are on no cycle: peeling them off first leaves little or nothing of a history
     without anomalies, and is done on whole columns.
     """
+    if len(source) >= LARGE and _is_acyclic(nodes, source, target):
+        return []
     for _ in range(4):
         if not len(source):
             return []
@@ -213,11 +222,23 @@ def components(nodes: int, source: Ints, target: Ints) -> list[list[int]]:
     packed = np.cumsum(there) - 1
     graph = rustworkx.PyDiGraph(multigraph=True)
     graph.add_nodes_from(range(len(names)))
-    graph.add_edges_from_no_data(list(zip(packed[source].tolist(), packed[target].tolist(), strict=True)))
+    for at in range(0, len(source), _BATCH):
+        ends = (packed[each[at : at + _BATCH]].tolist() for each in (source, target))
+        graph.add_edges_from_no_data(list(zip(*ends, strict=True)))
     if rustworkx.is_directed_acyclic_graph(graph):
         return []
     found = [part for part in rustworkx.strongly_connected_components(graph) if len(part) > 1]
     return sorted((names[part].tolist() for part in found), key=len)
+
+
+def _is_acyclic(nodes: int, source: Ints, target: Ints) -> bool:
+    """Whether each node is a strongly connected component by itself."""
+    from scipy.sparse import csr_array
+    from scipy.sparse.csgraph import connected_components
+
+    edges = (source.astype(np.int32), target.astype(np.int32))
+    matrix = csr_array((np.ones(len(source), np.bool_), edges), shape=(nodes, nodes))
+    return bool(connected_components(matrix, connection="strong", return_labels=False) == nodes)
 
 
 def on_cycles(graph: Graph) -> tuple[NDArray[np.int64], list[list[int]]]:

@@ -16,7 +16,7 @@ from ...history.transactions import APPEND, LIST, NIL, READ, Transactions
 from .graph import RW, WR, WW, Edges, Ints
 from .recovered import Columns, Recovered, Undecidable, look_up, ranges
 
-_CHUNK = 1 << 22
+_CHUNK = 1 << 18
 
 
 def recover(transactions: Transactions) -> tuple[Columns, Recovered]:
@@ -389,6 +389,7 @@ class _Lists:
             writer[behind[has]], c.of[unseen[has]], WW, c.key[unseen[has]], element[behind[has]], c.value[unseen[has]]
         )
         edges.cross(c.key[reads], c.of[reads], saw, c.key[unseen], c.of[unseen], c.value[unseen])
-        keys, counts = np.unique(c.key[unseen], return_counts=True)
-        for each in keys[counts > 1].tolist():
-            self.out.unordered[each] = c.of[unseen[c.key[unseen] == each]].tolist()
+        keys, first, counts = np.unique(c.key[unseen], return_index=True, return_counts=True)
+        writers: list[int] = c.of[unseen].tolist()
+        for each, start, count in np.stack((keys, first, counts), axis=1)[counts > 1].tolist():
+            self.out.unordered[each] = writers[start : start + count]

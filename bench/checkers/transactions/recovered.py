@@ -99,10 +99,12 @@ class Columns:
     def runs(self, rows: Ints) -> tuple[Ints, NDArray[np.bool_]]:
         """These micro-operations by transaction and key, in the order of the program; whether each is as the one before
         it of the same transaction and key."""
-        order = rows[np.lexsort((rows, self.key[rows], self.of[rows]))]
+        rows = np.sort(rows, kind="stable")
+        code = self.of[rows] * self.keys + self.key[rows]
+        order = np.argsort(code, kind="stable")  # nearly sorted already, which this sort makes use of
         same = np.zeros(len(order), bool)
-        same[1:] = (self.of[order][1:] == self.of[order][:-1]) & (self.key[order][1:] == self.key[order][:-1])
-        return order, same
+        same[1:] = np.diff(code[order]) == 0
+        return rows[order], same
 
     # Words.
 

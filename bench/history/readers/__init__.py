@@ -12,7 +12,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from ... import limits
 from ...errors import UsageError, unknown_name
@@ -96,6 +96,7 @@ def read(
     *,
     encoding: str | None = None,
     time_unit: str | None = None,
+    packed: bool = False,
 ) -> Recorded:
     """Read a history.
 
@@ -104,6 +105,8 @@ def read(
         format: one of :data:`FORMATS`; None: guessed from the content.
         encoding: of its text; None: UTF-8, or what its first bytes say.
         time_unit: of its times: ns, us, ms or s; None: ns, or as the names of its columns say.
+        packed: where it is possible, keep the operations in columns (:mod:`..packed`) and not in a list. For a long
+            history this takes a fraction of the time and the memory.
 
     Raises:
         UsageError: there is no such file or format, or it is not a history in that format.
@@ -112,7 +115,7 @@ def read(
     if format is not None and format not in FORMATS:
         raise unknown_name("format", format, FORMATS)
     from ..storage import read_history
-    from . import folders
+    from . import folders, packing
 
     notes: list[str] = []
     try:
@@ -137,8 +140,10 @@ def read(
                 raise UsageError(f"{found} was recorded here: --encoding and --time-unit say nothing to it")
             return Recorded(read_history(found), chosen, found)
         reader = importlib.import_module(f"{__name__}.{chosen.replace('-', '_')}")
+        history: Any
         try:
-            history = reader.read(source)
+            history = packing.read(source, chosen) if packed and chosen in packing.FORMATS else None
+            history = history or reader.read(source)
         except InSeconds:
             source.in_seconds, source.notes = True, [_SECONDS]
             history = reader.read(source)

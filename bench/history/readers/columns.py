@@ -9,6 +9,7 @@ import numpy as np
 
 from ..history import CAS, FAIL, INFO, NEVER, NIL, NOTHING, OK, READ, WRITE, Detail, History
 from ..operations import MISSING, Operation
+from ..packed import PackedRegisters
 
 _NUMBER = {"read": READ, "write": WRITE, "cas": CAS}
 _NAME = {number: name for name, number in _NUMBER.items()}
@@ -23,6 +24,8 @@ def columns_of(
     a row that constrains nothing. The initial value is ``NIL``. Options are those of
     :func:`bench.checkers.object.sequential.register`.
     """
+    if isinstance(operations, PackedRegisters):
+        return operations.columns(initial, nil_read_is_unknown=nil_read_is_unknown, fail_is_unequal=fail_is_unequal)
     values: dict[Hashable, int] = {initial: NIL}
     keys: dict[Hashable, int] = {}
     rows: list[tuple[int, ...]] = []

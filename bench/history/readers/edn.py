@@ -240,11 +240,19 @@ def _read(source: Source, *, by_line: bool) -> tuple[list[Operation], bool]:
             before = number
             if not isinstance(found, dict):
                 source.refuse(number, f"this is not a map: {shown(found)!r}")
-            line = Line(**_fields(source, number, found))
-            recording.note(number, line, None if _USUAL.issuperset(found) else _extra(found))
+            recording.note(number, *line_of(source, number, found))
     except Malformed as error:
         source.refuse(text.count("\n", 0, error.place) + 1, f"this is not EDN: {error}")
     return recording.finish()
+
+
+def line_of(source: Source, number: int, found: dict[Any, Any]) -> tuple[Line, dict[str, Any] | None]:
+    """The event in the map of that line, and its further fields.
+
+    Raises:
+        UsageError: it is none.
+    """
+    return Line(**_fields(source, number, found)), None if _USUAL.issuperset(found) else _extra(found)
 
 
 def _extra(found: dict[Any, Any]) -> dict[str, Any]:

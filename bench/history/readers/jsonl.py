@@ -7,7 +7,7 @@ info; ``time`` (ns), ``index`` and ``key`` may be missing, ``f`` too where value
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, Final
 
 import msgspec
 from msgspec import UnsetType
@@ -23,11 +23,16 @@ class _Usual(Line, forbid_unknown_fields=True):
     """A line without further fields, which is decoded only once."""
 
 
+_NESTING: Final = frozenset({list, dict})
+_decode = msgspec.json.Decoder(Line).decode
+_decode_usual = msgspec.json.Decoder(_Usual).decode
+
+
 def frozen(value: Any) -> Any:
     """The value as one that can be hashed: lists become tuples, objects tuples of pairs in the order of their keys."""
     kind = type(value)
     if kind is list:
-        return tuple([frozen(each) for each in value])
+        return tuple([frozen(each) if type(each) in _NESTING else each for each in value])
     if kind is dict:
         return tuple([(key, frozen(value[key])) for key in sorted(value)])
     return value
@@ -40,22 +45,30 @@ def read(source: Source) -> tuple[list[Operation], bool]:
         UsageError: a line is not such an operation, or cannot follow those before it.
     """
     recording = Recording(source)
-    decode = msgspec.json.Decoder(Line).decode
-    usual = msgspec.json.Decoder(_Usual).decode
     for number, text in objects(source):
         try:
-            extra = None
-            try:
-                line: Line = usual(text)
-            except msgspec.ValidationError:
-                line, record = decode(text), msgspec.json.decode(text)
-                line.key = names.object_in(record)
-                extra = {name: frozen(each) for name, each in names.unplaced(record, Line.__struct_fields__).items()}
-            if not isinstance(line.value, UnsetType):
-                line.value = frozen(line.value)
-            if line.key is not None:
-                line.key = frozen(line.key)
+            line, extra = line_of(text)
         except msgspec.DecodeError as error:
             source.refuse(number, why(error, text))
         recording.note(number, line, extra)
     return recording.finish()
+
+
+def line_of(text: bytes | str) -> tuple[Line, dict[str, Any] | None]:
+    """The event in that object, and its further fields.
+
+    Raises:
+        msgspec.DecodeError: it is none.
+    """
+    extra = None
+    try:
+        line: Line = _decode_usual(text)
+    except msgspec.ValidationError:
+        line, record = _decode(text), msgspec.json.decode(text)
+        line.key = names.object_in(record)
+        extra = {name: frozen(each) for name, each in names.unplaced(record, Line.__struct_fields__).items()}
+    if not isinstance(line.value, UnsetType):
+        line.value = frozen(line.value)
+    if line.key is not None:
+        line.key = frozen(line.key)
+    return line, extra

@@ -11,6 +11,7 @@ import numpy as np
 
 from ..history import FAIL, NEVER, OK
 from ..operations import MISSING, Operation
+from ..packed import PackedTransactions
 from ..transactions import APPEND, LIST, NIL, READ, UNKNOWN, WRITE, Transactions
 from .events import refuse, shown
 
@@ -88,6 +89,8 @@ def transactions_of(operations: Sequence[Operation], path: Path | str = "history
     Raises:
         UsageError: one of them is no such list; naming its line.
     """
+    if isinstance(operations, PackedTransactions):
+        return operations.transactions()
     builder = Builder()
     for operation in operations:
         answered = operation.outcome == OK and operation.result is not MISSING and operation.result is not None

@@ -51,6 +51,11 @@ class Line(msgspec.Struct, gc=False):
     index: int | float | None = None
 
 
+def function_of(line: Line) -> str | None:
+    """The function that the event names, without the colon of a keyword."""
+    return None if line.f is None else line.f.strip().removeprefix(":").lower()
+
+
 Event = tuple[int, int, Line]
 """Number of the line, process, and what it says; its time is in ns."""
 
@@ -106,7 +111,7 @@ class Recording:
         events, by_time = self._ordered()
         paired = Paired(self.source.path, by_time=by_time)
         for number, process, line in events:
-            function = None if line.f is None else line.f.strip().removeprefix(":").lower()
+            function = function_of(line)
             value, time = line.value, line.time
             assert time is None or isinstance(time, int)
             if line.type == "invoke":
@@ -281,11 +286,16 @@ def _instant(source: Source, number: int, text: str) -> int:
 
 def note_short(source: Source, times: Sequence[Any]) -> None:
     """A note where times in ns say that all of it happened at once, nobody having given their unit."""
-    if source.unit is not None or source.in_seconds or not times:
+    if times:
+        note_span(source, min(times), max(times), len(times))
+
+
+def note_span(source: Source, first: int, last: int, count: int) -> None:
+    """The same of that many times, from the first to the last."""
+    if source.unit is not None or source.in_seconds:
         return
-    first, last = min(times), max(times)
     since_1970 = _EPOCH_S[0] <= first / 1000 < _EPOCH_S[1]
-    if last - first < 10 * len(times):
+    if last - first < 10 * count:
         return  # a logical clock
     if _RECENT_US[0] <= first and last < _RECENT_US[1] and last - first < _DAY_US:
         day = datetime.fromtimestamp(first / 1e6, UTC).date()

@@ -99,6 +99,24 @@ class Source:
         data = self.data[: 4 * length]
         return _lines_ended(data.decode(self.encoding or _encoding(data), "replace"))[:length]
 
+    def is_utf8(self) -> bool:
+        """Whether it is to be read as UTF-8, with no mark in front."""
+        return self.encoding is None and _encoding(self.data) == "utf-8"
+
+    def pieces(self, size: int) -> Iterator[bytes]:
+        """The bytes of a file in UTF-8, whole lines at a time, with ``\\n`` between the lines and not after the last."""
+        data, start = self.data, 0
+        while start < len(data):
+            end = data.find(b"\n", start + size) + 1 or len(data)
+            piece, start = data[start:end], end
+            if b"\r" in piece:
+                piece = piece.replace(b"\r\n", b"\n").replace(b"\r", b"\n")
+            yield piece.removesuffix(b"\n")
+
+    def release(self) -> None:
+        """Free the memory of the bytes. They are read again if they are asked for."""
+        vars(self).pop("data", None)
+
     def _decoded(self, errors: str) -> str:
         data = self.data
         encoding = self.encoding or _encoding(data)

@@ -39,7 +39,7 @@ def refuse_other_types(source: Source, operations: Sequence[Operation]) -> None:
     types = {type(value) for value in written}
     if not types:
         return
-    texts = {_digits(value): value for value in written}
+    texts: dict[str, Any] = {}
     for operation in operations:
         if operation.outcome != OK or operation.result is MISSING:
             continue
@@ -49,6 +49,7 @@ def refuse_other_types(source: Source, operations: Sequence[Operation]) -> None:
             if value in NOTHING:
                 words = f"this read the text {value!r}, which nobody wrote: nothing is null in JSON, and nil in EDN"
                 source.refuse(operation.line, words)
+            texts = texts or {_digits(each): each for each in written}  # slow, and seldom needed
             other = texts.get(_digits(value))
             if other is not None and type(other) is not type(value):
                 one, two = _KINDS[type(other)], _KINDS[type(value)]

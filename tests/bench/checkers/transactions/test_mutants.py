@@ -22,7 +22,7 @@ L, R = "list-append", "rw-register"
 MUTANTS: dict[str, tuple[str, str, str, str]] = {
     # name: (kind, module, what the source says, what it should not)
     "real time off by one": (L, "graph", 'side="left") - 1', 'side="left")'),
-    "no anti-dependencies": (L, "graph", "keep = source != target\n", "keep = (source != target) & (kind != RW)\n"),
+    "no anti-dependencies": (L, "graph", " | (code[1:] - code[:-1] >= RW)", ""),
     "a hub reaches its own reader": (L, "graph", "prefix[np.maximum(own - 1, 0)]", "prefix[np.maximum(own, 0)]"),
     "half a hub": (L, "graph", "((own >= 0) & (own < count - 1),", "((own >= 0) & (own < 0),"),
     "adjacent anti-dependencies count as one": (

@@ -1,0 +1,254 @@
+"""The short path for Jepsen histories of registers and of transactions: from lines to columns.
+
+It yields exactly the operations that :mod:`.jsonl` and :mod:`.edn` yield, or nothing. It never refuses a file and never
+puts one in order: whatever needs an error or a note of theirs is left to them. :mod:`..packed` says what it accepts.
+"""
+
+from __future__ import annotations
+
+from array import array
+from collections import defaultdict
+from collections.abc import Iterable
+from itertools import chain, count
+from operator import attrgetter, itemgetter
+from typing import Any, Final, Literal, NamedTuple
+
+import msgspec
+import numpy as np
+from msgspec import UNSET, UnsetType
+from numpy.typing import NDArray
+
+from .. import transactions
+from ..history import CAS, FAIL, FUNCTIONS, INFO, NEVER, OK, READ, WRITE, IntColumn
+from ..operations import MISSING
+from ..packed import NONE, STEPS, UNTOLD, Packed, PackedRegisters, PackedTransactions
+from .batches import Irregular, batches
+from .events import LARGEST, OUTCOME
+from .recording import note_span
+from .text import Source
+
+FORMATS: Final = ("jsonl", "edn")
+_INVOKE: Final = 3
+_TYPES: Final = OUTCOME | {"invoke": _INVOKE}
+_FUNCTIONS: Final = {None: -1} | {name: number for number, name in enumerate(FUNCTIONS)}
+_KINDS: Final = {name: number for number, name in enumerate(STEPS)}
+_SINGLE, _PAIR, _NESTED = range(3)
+"""Shapes of a value: ``a``, ``[a b]`` and ``[a [b c]]``."""
+
+Single = int | str | None
+
+
+class _Event(msgspec.Struct, gc=False, forbid_unknown_fields=True):
+    type: Literal["invoke", "ok", "fail", "info"]
+    process: int
+    time: int | None = None
+    index: int | None = None
+
+
+class _OnRegister(_Event, gc=False):
+    f: Literal["read", "write", "cas"] | None = None
+    key: Single = None
+    value: Single | tuple[Single, Single | tuple[Single, Single]] | UnsetType = UNSET
+
+
+class _OfTransaction(_Event, gc=False):
+    f: Literal["txn"] | None = None
+    value: list[tuple[Literal["r", "w", "append"], int | str, Single | list[int | str]]] | None = None
+
+
+def read(source: Source, format: str) -> tuple[Packed, bool] | None:
+    """The operations and whether they have times; None if the general reader has to read the file."""
+    for reader in (_registers, _transactions):
+        try:
+            return reader(source, format)
+        except (Irregular, OverflowError):
+            continue
+    return None
+
+
+def _require(condition: Any) -> None:
+    """Leave the file to the general reader unless this holds, for all elements if it is a column."""
+    if not np.all(condition):
+        raise Irregular
+
+
+class _Calls(NamedTuple):
+    """Invocations with their answers: the events of both, -1 for no answer, and the columns of :class:`Packed`."""
+
+    asked: IntColumn
+    told: IntColumn
+    columns: dict[str, Any]
+
+
+class _Events:
+    """Columns that grow a batch at a time, and a code for each key and value."""
+
+    def __init__(self) -> None:
+        self._columns: dict[str, array[int]] = {}
+        self._codes: dict[Any, int] = defaultdict(count(2).__next__, {None: NONE, UNSET: UNTOLD})
+        self._span: tuple[int, int, int] | None = None
+
+    def add(self, name: str, code: str, numbers: Iterable[int]) -> None:
+        """Extend a column, which has that type code of :mod:`array`."""
+        column = numbers if isinstance(numbers, np.ndarray) else np.fromiter(numbers, code)
+        self._columns.setdefault(name, array(code)).frombytes(column.astype(code, copy=False).tobytes())
+
+    def coded(self, things: Iterable[Any]) -> Iterable[int]:
+        return map(self._codes.__getitem__, things)
+
+    def pop(self, name: str) -> IntColumn:
+        column = self._columns.pop(name, array("q"))
+        return np.frombuffer(column, column.typecode)
+
+    def note(self, events: list[Any], lines: IntColumn) -> None:
+        """Take down what all events have."""
+        self.add("line", "q", lines)
+        self.add("type", "b", [_TYPES[each.type] for each in events])
+        self.add("process", "q", map(attrgetter("process"), events))
+        for name in ("time", "index"):
+            marks = list(map(attrgetter(name), events))
+            try:
+                self.add(name, "q", marks)
+            except TypeError:
+                _require(marks.count(None) == len(marks))
+
+    def calls(self, source: Source) -> _Calls:
+        """What :class:`.recording.Recording` and :class:`.events.Paired` do, where lines are in order as they are."""
+        kind, process, time, index = map(self.pop, ("type", "process", "time", "index"))
+        total = len(kind)
+        _require(total and len(time) in (0, total) and len(index) in (0, total))
+        _require(index[1:] > index[:-1] if len(index) else time[1:] >= time[:-1])
+        _require((process >= 0) & (process < LARGEST))
+        _require((time >= 0) & (time < LARGEST // (source.unit or 1)))
+        del index
+        # A process invokes first and after an ok or a fail, and nowhere else. After an info it does nothing.
+        order = np.argsort(process.astype(np.uint16) if process.max() < 1 << 16 else process, kind="stable")
+        same, kinds = np.diff(process[order]) == 0, kind[order]
+        begins = kinds == _INVOKE
+        _require(begins[0] and np.array_equal(~begins[1:], same & begins[:-1]))
+        _require(~same | (kinds[:-1] != INFO))
+        instants = np.arange(total)
+        if len(time):
+            _require(~same | (np.diff(time[order]) >= 0))
+            self._span = int(time.min()), int(time.max()), total
+            # Each is later than the one before: max(time, last + 1).
+            instants += np.maximum.accumulate(time * (source.unit or 1) - instants)
+        answer = np.full(total, -1)
+        answer[order[:-1][~begins[1:]]] = order[~begins]
+        asked = np.flatnonzero(kind == _INVOKE)
+        told = answer[asked]
+        outcome = np.where(told < 0, INFO, kind[told]).astype(np.int8)
+        things = [None, MISSING, *list(self._codes)[2:]]
+        self._codes.clear()
+        columns = {
+            "process": process[asked], "invoked": instants[asked], "outcome": outcome, "line": self.pop("line")[asked],
+            "completed": np.where(outcome == INFO, NEVER, instants[told]), "things": things,
+        }  # fmt: skip
+        return _Calls(asked, told, columns)
+
+    def finish(self, source: Source, history: Packed) -> tuple[Packed, bool]:
+        """The history is accepted, so notes may be made."""
+        if self._span is not None:
+            note_span(source, *self._span)
+        return history, self._span is not None
+
+
+def _texts(things: list[Any], *groups: Iterable[IntColumn]) -> NDArray[np.bool_]:
+    """Which things are strings. The codes of each group must stand for one type, as :mod:`.types` wants to see."""
+    texts = np.fromiter([type(each) is str for each in things], np.bool_, len(things))
+    numbers = [each for each in things if type(each) is int]
+    _require(-LARGEST < min(numbers, default=0) and max(numbers, default=0) < LARGEST)  # EDN limits the digits
+    if numbers and texts.any():
+        for group in groups:
+            used = np.zeros(len(things), np.bool_)
+            for codes in group:
+                used[codes[codes > UNTOLD]] = True
+            _require(not texts[used].any() or texts[used].all())
+    return texts
+
+
+def _registers(source: Source, format: str) -> tuple[Packed, bool]:
+    found = _Events()
+    for events, lines in batches(source, format, _OnRegister, FUNCTIONS):
+        found.note(events, lines)
+        found.add("function", "b", [_FUNCTIONS[each.f] for each in events])
+        found.add("key", "i", found.coded(map(attrgetter("key"), events)))
+        _add_values(found, list(map(attrgetter("value"), events)))
+    source.release()
+    asked, told, columns = found.calls(source)
+    outcome, functions = columns["outcome"], found.pop("function")
+    function, key = functions[asked], found.pop("key")[asked]
+    _require((function >= 0) & ((told < 0) | (functions[told] < 0) | (functions[told] == function)))
+    reads, swaps = function == READ, function == CAS
+    values = [found.pop(name) for name in ("shape", "a", "b", "c")]
+    shape, a, b, c = (each[asked] for each in values)
+    a[a == UNTOLD] = NONE
+    told_shape, told_a, told_b, told_c = (each[told] for each in values)
+    single = told_shape == _SINGLE
+    repeats = (told_shape == shape) & (told_a == a) & (told_b == b) & (told_c == c)
+    answered = outcome == OK
+    _require(~answered | reads | single | repeats)
+    seen = np.where(single, told_a, told_b)
+    if np.array_equal(shape, np.where(swaps, _PAIR, _SINGLE)):
+        _require(~(answered & reads) | single)
+    else:  # every value is [key value], which a read of [key nil] shows: see .lifted
+        _require((shape == np.where(swaps, _NESTED, _PAIR)) & (key == NONE) & (a != NONE))
+        _require((reads & (b == NONE)).any())
+        _require(~(answered & reads) | (single & (told_a <= UNTOLD)) | ((told_shape == _PAIR) & (told_a == a)))
+        key, a, b = a, b, c
+    argument, expected = np.where(swaps, b, a), np.where(swaps, a, NONE)
+    _require((function != WRITE) | (argument != NONE))
+    # An answer that only repeats the argument is no result, nor is the reason why a compare-and-set failed.
+    says_more = single & ~repeats & (seen > UNTOLD)
+    result = np.where(answered & (reads | says_more), seen, UNTOLD)
+    texts = _texts(columns["things"], [key], [argument, expected, result])
+    witnessed = (outcome == FAIL) & swaps & says_more & ~texts[seen]
+    result[witnessed] = seen[witnessed]
+    history = PackedRegisters(**columns, function=function, key=key, argument=argument, expected=expected, result=result)
+    return found.finish(source, history)
+
+
+def _add_values(found: _Events, values: list[Any]) -> None:
+    """Take each value apart into its shape and the codes of up to three single values."""
+    shape = np.zeros(len(values), np.int8)
+    for name in "abc":
+        codes = np.zeros(len(shape), np.int32)
+        if values:
+            there = shape == "abc".index(name)
+            if tuple in set(map(type, values)):
+                shape[there] += np.fromiter([type(each) is tuple for each in values], np.int8, len(values))
+                heads = [each[0] if type(each) is tuple else each for each in values]
+                values = [each[1] for each in values if type(each) is tuple]
+            else:
+                heads, values = values, []
+            codes[there] = np.fromiter(found.coded(heads), np.int32, len(heads))
+        found.add(name, "i", codes)
+    found.add("shape", "b", shape)
+
+
+def _transactions(source: Source, format: str) -> tuple[Packed, bool]:
+    found = _Events()
+    for events, lines in batches(source, format, _OfTransaction, ("txn", *STEPS)):
+        found.note(events, lines)
+        _require(all(each.type in ("fail", "info") for each in events if each.value is None))
+        values = [each.value or () for each in events]
+        steps = list(chain.from_iterable(values))
+        seen = list(map(itemgetter(2), steps))
+        found.add("count", "i", map(len, values))
+        found.add("kind", "b", [_KINDS[each[0]] for each in steps])
+        found.add("key", "i", found.coded(map(itemgetter(1), steps)))
+        found.add("value", "i", found.coded([UNSET if type(each) is list else each for each in seen]))
+        found.add("length", "i", [len(each) if type(each) is list else 0 for each in seen])
+        found.add("elements", "i", found.coded(chain.from_iterable([each for each in seen if type(each) is list])))
+    source.release()
+    asked, told, columns = found.calls(source)
+    kind, key, value, elements = map(found.pop, ("kind", "key", "value", "elements"))
+    _require((kind == transactions.READ) | (value > UNTOLD))
+    _texts(columns["things"], [key], [value, elements])
+    value[value == UNTOLD] = transactions.LIST
+    first, offset = (np.concatenate(([0], np.cumsum(found.pop(name)))) for name in ("count", "length"))
+    history = PackedTransactions(
+        **columns, asked=asked, told=np.where(columns["outcome"] == OK, told, asked), first=first, kind=kind, key=key,
+        value=value, offset=offset, elements=elements,
+    )  # fmt: skip
+    return found.finish(source, history)
