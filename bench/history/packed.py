@@ -120,7 +120,7 @@ class PackedRegisters(Packed):
     def examples(self) -> list[Operation]:
         """See :meth:`Packed.examples`."""
         masks = [self.key != NONE, *(self.function == each for each in (READ, WRITE, CAS))]
-        return self.take(np.unique([mask.argmax() for mask in masks]))
+        return self.take(np.array(sorted({int(mask.argmax()) for mask in masks})))
 
     def columns(self, initial: Any, *, nil_read_is_unknown: bool, fail_is_unequal: bool) -> History:
         """What :func:`.readers.columns.columns_of` makes of the operations, with other numbers for keys and values."""
@@ -195,7 +195,7 @@ class PackedTransactions(Packed):
         steps, first = _spans(self.first, self.asked)
         kinds = self.kind[steps]
         places = [(kinds == each).argmax() for each in range(len(STEPS)) if each in kinds]
-        return self.take(np.unique([0, *(np.searchsorted(first, places, side="right") - 1)]))
+        return self.take(np.array(sorted({0, *(np.searchsorted(first, places, side="right") - 1).tolist()})))
 
     def transactions(self) -> Transactions:
         """What :func:`.readers.micro.transactions_of` makes of the operations, with the very same codes.

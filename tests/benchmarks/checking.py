@@ -58,7 +58,7 @@ def measure(checkout: Path, arguments: list[str]) -> Measured:
 def _write(path: Path, name: str, count: int) -> None:
     from . import history_files
 
-    history_files.write(path, history_files.HISTORIES[name](count))
+    history_files.write(path, name, count)
 
 
 def history(folder: Path, row: str, count: int) -> Path:
@@ -77,7 +77,7 @@ def main() -> None:
     parser.add_argument("--beside", type=Path, metavar="OTHER_CHECKOUT", help="measure this checkout too, in turns")
     parser.add_argument("--rounds", type=int, default=5, help="[default: 5]")
     parser.add_argument("--beside-rounds", type=int, help="fewer rounds for the other checkout [default: --rounds]")
-    parser.add_argument("--operations", type=int, default=1_000_000, help="[default: 1000000]")
+    parser.add_argument("--operations", type=int, default=1_000_000, help="a multiple of 10000 [default: 1000000]")
     parser.add_argument("--rows", nargs="*", choices=ROWS, default=DEFAULT_ROWS, help=f"[default: {DEFAULT_ROWS}]")
     parser.add_argument("--folder", type=Path, default=ROOT / "runs" / "checking", help="[default: runs/checking]")
     parser.add_argument("--kv", type=Path, metavar="FILE", help="also time Porcupine's c50-bad.txt, without start-up")

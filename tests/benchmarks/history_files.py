@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator
 from functools import partial
 from pathlib import Path
@@ -18,6 +19,8 @@ from tests.bench.checkers.transactions.large import large
 Event = dict[str, Any]
 NEMESIS_EVERY = 5_000
 """Lines."""
+BLOCK = 10_000
+"""Operations."""
 
 
 def register(count: int, *, independent: bool = False) -> Iterator[Event]:
@@ -96,10 +99,28 @@ def edn(value: Any) -> str:
     return "nil" if value is None else f":{value}" if isinstance(value, str) else str(value).lower()
 
 
-def write(path: Path, events: Iterator[Event]) -> None:
-    """Write them in the format that the suffix names. The file appears only when it is complete."""
+def write(path: Path, name: str, count: int) -> None:
+    """Write one of :data:`HISTORIES` in the format that the suffix names. The file appears only when it is complete.
+
+    Formatting a million operations would take longer than checking them. So a long history is copies of one of
+    :data:`BLOCK` operations, one after the other, each with its number in front of all numbers in it.
+    """
+    events = list(HISTORIES[name](min(count, BLOCK)))
+    digits = {field: max(_digits(event.get(field)) for event in events) for field in events[0]}
     text = edn if path.suffix == ".edn" else json.dumps
+    lines = [text({field: _marked(each, digits.get(field, 0)) for field, each in event.items()}) for event in events]
+    block = re.sub(r'[:"](@\d+)"?', r"\1", "\n".join(lines) + "\n")
     unfinished = path.with_name(f"{path.name}.part")
     with unfinished.open("w") as file:
-        file.writelines(f"{text(event)}\n" for event in events)
+        file.writelines(block.replace("@", str(copy + 1)) for copy in range(-(-count // BLOCK)))
     unfinished.replace(path)
+
+
+def _digits(value: Any) -> int:
+    return max(map(_digits, value), default=0) if type(value) is list else len(str(value)) * (type(value) is int)
+
+
+def _marked(value: Any, digits: int) -> Any:
+    if type(value) is list:
+        return [_marked(each, digits) for each in value]
+    return f"@{value:0{digits}}" if type(value) is int else value

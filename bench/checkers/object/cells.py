@@ -44,10 +44,11 @@ class Cells:
     failed: dict[tuple[int, int], int] = field(default_factory=dict)
     values: list[object] = field(default_factory=list)
     _numbers: dict[Hashable, int] = field(default_factory=dict)
+    _cells: dict[Hashable, int] = field(default_factory=dict)
 
     def add(self, key: Hashable, rows: Sequence[int]) -> Decision | None:
         """One more cell; or what is wrong with it, if one operation by itself is impossible."""
-        number = len(self.keys)
+        number = self._cells[key] = len(self.keys)
         self.keys.append(key)
         steps = self.steps[number] = []
         for row in rows:
@@ -68,8 +69,8 @@ class Cells:
     def note_failed(self, row: int) -> None:
         """A write that failed, on a cell already added: what it would have left is named if somebody saw it."""
         operation = self.operations[row]
-        if operation.function in _WRITES and operation.key in self.keys:
-            self.failed.setdefault((self.keys.index(operation.key), self._number(operation.argument)), row)
+        if operation.function in _WRITES and operation.key in self._cells:
+            self.failed.setdefault((self._cells[operation.key], self._number(operation.argument)), row)
 
     def _number(self, value: Hashable) -> int:
         if self.model.shortcut == "kv":

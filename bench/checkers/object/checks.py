@@ -70,7 +70,11 @@ def registers(
         rows = np.flatnonzero(np.isin(columns.key, zones.undecided(columns))).tolist()
     except ValueError:  # an operation ended before it began: the model says which
         rows = list(range(len(operations)))
-    left = operations.take(np.array(rows, np.int64)) if isinstance(operations, Packed) else [operations[row] for row in rows]
+    left = (
+        operations.take(np.array(rows, np.int64))
+        if isinstance(operations, Packed)
+        else [operations[row] for row in rows]
+    )
     verdict = models.check(left, model, budget_s)
     shown_by = tuple(rows[row] for row in verdict.rows if row >= 0)
     return msgspec.structs.replace(verdict, rows=shown_by, took_s=perf_counter() - began)

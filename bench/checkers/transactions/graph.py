@@ -27,8 +27,8 @@ Ints = NDArray[np.int64]
 
 DIRECT = 1024
 """Anti-dependencies of one version that are still written out one by one."""
-LARGE = 500_000
-"""Edges from which on it pays to import SciPy, which tells in a fraction of the time and memory that there is no cycle."""
+LARGE = 1_500_000
+"""Edges from which on it pays to import SciPy, which rules out cycles in a fraction of the time and memory."""
 _BATCH = 1 << 9
 """Edges that are Python objects at one time: too few to wake the garbage collector."""
 
@@ -176,15 +176,16 @@ class Edges:
         self.add(clock[rank[rank >= 0]], rows[rank >= 0], PASS)
 
     def build(self) -> Graph:
-        """Each edge once; no edge from a transaction to itself; no anti-dependency where a dependency says more."""
+        """Each edge once; no edge from a transaction to itself; no anti-dependency where a dependency says more.
+
+        The edges move into the graph, and none is left here.
+        """
         if not self._parts:
             return Graph(self.transactions, self.nodes, *(np.empty(0, np.int64) for _ in range(6)))
         keep = self._kept()
-        # A column at a time: all six, before and after, would be most of the memory that a check takes.
-        return Graph(self.transactions, self.nodes, *(self._column(column)[keep] for column in range(6)))
-
-    def _column(self, column: int) -> Ints:
-        return np.concatenate([part[column] for part in self._parts])
+        # Each column is freed as it is copied: edges are most of the memory that a check takes.
+        columns, self._parts = list(zip(*self._parts, strict=True)), []
+        return Graph(self.transactions, self.nodes, *(np.concatenate(columns.pop(0))[keep] for _ in range(6)))
 
     def _kept(self) -> Ints:
         """The first edge of each source, target and kind, in that order."""

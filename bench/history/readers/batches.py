@@ -23,7 +23,9 @@ _PIECE: Final = 1 << 16
 """Bytes in a batch: few enough that its objects stay in the processor's cache."""
 
 _KEPT: Final = b"0123456789-abcdefghijklmnopqrstuvwxyz[]{},\n"
-_AS_JSON: Final = bytes(each if each in _KEPT else {ord(" "): ord(","), ord(":"): 1}.get(each, 0) for each in range(256))
+_AS_JSON: Final = bytes(
+    each if each in _KEPT else {ord(" "): ord(","), ord(":"): 1}.get(each, 0) for each in range(256)
+)
 _TAG: Final = b"#jepsen.history.Op{"
 
 
@@ -31,7 +33,9 @@ class Irregular(Exception):
     """The general reader has to read this file. It accepts more, and says what is wrong with the rest."""
 
 
-def batches(source: Source, format: str, event: type[Any], words: tuple[str, ...]) -> Iterator[tuple[list[Any], IntColumn]]:
+def batches(
+    source: Source, format: str, event: type[Any], words: tuple[str, ...]
+) -> Iterator[tuple[list[Any], IntColumn]]:
     """The events of the clients, some at a time, with the numbers of their lines.
 
     Args:
@@ -119,7 +123,7 @@ def _json_line(_: Source, text: str) -> Parsed:
 def _edn_line(source: Source, text: str) -> Parsed:
     # What is open at the end of the line would reach into the next. It takes the 0 with it, or is a #_.
     match [value for _, value in edn.forms(f"{text}\n0")]:
-        case [0]  if "#_" not in text:
+        case [0] if "#_" not in text:
             return None
         case [dict(found), 0] if "#_" not in text:
             return edn.line_of(source, 0, found)

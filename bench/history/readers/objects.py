@@ -20,7 +20,7 @@ _OWN: Final = frozenset({"type", "f", "op", "operation", "process", "input", "va
 
 
 _NO_JSON = re.compile(
-    r'''("(?:[^"\\\n]++|\\.)*+") | ^[ \t]*(?:\#|//|;|```)[^\n]* | ,(?=\s*[\]}]) | (?<![\w.])(-?Infinity|NaN)\b''',
+    r"""("(?:[^"\\\n]++|\\.)*+") | ^[ \t]*(?:\#|//|;|```)[^\n]* | ,(?=\s*[\]}]) | (?<![\w.])(-?Infinity|NaN)\b""",
     re.VERBOSE | re.MULTILINE,
 )
 """A string; or a comment, a comma before the end, and what Python writes for a missing number."""
@@ -33,13 +33,15 @@ def as_json(text: str) -> str:
 
 def first_object(source: Source) -> dict[str, Any]:
     """The first object in it, or in its only array; empty if there is none."""
-    text = as_json(source.head(1 << 20))
-    start = re.match(r'[^{]*(?:\{[^{\[]*\[\s*(?=\{))?', text)
-    try:
-        record, _ = json.JSONDecoder().raw_decode(text, start.end() if start else 0)
-    except (ValueError, RecursionError):
-        return {}
-    return record if isinstance(record, dict) else {}
+    for length in (1 << 14, 1 << 20):  # cleaning a megabyte takes a tenth of a second
+        text = as_json(source.head(length))
+        start = re.match(r"[^{]*(?:\{[^{\[]*\[\s*(?=\{))?", text)
+        try:
+            record, _ = json.JSONDecoder().raw_decode(text, start.end() if start else 0)
+        except (ValueError, RecursionError):
+            continue
+        return record if isinstance(record, dict) else {}
+    return {}
 
 
 def objects(source: Source) -> Iterator[tuple[int, bytes | str]]:

@@ -6,11 +6,11 @@ puts one in order: whatever needs an error or a note of theirs is left to them. 
 
 from __future__ import annotations
 
+import struct
 from array import array
 from collections import defaultdict
 from collections.abc import Iterable
 from itertools import chain, count
-from operator import attrgetter, itemgetter
 from typing import Any, Final, Literal, NamedTuple
 
 import msgspec
@@ -43,6 +43,7 @@ class _Event(msgspec.Struct, gc=False, forbid_unknown_fields=True):
     process: int
     time: int | None = None
     index: int | None = None
+    error: str | None = None  # says why it did not end ok, which no checker asks
 
 
 class _OnRegister(_Event, gc=False):
@@ -61,7 +62,7 @@ def read(source: Source, format: str) -> tuple[Packed, bool] | None:
     for reader in (_registers, _transactions):
         try:
             return reader(source, format)
-        except (Irregular, OverflowError):
+        except (Irregular, struct.error):  # the latter: a number does not fit into its column
             continue
     return None
 
@@ -88,13 +89,16 @@ class _Events:
         self._codes: dict[Any, int] = defaultdict(count(2).__next__, {None: NONE, UNSET: UNTOLD})
         self._span: tuple[int, int, int] | None = None
 
-    def add(self, name: str, code: str, numbers: Iterable[int]) -> None:
+    def add(self, name: str, code: str, numbers: list[int] | IntColumn) -> None:
         """Extend a column, which has that type code of :mod:`array`."""
-        column = numbers if isinstance(numbers, np.ndarray) else np.fromiter(numbers, code)
-        self._columns.setdefault(name, array(code)).frombytes(column.astype(code, copy=False).tobytes())
+        if isinstance(numbers, np.ndarray):
+            data = numbers.astype(code, copy=False).tobytes()
+        else:
+            data = struct.pack(f"{len(numbers)}{code}", *numbers)  # twice as fast as array and NumPy
+        self._columns.setdefault(name, array(code)).frombytes(data)
 
-    def coded(self, things: Iterable[Any]) -> Iterable[int]:
-        return map(self._codes.__getitem__, things)
+    def coded(self, things: Iterable[Any]) -> list[int]:
+        return list(map(self._codes.__getitem__, things))
 
     def pop(self, name: str) -> IntColumn:
         column = self._columns.pop(name, array("q"))
@@ -104,12 +108,11 @@ class _Events:
         """Take down what all events have."""
         self.add("line", "q", lines)
         self.add("type", "b", [_TYPES[each.type] for each in events])
-        self.add("process", "q", map(attrgetter("process"), events))
-        for name in ("time", "index"):
-            marks = list(map(attrgetter(name), events))
+        self.add("process", "q", [each.process for each in events])
+        for name, marks in (("time", [each.time for each in events]), ("index", [each.index for each in events])):
             try:
                 self.add(name, "q", marks)
-            except TypeError:
+            except struct.error:
                 _require(marks.count(None) == len(marks))
 
     def calls(self, source: Source) -> _Calls:
@@ -157,7 +160,7 @@ def _texts(things: list[Any], *groups: Iterable[IntColumn]) -> NDArray[np.bool_]
     """Which things are strings. The codes of each group must stand for one type, as :mod:`.types` wants to see."""
     texts = np.fromiter([type(each) is str for each in things], np.bool_, len(things))
     numbers = [each for each in things if type(each) is int]
-    _require(-LARGEST < min(numbers, default=0) and max(numbers, default=0) < LARGEST)  # EDN limits the digits
+    _require(min(numbers, default=0) > -LARGEST and max(numbers, default=0) < LARGEST)  # EDN limits the digits
     if numbers and texts.any():
         for group in groups:
             used = np.zeros(len(things), np.bool_)
@@ -172,8 +175,8 @@ def _registers(source: Source, format: str) -> tuple[Packed, bool]:
     for events, lines in batches(source, format, _OnRegister, FUNCTIONS):
         found.note(events, lines)
         found.add("function", "b", [_FUNCTIONS[each.f] for each in events])
-        found.add("key", "i", found.coded(map(attrgetter("key"), events)))
-        _add_values(found, list(map(attrgetter("value"), events)))
+        found.add("key", "i", found.coded([each.key for each in events]))
+        _add_values(found, [each.value for each in events])
     source.release()
     asked, told, columns = found.calls(source)
     outcome, functions = columns["outcome"], found.pop("function")
@@ -204,7 +207,9 @@ def _registers(source: Source, format: str) -> tuple[Packed, bool]:
     texts = _texts(columns["things"], [key], [argument, expected, result])
     witnessed = (outcome == FAIL) & swaps & says_more & ~texts[seen]
     result[witnessed] = seen[witnessed]
-    history = PackedRegisters(**columns, function=function, key=key, argument=argument, expected=expected, result=result)
+    history = PackedRegisters(
+        **columns, function=function, key=key, argument=argument, expected=expected, result=result
+    )
     return found.finish(source, history)
 
 
@@ -221,7 +226,7 @@ def _add_values(found: _Events, values: list[Any]) -> None:
                 values = [each[1] for each in values if type(each) is tuple]
             else:
                 heads, values = values, []
-            codes[there] = np.fromiter(found.coded(heads), np.int32, len(heads))
+            codes[there] = found.coded(heads)
         found.add(name, "i", codes)
     found.add("shape", "b", shape)
 
@@ -233,10 +238,10 @@ def _transactions(source: Source, format: str) -> tuple[Packed, bool]:
         _require(all(each.type in ("fail", "info") for each in events if each.value is None))
         values = [each.value or () for each in events]
         steps = list(chain.from_iterable(values))
-        seen = list(map(itemgetter(2), steps))
-        found.add("count", "i", map(len, values))
+        seen = [each[2] for each in steps]
+        found.add("count", "i", list(map(len, values)))
         found.add("kind", "b", [_KINDS[each[0]] for each in steps])
-        found.add("key", "i", found.coded(map(itemgetter(1), steps)))
+        found.add("key", "i", found.coded([each[1] for each in steps]))
         found.add("value", "i", found.coded([UNSET if type(each) is list else each for each in seen]))
         found.add("length", "i", [len(each) if type(each) is list else 0 for each in seen])
         found.add("elements", "i", found.coded(chain.from_iterable([each for each in seen if type(each) is list])))

@@ -104,7 +104,7 @@ class Source:
         return self.encoding is None and _encoding(self.data) == "utf-8"
 
     def pieces(self, size: int) -> Iterator[bytes]:
-        """The bytes of a file in UTF-8, whole lines at a time, with ``\\n`` between the lines and not after the last."""
+        """The bytes of a file in UTF-8, whole lines at a time, with ``\\n`` between them and not at the end."""
         data, start = self.data, 0
         while start < len(data):
             end = data.find(b"\n", start + size) + 1 or len(data)

@@ -40,7 +40,7 @@ def histories(seed: int, kind: str, count: int) -> Iterator[tuple[str, Transacti
 def small_thresholds(rng: Random) -> None:
     """Makes the ways meant for large histories serve small ones too."""
     graph.DIRECT = rng.choice((0, 2, 1024))
-    lists._CHUNK = rng.choice((1, 3, 1 << 22))
+    lists._CHUNK = rng.choice((1, 3, 1 << 18))
 
 
 def disagreement(mode: str, t: Transactions, kind: str, simple: bool) -> str:

@@ -30,8 +30,9 @@ ODD_VALUES = (
     "write", "READ", "nemesis",
 )  # fmt: skip
 ODD_TEXT = (
-    "\n", "\r", "\r\n", " ", ",", ":", ";", "#_", "#_\n", "\n0 #_\n", "#object", "\\", '"', "{", "}", "[", "]", "0", "-", "N",
-    "null", "nil", "\ufeff", "\n# note\n", "\n; note\n", "#jepsen.history.Op", "\udcff", "e1", ":f :read ",
+    "\n", "\r", "\r\n", " ", ",", ":", ";", "#_", "#_\n", "\n0 #_\n", "#object", "\\", '"', "{", "}", "[", "]",
+    "0", "-", "N", "null", "nil", "\ufeff", "\n# note\n", "\n; note\n", "#jepsen.history.Op", "\udcff", "e1",
+    ":f :read ",
 )  # fmt: skip
 
 
@@ -180,8 +181,9 @@ def test_the_histories_of_the_benchmark_take_the_short_path(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, kind: str, suffix: str
 ) -> None:
     monkeypatch.setattr(history_files, "NEMESIS_EVERY", 50)
+    monkeypatch.setattr(history_files, "BLOCK", 100)
     path = tmp_path / f"history.{suffix}"
-    history_files.write(path, history_files.HISTORIES[kind](200))
+    history_files.write(path, kind, 200)
     recorded = read(path, packed=True)
     assert isinstance(recorded.history, Packed)
     assert list(recorded.history) == read(path).history
