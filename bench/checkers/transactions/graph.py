@@ -196,7 +196,7 @@ class Edges:
         keep[1:] &= code[1:] != code[:-1]
         # WW and WR sort right before RW, so an RW with one of them beside it differs from the edge before by under 4.
         keep[1:] &= ((code[1:] & 63) != RW) | (code[1:] - code[:-1] >= RW)
-        return order[keep]
+        return ints(order[keep])
 
 
 def components(nodes: int, source: Ints, target: Ints) -> list[list[int]]:
@@ -238,8 +238,9 @@ def _is_acyclic(nodes: int, source: Ints, target: Ints) -> bool:
     from scipy.sparse.csgraph import connected_components
 
     edges = (source.astype(np.int32), target.astype(np.int32))
-    matrix = csr_array((np.ones(len(source), np.bool_), edges), shape=(nodes, nodes))
-    return bool(connected_components(matrix, connection="strong", return_labels=False) == nodes)
+    matrix = csr_array((np.ones(len(source), np.int8), edges), shape=(nodes, nodes))
+    count, _ = connected_components(matrix, connection="strong")
+    return bool(count == nodes)
 
 
 def on_cycles(graph: Graph) -> tuple[NDArray[np.int64], list[list[int]]]:
