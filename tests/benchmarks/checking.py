@@ -23,13 +23,18 @@ DEFAULT_ROWS = ("register.jsonl", "list-append.jsonl")
 ROWS = tuple(f"{name}.{suffix}" for suffix in ("jsonl", "edn") for name in HISTORIES)
 
 _WITHOUT_START_UP = """
-import json, sys, time
-import bench.checkers.object.checks, bench.history.readers.porcupine_kv, bench.history.readers.operations
-from bench.checkers.options import Options
-from bench.cli.checking import Request, check
+import json, pathlib, sys, tempfile, time
+from click.testing import CliRunner
+from bench.cli.check import command
+def check(path):
+    return json.loads(CliRunner().invoke(command, [str(path), "--model", "kv", "--json"]).stdout)["verdict"]
+with tempfile.TemporaryDirectory() as folder:  # the first lines, so that everything is imported
+    short = pathlib.Path(folder, "short.txt")
+    short.write_text("".join(pathlib.Path(sys.argv[1]).read_text().splitlines(keepends=True)[:20]))
+    check(short)
 began = time.process_time()
-found = check(sys.argv[1], Request("kv", Options(), 20.0), lambda note: None).found
-print(json.dumps({"verdict": found.word, "cpu_s": time.process_time() - began}))
+verdict = check(sys.argv[1])
+print(json.dumps({"verdict": verdict, "cpu_s": time.process_time() - began}))
 """
 
 
