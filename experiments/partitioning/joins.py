@@ -277,47 +277,17 @@ def conclude(result: SweepResult) -> Conclusion:
     ]
     if len(joins):
         middle = sorted(joins["workers"].unique())[joins["workers"].nunique() // 2]
-        panels.append(
-            lines(
-                joins[joins["workers"] == middle],
-                "ratio",
-                "moved",
-                by="strategy",
-                model="model",
-                title=f"What a join moves between {middle} workers",
-                y_label="moved [MB]",
-                scale=1e-6,
-                log_x=True,
-                x_label="rows of the right table over those of the left",
-            )
-        )
+        panels.append(lines(joins[joins["workers"] == middle], "ratio", "moved", by="strategy", model="model",
+                            title=f"What a join moves between {middle} workers", y_label="moved [MB]", scale=1e-6,
+                            log_x=True, x_label="rows of the right table over those of the left"))
     if found:
         frame = pd.DataFrame(found).assign(trial="complete", runtime="sim", cell=range(len(found)))
-        panels.append(
-            lines(
-                frame,
-                "workers",
-                "ratio",
-                by="same",
-                model="model",
-                y_label="ratio of the tables' sizes",
-                title="From which ratio on a broadcast is cheaper",
-                caption="By bytes and by time.",
-            )
-        )
+        panels.append(lines(frame, "workers", "ratio", by="same", model="model", y_label="ratio of the tables' sizes",
+                            title="From which ratio on a broadcast is cheaper", caption="By bytes and by time."))
     if len(skews):
-        panels.append(
-            lines(
-                skews,
-                "skew",
-                "busiest",
-                by="way",
-                model="model",
-                title="What skew does to the busiest worker",
-                x_label="Zipf exponent of the joined attribute",
-                y_label="its rows over the mean",
-            )
-        )
+        panels.append(lines(skews, "skew", "busiest", by="way", model="model",
+                            title="What skew does to the busiest worker",
+                            x_label="Zipf exponent of the joined attribute", y_label="its rows over the mean"))
     details += [
         f"With {copies} copies a change writes {rows['written'].median():g} rows; {rows['changes'].median():,.0f} "
         "changes weigh as much as a join."
@@ -327,9 +297,8 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(scans):
         common: dict[str, Any] = {"by": "placement", "log_x": True, "x_label": f"keys scanned, of {SCAN_KEYS}"}
         panels += [
-            lines(
-                scans, "width", "asked", model="model", title="Servers that a scan asks", y_label="servers", **common
-            ),
+            lines(scans, "width", "asked", model="model", title="Servers that a scan asks", y_label="servers",
+                  **common),
             lines(scans, "width", "late", scale=100.0, title="Scans that are slow", y_label="late [%]", **common),
         ]
     answer, table = cheaper(found) if found else beside_model(df[df["part"] == df["part"].iloc[0]])

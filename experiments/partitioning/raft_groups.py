@@ -82,40 +82,18 @@ def conclude(result: SweepResult) -> Conclusion:
         for servers in best:
             throughput = only(statistic("throughput_ops_s"), part="throughput", servers=servers)
             columns[f"operations per second, {servers} servers"] = throughput
-        panels.append(
-            lines(
-                fast,
-                "groups",
-                "throughput_ops_s",
-                by="servers",
-                log_x=True,
-                x_label="Raft groups",
-                title="What several groups bring",
-                y_label="operations/s",
-            )
-        )
+        panels.append(lines(fast, "groups", "throughput_ops_s", by="servers", log_x=True, x_label="Raft groups",
+                            title="What several groups bring", y_label="operations/s"))
     if len(crashed):
         waited = crashed.groupby(["servers", "groups"])["waited"].mean()
         answers.append(f"At best, the crash of one server holds up {waited.min():.0%} of the operations.")
         for servers in crashed["servers"].unique():
             held_up = only(statistic("waited", "share", "mean"), part="crash", servers=servers)
             columns[f"held up by a crash, {servers} servers"] = held_up
-        panels.append(
-            lines(
-                crashed,
-                "groups",
-                "waited",
-                by="servers",
-                model="model",
-                scale=100.0,
-                log_x=True,
-                mean=True,
-                title="What a crash takes away",
-                x_label="Raft groups",
-                caption="The model: the groups that the killed server leads.",
-                y_label="operations that wait for an election [%]",
-            )
-        )
+        panels.append(lines(crashed, "groups", "waited", by="servers", model="model", scale=100.0, log_x=True,
+                            mean=True, title="What a crash takes away", x_label="Raft groups",
+                            caption="The model: the groups that the killed server leads.",
+                            y_label="operations that wait for an election [%]"))
     table = compared(df, "groups", columns, heading="Raft groups")
     return Conclusion(answer=" ".join(answers), table=table, panels=panels)  # fmt: skip
 

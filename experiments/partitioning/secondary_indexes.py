@@ -243,100 +243,38 @@ def conclude(result: SweepResult) -> Conclusion:
         queries = queries.assign(model=[predicted_late(row.query, row.servers) for row in queries.itertuples()])
         common: dict[str, Any] = {"x_label": "servers", "by": "query", "log_x": True}
         panels += [
-            lines(
-                queries,
-                "servers",
-                "late",
-                model="model",
-                scale=100.0,
-                mean=True,
-                title="Queries that meet a slow server",
-                caption=f"{SLOW:.0%} of the exchanges are slow.",
-                y_label="late [%]",
-                **common,
-            ),
-            lines(
-                queries,
-                "servers",
-                "read_p50_s",
-                scale=1e3,
-                title="The median of queries",
-                y_label="[ms]",
-                log_y=True,
-                **common,
-            ),
-            lines(
-                queries,
-                "servers",
-                "read_p99_s",
-                scale=1e3,
-                title="The p99 of queries",
-                y_label="[ms]",
-                log_y=True,
-                **common,
-            ),
+            lines(queries, "servers", "late", model="model", scale=100.0, mean=True, title="Queries that meet a slow "
+                  "server", caption=f"{SLOW:.0%} of the exchanges are slow.", y_label="late [%]", **common),
+            lines(queries, "servers", "read_p50_s", scale=1e3, title="The median of queries", y_label="[ms]",
+                  log_y=True, **common),
+            lines(queries, "servers", "read_p99_s", scale=1e3, title="The p99 of queries", y_label="[ms]", log_y=True,
+                  **common),
         ]
     if len(written):
         hops = {"sync": 4 * FAST_S + 3 * FSYNC_S}
         written = written.assign(model=[hops.get(index, 2 * FAST_S + FSYNC_S) for index in written["index"]])
         medians = written.groupby("index", sort=False)[["write_p50_s", "messages_per_operation"]].median()
-        details += [
-            f"A write with an index that is {index} takes {row.messages_per_operation:.1f} messages between servers."
-            for index, row in medians.iterrows()
-        ]
-        panels.append(
-            pairs(
-                written,
-                "index",
-                {"median": "write_p50_s", "model": "model"},
-                scale=1e3,
-                title="What a write takes, by the index",
-                x_label="median [ms]",
-            )
-        )
+        details += [f"A write with an index that is {index} takes {row.messages_per_operation:.1f} messages between "
+                    "servers." for index, row in medians.iterrows()]
+        panels.append(pairs(written, "index", {"median": "write_p50_s", "model": "model"}, scale=1e3,
+                            title="What a write takes, by the index", x_label="median [ms]"))
     if len(down):
         down = down.assign(model=[predicted_held_up(index) for index in down["index"]])
-        panels.append(
-            pairs(
-                down,
-                "index",
-                {"measured": "held_up", "model": "model"},
-                scale=100.0,
-                title="Writes held up while one of eight servers is down",
-                x_label="held up [%]",
-            )
-        )
+        panels.append(pairs(down, "index", {"measured": "held_up", "model": "model"}, scale=100.0,
+                            title="Writes held up while one of eight servers is down", x_label="held up [%]"))
     if len(stale):
         missed = stale.groupby(["index", "flush_s"], sort=False)["missed"].mean()
-        details += [
-            f"Look-ups that miss what was just seen, index {index}, updates gather for {1e3 * flush:g} ms: {share:.1%}."
-            for (index, flush), share in missed.items()
-        ]
+        details += [f"Look-ups that miss what was just seen, index {index}, updates gather for {1e3 * flush:g} ms: "
+                    f"{share:.1%}." for (index, flush), share in missed.items()]
         late = stale[stale["index"] == "async"]
         said = np.array([predicted_stale(flush) for flush in late["flush_s"]]).reshape(-1, 2)
         late = late.assign(lag=said[:, 0], miss=said[:, 1])
         common = {"x_label": "updates gather for [s]", "mean": True}
         panels += [
-            lines(
-                late,
-                "flush_s",
-                "lag_s",
-                model="lag",
-                scale=1e3,
-                title="How late an asynchronous index is",
-                y_label="mean [ms]",
-                **common,
-            ),
-            lines(
-                late,
-                "flush_s",
-                "missed",
-                model="miss",
-                scale=100.0,
-                title="Look-ups that miss what was just seen",
-                y_label="missed [%]",
-                **common,
-            ),
+            lines(late, "flush_s", "lag_s", model="lag", scale=1e3, title="How late an asynchronous index is",
+                  y_label="mean [ms]", **common),
+            lines(late, "flush_s", "missed", model="miss", scale=100.0, title="Look-ups that miss what was just seen",
+                  y_label="missed [%]", **common),
         ] * bool(len(late))
     details += [
         f"{'Live' if runtime == 'ray' else 'Simulated'}, three servers, index {index}, updates gather for "

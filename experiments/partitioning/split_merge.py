@@ -127,78 +127,42 @@ def conclude(result: SweepResult) -> Conclusion:
     load, insert, size, join = (df[df["part"] == part] for part in PARTS)
     answers, columns, details, panels, table = [], {}, [], [], None
     if len(load):
-        load = load.assign(
-            share=[100 * hottest(row.skew) for row in load.itertuples()],
-            model=[predicted(row.store, row.skew) for row in load.itertuples()],
-        )
+        load = load.assign(share=[100 * hottest(row.skew) for row in load.itertuples()],
+                           model=[predicted(row.store, row.skew) for row in load.itertuples()])
         most = load[load["share"] == load["share"].max()].groupby("store", sort=False)["throughput_ops_s"].median()
-        answers.append(
-            f"With {load['share'].max():.0f}% of the writes for one key, '{most.idxmax()}' serves the most: "
-            f"{shown(most.max())} operations per second."
-        )
+        answers.append(f"With {load['share'].max():.0f}% of the writes for one key, '{most.idxmax()}' serves the most: "
+                       f"{shown(most.max())} operations per second.")
         for skew in (load["skew"].min(), load["skew"].max()):
             name = f"operations per second, {shown(hottest(skew), 'share')} for one key"
             columns[name] = only(statistic("throughput_ops_s"), part="load", skew=skew)
-        panels.append(
-            lines(
-                load,
-                "share",
-                "throughput_ops_s",
-                by="store",
-                model="model",
-                title="What splits bring",
-                caption="The model: no server is busier than it must be.",
-                y_label="operations/s",
-                x_label="writes for the hottest key [%]",
-            )
-        )
+        panels.append(lines(load, "share", "throughput_ops_s", by="store", model="model", title="What splits bring",
+                            caption="The model: no server is busier than it must be.", y_label="operations/s",
+                            x_label="writes for the hottest key [%]"))
     if len(insert):
         rates = insert.groupby("store", sort=False)["throughput_ops_s"].median()
         answers.append(f"New keys in ascending order are written fastest with '{rates.idxmax()}'.")
         columns["operations per second, ascending keys"] = only(statistic("throughput_ops_s"), part="insert")
-        panels.append(
-            pairs(
-                insert, "store", {"": "throughput_ops_s"}, title="Keys inserted in their order", x_label="operations/s"
-            )
-        )
+        panels.append(pairs(insert, "store", {"": "throughput_ops_s"}, title="Keys inserted in their order",
+                            x_label="operations/s"))
     if len(size):
         largest = size[size["size"] == size["size"].max()]
-        answers.append(
-            f"A store of {size['size'].max():,} keys ends up in {shown(largest['partitions'].median())} partitions."
-        )
+        answers.append(f"A store of {size['size'].max():,} keys ends up in {shown(largest['partitions'].median())} "
+                       "partitions.")
         table = compared(size, "size", {"partitions": statistic("partitions"), **FULLEST}, heading="keys")
         bounds = size.assign(model=size["size"] / SPLIT_KEYS)
-        panels.append(
-            lines(
-                bounds,
-                "size",
-                "partitions",
-                model="model",
-                title="How many partitions a store is in",
-                caption=f"Split above {SPLIT_KEYS} keys. The model: all are full; they may be half full.",
-                x_label="keys",
-                y_label="partitions",
-            )
-        )
+        panels.append(lines(bounds, "size", "partitions", model="model", title="How many partitions a store is in",
+                            caption=f"Split above {SPLIT_KEYS} keys. The model: all are full; they may be half full.",
+                            x_label="keys", y_label="partitions"))
     if len(join):
         moved = join.groupby("join", sort=False)["moved"].median()
         fairest = (moved - 0.2).abs().idxmin()
-        answers.append(
-            f"A fifth server comes closest to its fair share with '{fairest}': {moved[fairest]:.0%} of the keys."
-        )
+        answers.append(f"A fifth server comes closest to its fair share with '{fairest}': {moved[fairest]:.0%} of the "
+                       "keys.")
         details += [f"With '{way}', a fifth server gets {share:.0%} of the keys." for way, share in moved.items()]
         table = compared(join, "join", {"keys moved": statistic("moved", "share"), **FULLEST}, heading="partitions")
         more = join.assign(over=join["fullest"] - 1)
-        panels.append(
-            pairs(
-                more,
-                "join",
-                {"keys moved": "moved", "fullest server over the mean, less 1": "over"},
-                title="What a newcomer gets, of the fifth that is its due",
-                scale=100.0,
-                x_label="[%]",
-            )
-        )
+        panels.append(pairs(more, "join", {"keys moved": "moved", "fullest server over the mean, less 1": "over"},
+                            title="What a newcomer gets, of the fifth that is its due", scale=100.0, x_label="[%]"))
     if columns:
         table = compared(df[df["part"].isin(["load", "insert"])], "store", columns)
     details = [*answers[2:], *details]
