@@ -115,9 +115,7 @@ def _workloads() -> None:
     from ..workload.spec import DISTRIBUTIONS, PRESETS
 
     def rows(mixes: Mapping[str, Iterable[tuple[str, float]]]) -> list[tuple[str, str]]:
-        return [
-            (name, ", ".join(f"{function} {share:.0%}" for function, share in mix)) for name, mix in mixes.items()
-        ]
+        return [(name, ", ".join(f"{function} {share:.0%}" for function, share in mix)) for name, mix in mixes.items()]
 
     table("Workloads (--workload)", [*rows(PRESETS), *plugins.rows("workloads", _about_workload)])
     for name in plugins.kinds():

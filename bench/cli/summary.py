@@ -52,6 +52,9 @@ def title(trial: Trial) -> str:
     mutant = f" [{trial.mutant}]" if trial.mutant else ""
     clients = f"{workload.clients} client{'s' if workload.clients > 1 else ''}"
     clients += f" of {workload.threads} threads" if workload.threads > 1 else ""
+    if shared := trial.params.get("shared_connections"):  # the rate is not that of so many separate clients
+        each = " per generator" * (trial.generators > 1)
+        clients += f" on {shared} shared connection{'s' * (shared != 1)}{each} (pipelined)"
     nodes = f"{trial.nodes} node{'s' if trial.nodes > 1 else ''}"
     return " · ".join(
         (

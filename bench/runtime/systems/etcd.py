@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Mapping
 from contextlib import suppress
+from functools import partial
 from typing import Any, Literal
 
 from protocols.requests import Cas, Inspect, Read, Update, Write
@@ -15,6 +16,9 @@ from .existing.etcd import Channels, ExistingEtcd
 from .members.holders import LOCK_ALLOWS, Library, lock_promises
 from .programs.etcd import CHANNEL as CHANNEL
 from .programs.etcd import ERRORS, ETCD, PEER, connect, url
+from .short.etcd import ShortEtcd, stored
+from .short.grpc import Grpc
+from .short.multiplexed import Standby
 
 MEMBER = "member"
 HEARTBEAT_S = 0.1
@@ -36,6 +40,8 @@ class EtcdSettings(LockSettings, frozen=True, kw_only=True):
         reads: Whether the leader confirms each read, or a member answers from its own data, which may be stale.
         lock_ttl_s: The lease of a lock, in whole seconds. etcd grants no less than 1.5 election timeouts.
         lock_recheck: Whether a client that is granted a lock checks that its key still exists.
+        short_path: Whether requests on registers bypass grpcio, which costs the load generator less. With TLS they
+            never do.
     """
 
     election_timeout_s: float = 1.0
@@ -44,6 +50,7 @@ class EtcdSettings(LockSettings, frozen=True, kw_only=True):
     reads: Literal["linearizable", "serializable"] = "linearizable"
     lock_ttl_s: float = 2.0
     lock_recheck: bool = True
+    short_path: bool = True
 
     @property
     def heartbeat_ms(self) -> int:
@@ -89,6 +96,14 @@ class EtcdCluster(Cluster[EtcdSettings]):
     def open(self) -> None:
         """Begin without channels."""
         self._channels: dict[tuple[Member, int | None], Any] = {}
+        self._standbys: dict[tuple[Member, int | None], Standby[Grpc]] = {}
+
+    def standby(self, client: int, member: Member) -> Standby[Grpc]:
+        """The connection of the short path to a member, which is shared as the channel is."""
+        key = member, None if self.front is None else client
+        if key not in self._standbys:
+            self._standbys[key] = Standby(partial(self.reach, member, client), Grpc, self.settings.request_timeout_s)
+        return self._standbys[key]
 
     async def channel(self, member: Member, client: int | None = None) -> Any:
         """The channel to a member that all share; a client has one of its own if a proxy stands before it."""
@@ -134,6 +149,8 @@ class EtcdCluster(Cluster[EtcdSettings]):
         """Close all channels."""
         for channel in self._channels.values():
             await channel.close()
+        for standby in list(self._standbys.values()):
+            await standby.close()
 
 
 def _options(cluster: EtcdCluster, member: Member) -> Options:
@@ -169,7 +186,7 @@ class EtcdClient:
             case Write(key, value):
                 return await self.write(key, int.from_bytes(value[:8], "big"))
             case Cas(key, expected, value):
-                return await self._swap(key.encode(), expected, b"%016d" % int.from_bytes(value[:8], "big"))
+                return await self._swap(key.encode(), expected, stored(value))
         raise Refused(f"etcd is not asked for {type(request).__name__}")
 
     async def _swap(self, key: bytes, expected: bytes | None, value: bytes) -> bytes | None:
@@ -178,16 +195,19 @@ class EtcdClient:
         if expected is None:
             holds = transactions.Version(key) == 0
         else:
-            holds = transactions.Value(key) == b"%016d" % int.from_bytes(expected[:8], "big")
+            holds = transactions.Value(key) == stored(expected)
         put, get = transactions.Put(key, value), transactions.Get(key)
         swapped, told = await self._ask(lambda channel: channel.transaction([holds], [put], [get]))
         if swapped:
             return expected
         return int(told[0][0][0]).to_bytes(8, "big") if told[0] else None
 
+    def _reads_locally(self) -> bool:
+        return self._cluster.settings.reads == "serializable" and not self._cluster.load_over
+
     async def read(self, key: str) -> int | None:
         """See :class:`.interface.Client`."""
-        local = self._cluster.settings.reads == "serializable" and not self._cluster.load_over
+        local = self._reads_locally()
         found = await self._ask(lambda channel: channel.get(key.encode(), serializable=local), reads=True)
         return None if found is None else int(found.value)
 
@@ -205,14 +225,26 @@ class EtcdClient:
         """Do nothing: the cluster owns the channels."""
 
 
+class ShortEtcdClient(EtcdClient, ShortEtcd):
+    """A client of members that the run has started, with the short path."""
+
+    def __init__(self, cluster: EtcdCluster, number: int) -> None:
+        EtcdClient.__init__(self, cluster, number)
+        ShortEtcd.__init__(self, self._router, partial(cluster.standby, number), self._reads_locally)
+        self.short = cluster.settings.short_path and not cluster.servers.exposed
+
+
 async def _client(cluster: EtcdCluster, number: int) -> Asked:
     import aetcd
 
-    if cluster.front is not None:  # far from a member, a new connection takes several round trips
-        members = cluster.of(MEMBER)
+    client, members = ShortEtcdClient(cluster, number), cluster.of(MEMBER)
+    member = members[number % len(members)]
+    if client.short:
+        await cluster.standby(number, member).early()
+    elif cluster.front is not None:  # far from a member, a new connection takes several round trips
         with suppress(aetcd.ClientError):
-            await (await cluster.channel(members[number % len(members)], number)).status()
-    return EtcdClient(cluster, number)
+            await (await cluster.channel(member, number)).status()
+    return client
 
 
 async def _holder(cluster: EtcdCluster, number: int) -> Asked:
@@ -235,7 +267,9 @@ DECLARED: Declared[EtcdSettings, EtcdCluster] = Declared(
     kinds=kinds,
     allows=allows,
     failover_s=lambda settings: 2 * settings.election_timeout_s,
-    capabilities=Capabilities(member_links=True, client_links=True, machines=True, packet_links=True, power_loss=True),
+    capabilities=Capabilities(
+        member_links=True, client_links=True, machines=True, packet_links=True, power_loss=True, generators=True
+    ),
     cluster=EtcdCluster,
     roles=lambda settings, nodes: [Role(MEMBER, ETCD, nodes, _options, proxied=(PEER,))],
     client=_client,

@@ -74,6 +74,9 @@ class Asked(Protocol):
     clients have been served again; it returns verdicts (:class:`bench.checkers.verdict.Verdict`), with figures.
     Its ``told``, (ns, node, event) each, are the events of the run; ``settled`` says that no more of them would come.
 
+    A system may have ``for_generator(settings, ports)``, if other processes can drive its clients. It returns a group
+    that starts nothing, and whose clients connect at the ``ports`` of the group that was started.
+
     A system may have ``disks``, initially False. If a trial has a power loss, it is set to True, and the system's
     :class:`.members.servers.LocalGroup` then calls ``servers.mount(member)`` before it writes to a data folder.
 

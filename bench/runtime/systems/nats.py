@@ -18,6 +18,7 @@ from protocols.requests.log import Consume, Produce
 from ...errors import HarnessError
 from .declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, Settings, Unsure
 from .programs.nats import CLUSTERED, ERRORS, ROUTE, SYNCING, ApiError, connect, monitored, request
+from .short.nats import Publisher
 
 SERVER, STREAM = "server", "log"
 DEFAULT_SYNC, ALWAYS = "2m", "always"
@@ -38,9 +39,11 @@ class NatsSettings(Settings, frozen=True, kw_only=True):
     Attributes:
         sync_interval: Time between two syncs of a stream's files, written as in NATS' configuration (500ms, 10s, 2m),
             or ``always`` for a sync before each acknowledgement. Any value but the default needs NATS 2.10 or later.
+        short_path: Whether published messages bypass nats-py, which costs the load generator less.
     """
 
     sync_interval: str = DEFAULT_SYNC
+    short_path: bool = True
 
     def validate(self, nodes: int) -> None:
         """Refuse what NATS would refuse."""
@@ -70,7 +73,7 @@ class Connections:
 
     def __init__(self, cluster: NatsCluster, number: int | None, timeout_s: float) -> None:
         self._cluster, self._number, self._timeout_s = cluster, number, timeout_s
-        self._router: Router[Member] = Router(cluster, number or 0, SERVER, ERRORS)
+        self.router: Router[Member] = Router(cluster, number or 0, SERVER, ERRORS)
         self._open: dict[Member, Any] = {}
         self._locks = {member: asyncio.Lock() for member in cluster.of(SERVER)}
         self._closed = False
@@ -96,7 +99,7 @@ class Connections:
 
     async def ask(self, subject: str, payload: bytes = b"", *, reads: bool = False) -> Any:
         """The answer of the stream's leader through any member; None if a read finds no message."""
-        return await self._router.ask(partial(self._send, subject, payload, reads), reads=reads)
+        return await self.router.ask(partial(self._send, subject, payload, reads), reads=reads)
 
     async def _send(self, subject: str, payload: bytes, reads: bool, member: Member) -> Any:
         try:
@@ -199,12 +202,14 @@ def _roles(settings: NatsSettings, nodes: int) -> list[Role[NatsCluster]]:
     return [Role(SERVER, program, nodes, _options, proxied=(ROUTE,), setup=NatsCluster.create_stream)]
 
 
-class NatsClient:
+class NatsClient(Publisher):
     """See :class:`.interface.Asked`. An offset is a sequence number of the stream less one, so a partition has gaps."""
 
     def __init__(self, cluster: NatsCluster, number: int) -> None:
         self._cluster = cluster
         self.connections = Connections(cluster, number, cluster.settings.request_timeout_s)
+        self.short, reach = cluster.settings.short_path, partial(cluster.reach, client=number)
+        super().__init__(STREAM, self.connections.router, cluster.of(SERVER), reach, cluster.settings.request_timeout_s)
         self._positions: dict[tuple[str, bool], int] = {}
 
     async def ask(self, request: Any) -> Any:
@@ -243,6 +248,8 @@ class NatsClient:
 
     async def close(self) -> None:
         """See :class:`.interface.Asked`."""
+        for standby in self.standbys.values():
+            await standby.close()
         await self.connections.close()
 
 
@@ -250,6 +257,8 @@ async def _client(cluster: NatsCluster, number: int) -> Asked:
     client, members = NatsClient(cluster, number), cluster.of(SERVER)
     with suppress(Refused):  # so that the first request takes no longer than others
         await client.connections.to(members[number % len(members)])
+        if client.short:
+            await client.standbys[members[number % len(members)]].early()
     return client
 
 
@@ -264,7 +273,7 @@ JETSTREAM: Declared[NatsSettings, NatsCluster] = Declared(
     kinds=kinds,
     allows=allows,
     failover_s=lambda settings: FAILOVER_S,
-    capabilities=Capabilities(member_links=True, client_links=True, power_loss=True),
+    capabilities=Capabilities(member_links=True, client_links=True, power_loss=True, generators=True),
     cluster=NatsCluster,
     roles=_roles,
     client=_client,

@@ -14,6 +14,7 @@ CREATE TABLE accounts (key text PRIMARY KEY, value bigint);
 CREATE TABLE locks (key text PRIMARY KEY);
 CREATE SEQUENCE tokens;
 """
+GET = "SELECT value FROM {} WHERE key = $1"
 PUT = "INSERT INTO {} VALUES ($1, $2) ON CONFLICT (key) DO UPDATE SET value = excluded.value"
 ADD = "INSERT INTO registers VALUES ($1, $2) ON CONFLICT (key) DO NOTHING RETURNING value"
 
@@ -86,9 +87,7 @@ class Asking:
         return None
 
     async def _get(self, table: str, key: str, *, lock: bool = False) -> Any:
-        return await self._connection.fetchval(
-            f"SELECT value FROM {table} WHERE key = $1{' FOR UPDATE' if lock else ''}", key
-        )
+        return await self._connection.fetchval(GET.format(table) + " FOR UPDATE" * lock, key)
 
     async def _put(self, table: str, key: str, value: Any) -> None:
         await self._connection.execute(PUT.format(table), key, value)

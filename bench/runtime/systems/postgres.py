@@ -5,7 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping
 from typing import Any, Literal
+from weakref import WeakSet
 
+from protocols.node import Ok
 from protocols.requests import Balances, Cas, Inspect, Order, Read, Supply, Transaction, Transfer, Update, Write
 
 from ...checkers.harm import WORDS
@@ -13,8 +15,10 @@ from .declared import Asked, Capabilities, Cluster, Declared, Member, Options, P
 from .declared.settings import LockSettings
 from .existing.postgres import ExistingPostgres
 from .members.holders import LOCK_ALLOWS, Library, lock_promises
-from .pgtransactions import SCHEMA, transact
+from .pgtransactions import SCHEMA, Asking, transact
 from .programs.postgres import CONNECT_S, ERRORS, POSTGRES, connect
+from .short import ShortPath
+from .short.postgres import READ, WRITE, Shared
 
 SERVER = "server"
 PROMISES: Mapping[str, tuple[str, ...]] = {
@@ -35,12 +39,14 @@ class PostgresSettings(LockSettings, frozen=True, kw_only=True):
         synchronous_commit: Whether a commit waits for the disk. Without it a crash may lose the last commits.
         lock: ``pg_advisory_lock``, or a row locked with ``FOR UPDATE SKIP LOCKED``.
         lock_ttl_s: Time after which the server closes the session of a silent lock holder; 0 means never.
+        short_path: Whether reads and writes of registers bypass asyncpg, which costs the load generator less.
     """
 
     isolation: Literal["read committed", "repeatable read", "serializable"] = "serializable"
     synchronous_commit: bool = True
     lock: Literal["advisory", "skip-locked"] = "advisory"
     lock_ttl_s: float = 0.0
+    short_path: bool = True
 
 
 PostgresCluster = Cluster[PostgresSettings]
@@ -76,9 +82,13 @@ async def _create_tables(cluster: PostgresCluster) -> None:
     await connection.close()
 
 
+def _connect_s(cluster: Cluster[Any]) -> float:
+    return CONNECT_S if cluster.front is None else max(CONNECT_S, cluster.settings.request_timeout_s)
+
+
 def pool_of(cluster: Cluster[Any], number: int) -> Pool[Any]:
     """The connections of a client to a cluster's PostgreSQL servers."""
-    within_s = CONNECT_S if cluster.front is None else max(CONNECT_S, cluster.settings.request_timeout_s)
+    within_s = _connect_s(cluster)
 
     async def connected(member: Member) -> Any:
         return await connect(member, await cluster.reach(member, number), within_s)
@@ -86,20 +96,54 @@ def pool_of(cluster: Cluster[Any], number: int) -> Pool[Any]:
     return Pool(connected, lambda each: each.terminate(), lambda each: not each.is_closed(), ERRORS, within_s)
 
 
-class PostgresClient:
-    """See :class:`.interface.Asked`."""
+class PostgresClient(ShortPath):
+    """See :class:`.interface.Asked`.
+
+    A read or a write of a register is one statement, and so a transaction of its own without BEGIN and COMMIT. It has
+    the isolation level because that is the default of the session.
+    """
 
     def __init__(self, cluster: PostgresCluster, number: int) -> None:
-        self.pool = pool_of(cluster, number)
-        self._cluster = cluster
+        settings, within_s = cluster.settings, _connect_s(cluster)
+
+        async def connected(member: Member) -> Shared:
+            where = await cluster.reach(member, number)
+            library = await connect(member, where, within_s, default_transaction_isolation=settings.isolation)
+            self._connections.add(connection := Shared(library, settings.request_timeout_s))
+            return connection
+
+        self.short = settings.short_path
+        self.pool = Pool(connected, Shared.close, Shared.usable, ERRORS, within_s)
+        self._connections: WeakSet[Shared] = WeakSet()
+        self._settings = settings
+        self._server = cluster.one(SERVER)
         self._router = Router(cluster, number, SERVER, ERRORS)
+
+    def send(self, operation: int, request: Any) -> bool:
+        """See :class:`.short.ShortPath`."""
+        reads = type(request) is Read
+        if not (reads or type(request) is Write) or (connection := self.pool.idle(self._server)) is None:
+            return False
+        statement, number = (READ, b"") if reads else (WRITE, request.value[:8])
+        return connection.run(statement, request.key.encode(), number, self._heard, (operation, connection, reads))
+
+    def _heard(self, token: tuple[int, Shared, bool], answer: bytes | Exception | None) -> None:
+        operation, connection, reads = token
+        if isinstance(answer, Exception):
+            self.pool.give_back(self._server, connection, answer)
+            self.failed(operation, answer, self._router, self._router.turn, reads=reads)
+        else:
+            self.pool.give_back(self._server, connection, None)
+            self.caller.ended(operation, Ok(answer))
 
     async def ask(self, request: Any) -> Any:
         """See :class:`.interface.Asked`."""
 
-        async def in_time(connection: Any) -> Any:
-            async with asyncio.timeout(self._cluster.settings.request_timeout_s):
-                return await transact(connection, request, self._cluster.settings.isolation)
+        async def in_time(connection: Shared) -> Any:
+            async with asyncio.timeout(self._settings.request_timeout_s):
+                if isinstance(request, Read | Write):
+                    return await Asking(connection.library).do(request)
+                return await transact(connection.library, request, self._settings.isolation)
 
         reads = isinstance(request, Read | Balances)
         return await self._router.ask(lambda member: self.pool.use(member, in_time), reads=reads)
@@ -107,6 +151,8 @@ class PostgresClient:
     async def close(self) -> None:
         """See :class:`.interface.Asked`."""
         self.pool.close()
+        for connection in [each for each in self._connections if each.running]:
+            connection.close()
 
 
 async def _client(cluster: PostgresCluster, number: int) -> Asked:
@@ -129,7 +175,7 @@ DECLARED: Declared[PostgresSettings, PostgresCluster] = Declared(
     requests=(Read, Write, Cas, Transaction, Transfer, Balances, Order, Supply, Update, Inspect),
     kinds=kinds,
     allows=allows,
-    capabilities=Capabilities(client_links=True, machines=True, power_loss=True),
+    capabilities=Capabilities(client_links=True, machines=True, power_loss=True, generators=True),
     cluster=Cluster,
     roles=lambda settings, nodes: [Role(SERVER, POSTGRES, options=_options, setup=_create_tables)],
     client=_client,

@@ -5,16 +5,18 @@ Commands and scripts run one at a time, so the settings differ only in what surv
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Literal
 
 from protocols.locking.setnx.config import valid_until
+from protocols.node import Ok
 from protocols.requests import Balances, Cas, Dequeue, Enqueue, Inspect, Read, Transaction, Transfer, Update, Write
 from protocols.requests.queue import SIZE
 from protocols.requests.transactions import OPENING, balances_as, lists_as, opening
 
 from ...checkers.harm import WORDS
+from ...errors import UsageError
 from ..ray.machine.hostclock import monotonic_ns
 from .declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, Unsure, adapter_of
 from .declared.settings import LockSettings
@@ -22,7 +24,8 @@ from .existing.redis import ExistingRedis
 from .members.connection import Reconnecting
 from .members.guarded import Worker
 from .members.holders import LOCK_ALLOWS, Library, Locking, lock_promises
-from .programs.redis import ERRORS, REDIS, UNANSWERED, Resp, connect, once
+from .programs.redis import ERRORS, REDIS, UNANSWERED, ReplyError, Resp, connect, once
+from .short import DONE, ShortPath
 
 SERVER = "server"
 Persistence = Literal["none", "rdb", "everysec", "always"]
@@ -78,14 +81,56 @@ class RedisSettings(LockSettings, frozen=True, kw_only=True):
         persistence: Nothing, snapshots, or a log that is synced each second or before each answer.
         lock_ttl_s: Time after which a lock is free although it was not released.
         lock: A script that sets the key and draws a token, never renewed; or redis-py's lock, which is renewed.
+        shared_connections: Number of connections that all clients share, which pipelines their commands. Each
+            load generator has so many. 0 gives each client its own.
+        short_path: Whether requests on registers are sent by callbacks, which costs the load generator less than a
+            coroutine each.
     """
 
     persistence: Persistence = "rdb"
     lock_ttl_s: float = 1.0
     lock: Literal["script", "redis-py"] = "script"
+    shared_connections: int = 0
+    short_path: bool = True
 
 
-RedisCluster = Cluster[RedisSettings]
+class RedisCluster(Cluster[RedisSettings]):
+    """The server, and the connections that its clients share."""
+
+    def open(self) -> None:
+        """Begin without connections."""
+        self._shared: dict[int, Reconnecting[Resp]] = {}
+
+    def connection(self, number: int) -> Reconnecting[Resp]:
+        """A new connection for a client, or the one that it shares.
+
+        Raises:
+            UsageError: it would share one, but has links of its own.
+        """
+        server, within_s, count = self.one(SERVER), self.settings.request_timeout_s, self.settings.shared_connections
+
+        async def connected() -> Resp:
+            return await connect(server, await self.reach(server, number), within_s)
+
+        own = Reconnecting(connected, within_s)
+        if count and self.front is not None:
+            raise UsageError(
+                f"shared_connections {count} of redis is invalid where the links of clients are delayed or cut: "
+                "only 0 gives each client a link of its own"
+            )
+        return self._shared.setdefault(number % count, own) if count else own
+
+    async def close_shared(self) -> None:
+        """Close the shared connections."""
+        for each in self._shared.values():
+            each.close()
+
+
+def notes(settings: RedisSettings, kind: str) -> Sequence[str]:
+    """Say that commands are pipelined: the rate is then not that of so many separate clients."""
+    if not (count := settings.shared_connections) or (kind == "lock" and settings.lock != "script"):
+        return ()
+    return [f"clients share {count} connection{'s' * (count > 1)}, so their commands are pipelined"]
 
 
 def kinds(settings: RedisSettings) -> Mapping[str, tuple[str, ...]]:
@@ -153,18 +198,42 @@ class ScriptedLocking(Locking):
             await self._command("EVAL", GIVE, 1, f"lock:{lock}", owner)
 
 
-class RedisClient(ScriptedLocking):
+class RedisClient(ScriptedLocking, ShortPath):
     """See :class:`.interface.Asked`: one connection, on which requests may follow each other without waiting."""
 
     def __init__(self, cluster: RedisCluster, number: int) -> None:
         super().__init__(cluster, number)
-        settings, server = cluster.settings, cluster.one(SERVER)
-
-        async def connected() -> Resp:
-            return await connect(server, await cluster.reach(server, number), settings.request_timeout_s)
-
-        self.connection = Reconnecting(connected, settings.request_timeout_s)
+        self.short = cluster.settings.short_path
+        self.connection = cluster.connection(number)
+        self._shares = bool(cluster.settings.shared_connections)
         self._router = Router(cluster, number, SERVER, ERRORS)
+
+    def send(self, operation: int, request: Any) -> bool:
+        """See :class:`.short.ShortPath`."""
+        connection, kind = self.connection.now, type(request)
+        if connection is None:
+            return False
+        if kind is Write:
+            return connection.send(connection.pack(("SET", request.key, request.value)), self._written, operation)
+        if kind is Read:
+            return connection.send(connection.pack(("GET", request.key)), self._read, operation)
+        return kind is Cas and connection.send(connection.pack(_swap(request)), self._found, operation)
+
+    def _written(self, operation: int, answer: Any) -> None:
+        if isinstance(answer, Exception):
+            self._found(operation, answer)
+        else:
+            self.caller.ended(operation, DONE)
+
+    def _read(self, operation: int, answer: Any) -> None:
+        self._found(operation, answer, reads=True)
+
+    def _found(self, operation: int, answer: Any, *, reads: bool = False) -> None:
+        if isinstance(answer, Exception):
+            error = answer if isinstance(answer, Unsure) else ReplyError(str(answer))
+            self.failed(operation, error, self._router, self._router.turn, reads=reads)
+        else:
+            self.caller.ended(operation, Ok(answer))
 
     async def _command(self, *words: bytes | str | int) -> Any:
         async def send(member: Member) -> Any:
@@ -185,7 +254,12 @@ class RedisClient(ScriptedLocking):
     async def close(self) -> None:
         """See :class:`.interface.Asked`."""
         self.worker.dead = True
-        self.connection.close()
+        if not self._shares:
+            self.connection.close()
+
+
+def _swap(request: Cas) -> tuple[bytes | str | int, ...]:
+    return "EVAL", CAS, 1, request.key, request.value, *(() if request.expected is None else (request.expected,))
 
 
 async def carry_out(command: Any, request: Any) -> Any:
@@ -195,8 +269,8 @@ async def carry_out(command: Any, request: Any) -> Any:
             return await command("GET", key)
         case Write(key, value):
             await command("SET", key, value)
-        case Cas(key, expected, value):
-            return await command("EVAL", CAS, 1, key, value, *(() if expected is None else (expected,)))
+        case Cas():
+            return await command(*_swap(request))
         case Enqueue(key, number):
             await command("RPUSH", key, number)
         case Dequeue(key):
@@ -239,12 +313,14 @@ DECLARED: Declared[RedisSettings, RedisCluster] = Declared(
     requests=(Read, Write, Cas, Enqueue, Dequeue, Transaction, Transfer, Balances, Update, Inspect),
     kinds=kinds,
     allows=allows,
-    capabilities=Capabilities(client_links=True, machines=True, power_loss=True),
-    cluster=Cluster,
+    notes=notes,
+    capabilities=Capabilities(client_links=True, machines=True, power_loss=True, generators=True),
+    cluster=RedisCluster,
     roles=lambda settings, nodes: [Role(SERVER, REDIS, options=persisting)],
     client=_client,
     holder=_holder,
     existing=_Existing,
     jump_clock=jump_clock,
+    disconnect=RedisCluster.close_shared,
 )
 Redis = adapter_of(DECLARED)

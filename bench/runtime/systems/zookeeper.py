@@ -11,7 +11,7 @@ import re
 import shutil
 import struct
 import zipfile
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, ClassVar
@@ -19,12 +19,12 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from protocols.requests import Cas, Inspect, Read, Update, Write
 
 from ...errors import UsageError
-from .interface import Asked, Group, Refused, Unsure
-from .members.connection import Connection, Reconnecting
+from .interface import Asked, Group
 from .members.groups import LocalGroup, check_choices, settings_of
 from .members.guarded import Guarded
 from .members.holders import LOCK_ALLOWS, LOCK_DEFAULTS, LOCK_EXPLAINS, Holder, Library, lock_promises
 from .members.servers import LOOPBACK, REQUEST_TIMEOUT
+from .zookeeper_client import ZooKeeperClient as ZooKeeperClient
 
 if TYPE_CHECKING:
     from .members.links import Links
@@ -67,6 +67,7 @@ class ZooKeeper:
         "request_timeout_s": 1.0,
         "lock_ttl_s": 4.0,
         **LOCK_DEFAULTS,
+        "short_path": True,
     }
     choices: ClassVar[Mapping[str, Collection[str]]] = {"reads": tuple(READS)}
     explains: ClassVar[Mapping[str, str]] = {
@@ -78,6 +79,7 @@ class ZooKeeper:
         "request_timeout_s": REQUEST_TIMEOUT,
         "lock_ttl_s": "session timeout of a lock's client; a session expires at the next tick after it",
         **LOCK_EXPLAINS,
+        "short_path": "whether reads and writes are sent by callbacks, which costs the load generator less",
     }
     requests = (Read, Write, Cas, Update, Inspect)
     links: Links | None = None
@@ -139,6 +141,13 @@ class ZooKeeper:
         group = ZooKeeperGroup(nodes, configured(settings, self.missing()), self.links)
         group.front, group.disks = self.front, self.disks
         await group.begin()
+        return group
+
+    def for_generator(self, settings: Mapping[str, Any], ports: Mapping[str, int]) -> Group:
+        """See :class:`.interface.Asked`."""
+        group = ZooKeeperGroup(len(ports), configured(settings))
+        group.servers.close()
+        group.ports = dict(ports)
         return group
 
 
@@ -272,124 +281,3 @@ class ZooKeeperGroup(LocalGroup):
 
     async def disconnect(self) -> None:
         """Do nothing: the clients own the connections."""
-
-
-CREATE, GET, SET, SYNC = 1, 4, 5, 9
-NO_NODE, BAD_VERSION, EXISTS = -101, -103, -110
-ANYONE = struct.pack(">iii5si6si", 1, 31, 5, b"world", 6, b"anyone", 0)
-"""Access rights of a new node, and the flag that makes it persistent."""
-ANY_VERSION = -1
-_header = struct.Struct(">iqi")
-_hello = struct.Struct(">iqiqi16s?")
-_size = struct.Struct(">i")
-
-
-def _text(value: bytes) -> bytes:
-    return _size.pack(len(value)) + value
-
-
-class Session(Connection):
-    """ZooKeeper's protocol: frames with their length before them."""
-
-    _rest = b""
-
-    def answers(self, data: bytes) -> Iterable[bytes]:
-        """See :class:`.members.connection.Connection`."""
-        data = self._rest + data
-        at = 0
-        while len(data) - at >= 4 and len(data) - at >= (size := 4 + _size.unpack_from(data, at)[0]):
-            yield data[at + 4 : at + size]
-            at += size
-        self._rest = data[at:]
-
-    def begin(self, seen: int) -> asyncio.Future[bytes]:
-        """Request a session with a server that has seen at least as much as this client."""
-        return self.ask(_text(_hello.pack(0, seen, 3_600_000, 0, 16, bytes(16), False)))
-
-    def request(self, operation: int, path: bytes, rest: bytes = b"") -> asyncio.Future[bytes]:
-        """Send a request. Answers come in order, so that the number of a request is not needed."""
-        return self.ask(_text(struct.pack(">ii", 1, operation) + _text(path) + rest))
-
-
-class ZooKeeperClient:
-    """See :class:`.interface.Asked`: a session with one server until that fails, then with the next one."""
-
-    def __init__(self, group: ZooKeeperGroup, number: int) -> None:
-        self._group = group
-        self._number = self._at = number
-        self._seen = 0
-        self.session = Reconnecting(self._connect, group.settings["request_timeout_s"])
-        self._reads = group.settings["reads"]
-
-    async def _connect(self) -> Session:
-        group, within_s = self._group, self._group.settings["request_timeout_s"]
-        member = group.members[self._at % len(group.members)]
-        self._at += 1
-        where = await group.way(member, group.ports[member], self._number)
-        _, session = await asyncio.get_running_loop().create_connection(lambda: Session(within_s), *where)
-        await session.begin(self._seen)
-        return session
-
-    def _told(self, answer: bytes, *known: int) -> tuple[int, bytes]:
-        """An answer's code, 0 or one of those known, and the rest of it.
-
-        Raises:
-            Unsure: it is another code.
-        """
-        _, seen, code = _header.unpack_from(answer)
-        self._seen = max(self._seen, seen)
-        if code and code not in known:
-            raise Unsure(f"ZooKeeper's error {code}")
-        return code, answer[_header.size :]
-
-    async def ask(self, request: Any) -> Any:
-        """See :class:`.interface.Asked`."""
-        session = await self.session.get()
-        path = b"/" + request.key.encode()
-        match request:
-            case Read():
-                return (await self._read(session, path))[0]
-            case Write(_, value):
-                while not await self._put(session, path, value, ANY_VERSION):
-                    if await self._put(session, path, value, None):
-                        break
-                return None
-            case Cas(_, expected, value):
-                while True:
-                    found, version = await self._read(session, path)
-                    if found != expected or await self._put(session, path, value, version):
-                        return found
-        raise Refused(f"ZooKeeper is not asked for {type(request).__name__}")
-
-    async def _read(self, session: Session, path: bytes) -> tuple[bytes | None, int | None]:
-        """The value of a node, and its version; None if there is no such node.
-
-        Raises:
-            Refused: there is no answer.
-        """
-        asked = []
-        if self._reads == "sync":
-            asked = [session.request(SYNC, path)]
-        elif self._reads == "quorum":
-            asked = [session.request(SET, b"/", _text(b"") + _size.pack(ANY_VERSION))]
-        try:
-            *_, answer = await asyncio.gather(*asked, session.request(GET, path, b"\0"))
-            code, rest = self._told(answer, NO_NODE)
-        except Unsure as error:
-            raise Refused(str(error)) from None  # a read without an answer changed nothing
-        if code:
-            return None, None
-        end = 4 + _size.unpack_from(rest)[0]
-        return rest[4:end], _size.unpack_from(rest, end + 32)[0]
-
-    async def _put(self, session: Session, path: bytes, value: bytes, version: int | None) -> bool:
-        """Write a value if the node has that version (None: does not exist); returns whether it had."""
-        if version is None:
-            answer = await session.request(CREATE, path, _text(value) + ANYONE)
-        else:
-            answer = await session.request(SET, path, _text(value) + _size.pack(version))
-        return not self._told(answer, NO_NODE, BAD_VERSION, EXISTS)[0]
-
-    async def close(self) -> None:
-        """See :class:`.interface.Asked`."""
-        self.session.close()

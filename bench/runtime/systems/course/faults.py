@@ -16,6 +16,7 @@ from ....faults.targets import HOST, resolve, zones_of
 from ..declared.layout import LEADER
 from ..interface import Refused
 from .between import Possible
+from .generators import RemoteClient
 from .linkfaults import LinkFault, Troubles, of_hosts, together, troubles_of
 from .nodes import Connection, Member
 from .power import Outage, powerless
@@ -34,10 +35,12 @@ class Injector:
         records: the faults so far, each with its ``kind``, its ``targets`` and its ``detail``; times in ns.
     """
 
-    def __init__(self, run: SystemRun, clients: Sequence[Connection]) -> None:
+    def __init__(self, run: SystemRun, clients: Sequence[Connection | RemoteClient]) -> None:
         self.records: list[dict[str, Any]] = []
         self._run = run
-        self._nodes: dict[str, Member | Connection] = {name: Member(name, run.group) for name in run.servers}
+        self._nodes: dict[str, Member | Connection | RemoteClient] = {
+            name: Member(name, run.group) for name in run.servers
+        }
         self._nodes |= {client.name: client for client in clients}
         self._reached = run.clients if run.between.clients else ()  # clients whose links can have troubles
         self._zones = zones_of(run.trial.network, run.servers, run.clients)

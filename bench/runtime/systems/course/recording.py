@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 from ....checkers.verdict import Verdict
@@ -11,8 +11,9 @@ from ....history.details import unpacked
 from ....history.emitted import Emitted, described
 from ....trial import NodeCost
 from ....trial.record import KILLS, RunRecord, writes_again
-from ...ray.driver.liverun import bound_by_generator
+from ...ray.driver.liverun import bound_by_generator, whole_load
 from ...ray.driver.measured import bias_of
+from ...ray.orders import LoadReport
 from ..declared.description import Description
 from .beliefs import note
 
@@ -21,20 +22,21 @@ if TYPE_CHECKING:
     from .run import SystemRun
 
 
-def record_of(run: SystemRun, dead: str, cpu_s: Mapping[str, float]) -> RunRecord:
+def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Mapping[str, float]) -> RunRecord:
     """The record of a trial that is over.
 
     Args:
         run: the trial.
+        loads: the reports of its generators.
         dead: why the system is not live; empty if it is.
         cpu_s: CPU time of each server during the load.
     """
     run_end = run.now()
-    load = run.generator.report()
-    builder = HistoryBuilder()
-    for name, column in load.columns.items():
-        builder.columns[name].frombytes(column)
-    builder.details = unpacked(load.details) or None
+    load, builder = whole_load(loads), HistoryBuilder()
+    for each in loads:
+        for name, column in each.columns.items():
+            builder.columns[name].frombytes(column)
+    builder.details = {number: told for each in loads for number, told in unpacked(each.details).items()} or None
     history = builder.build()
     faults = run.injector.results()
     back, needless = writes_again(history, (fault.start for fault in faults)), run.observer.needless_terms

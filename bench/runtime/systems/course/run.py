@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 import importlib
 import time
-from collections.abc import Callable, Coroutine, Mapping, Sequence
+from collections.abc import Callable, Coroutine, Sequence
 from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
@@ -27,6 +27,7 @@ from ....trial.record import RunRecord
 from ....trial.timing import timing_of
 from ....units import nanoseconds
 from ....workload.final import Order, Seen
+from ....workload.generator import split
 from ....workload.loads import REGISTER, kind_of, make_load
 from ...phases import liveness
 from ...ray.machine.alarm import Alarm
@@ -41,9 +42,11 @@ from ..members.packets import Relay
 from .beliefs import all_trusted
 from .between import between, check_fault, proxy, round_trip_s
 from .faults import Injector
+from .generators import Remote, why_one
 from .interrupts import interruptible
 from .nodes import Connection
 from .observing import Observer
+from .patience import patient
 from .power import needs_disks
 from .recording import record_of, whereabouts
 from .saving import Saver
@@ -54,30 +57,12 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 LEAD = 15_000_000
 """ns from the order to start the load to its start."""
-TIMEOUT = "request_timeout_s"
-REQUESTS = 5
-"""Number of requests that can time out one after the other within a load."""
-ROUND_TRIPS = 5
-"""That a request may take: a transaction of PostgreSQL takes one a statement, and one each to begin and to end."""
 FAILOVERS = 3
 """Failovers, one after the other, that the default time for liveness allows for."""
 LOSSY_S = 40.0
 """The default time for liveness with lost packets: each loss stalls a connection, and its locks."""
 LOOK_S = 0.5
 """Seconds between two checks whether the trial can go on."""
-
-
-def patient(defaults: Mapping[str, Any], duration_s: float, round_trip_s: float = 0.0) -> dict[str, Any]:
-    """The default timeout of clients: a small part of the load at most, and what the network takes.
-
-    Requests that a dead leader had received are never answered. If clients waited for them until the load ends, they
-    would not see the next leader, and a group that serves again would be reported as one that does not.
-    """
-    usual = defaults.get(TIMEOUT)
-    if usual is None:
-        return {}
-    wanted = min(usual, duration_s / REQUESTS) + ROUND_TRIPS * round_trip_s
-    return {} if wanted == usual else {TIMEOUT: wanted}
 
 
 class SystemRun:
@@ -123,6 +108,12 @@ class SystemRun:
         ]
         self.between = between(trial, self.faults, system, far=far)
         self._disks = needs_disks(self.faults, self.servers, zones_of(trial.network, self.servers, self.clients))
+        wanted = trial.generators or 1
+        if wanted > 1 and (reason := why_one(trial, system, self.between, far=far)):
+            wanted = 1
+            say(f"one load generator, not {trial.generators}: {reason}")
+        self._parts = split(len(self.clients), wanted)
+        self._others: list[Remote] = []
         self.started = 0
         self.quiet: list[tuple[int, int, bool]] = []  # see :func:`.beliefs.note`
         self.audited: Sequence[Verdict] = ()
@@ -203,16 +194,18 @@ class SystemRun:
 
     def _load(self) -> RunRecord:
         trial = self.trial
-        connections = self._connections = [Connection(name, number, self) for number, name in enumerate(self.clients)]
+        own = self._parts[0]
+        connections = self._connections = [Connection(self.clients[each], each, self) for each in range(own.clients)]
         saver: Saver | None = None
         try:
+            self._others += (Remote(part, self.broke) for part in self._parts[1:])
             self._wait(self._connect(connections))
-            self.generator = Generator(trial, self.family, self._alarm, connections, self._hand_over)  # type: ignore[arg-type]
+            self.generator = Generator(trial, self.family, self._alarm, connections, Connection.begin, own)  # type: ignore[arg-type]
             if self._history is not None:
                 details = kind_of(trial.workload, self.family).name != REGISTER
-                saver = Saver(self._history, self.generator, self.say, details=details)
-                self._go(saver.follow())
-            self.injector = Injector(self, connections)
+                saver = Saver(self._history, self.generator, self.say, details=details, others=self._others)
+                self.go(saver.follow())
+            self.injector = Injector(self, [*connections, *(each for other in self._others for each in other.clients)])
             self._wait(self.observer.begin())
             if self._disks:  # initdb and configuration files are not what a power loss should take
                 self._wait(asyncio.to_thread(self.group.sync))
@@ -221,9 +214,10 @@ class SystemRun:
             if self.links is not None:
                 self.links.begin(self.started, trial.duration)
             self.generator.start(self.started)
-            self._go(self.observer.watch())
+            self._wait(self._of_others("start", self.started))
+            self.go(self.observer.watch())
             for fault in self.faults:
-                self._alarm.at(self.started + fault.at, lambda fault=fault: self._go(self.injector.fire(fault)))
+                self._alarm.at(self.started + fault.at, lambda fault=fault: self.go(self.injector.fire(fault)))
             self.say(f"load, {trial.duration / 1e9:g} s")
             self.rest(trial.duration + LEAD)
             self._wait(self.observer.end_calm())
@@ -231,8 +225,11 @@ class SystemRun:
             self.say("liveness")
             dead = liveness(self, trial, self.family, self.settings)
             self.audited = self._wait(self.group.audit())
-            return record_of(self, dead, {name: after[name] - before[name] for name in before if name in after})
+            loads = [self.generator.report(), *self._wait(self._of_others("report"))]
+            return record_of(self, loads, dead, {name: after[name] - before[name] for name in before if name in after})
         finally:
+            for other in self._others:
+                other.close()
             if saver is not None:
                 saver.close()
             for connection in connections:
@@ -245,18 +242,30 @@ class SystemRun:
         else:
             for connection in connections:
                 await connection.restart()
+        for other in self._others:
+            await other.open()
+            self.go(other.listen())
+            given = msgspec.structs.asdict(self._given())
+            await other.call("prepare", self.trial, given, self.group.contacts(), other.part)
 
-    def _hand_over(self, client: Any, operation: int, request: Any) -> None:
-        self._go(self._serve(client, operation, request))
+    async def _of_others(self, method: str, *arguments: Any, waits_s: float = 0.0) -> list[Any]:
+        """The answers of the further generators to a call."""
+        return await asyncio.gather(*(other.call(method, *arguments, waits_s=waits_s) for other in self._others))
 
-    async def _serve(self, client: Connection, operation: int, request: Any) -> None:
-        """Run an operation, then those that the load gives this client next."""
-        following: tuple[int, Any] | None = (operation, request)
-        while following is not None:
-            operation, request = following
-            following = self.generator.reply(operation, await client.ask(request))
+    def _of_all(self, method: str, argument: Any, waits: int) -> list[Any]:
+        """The answers of all generators to a call that takes up to so many ns."""
 
-    def _go(self, coroutine: Coroutine[Any, Any, None]) -> None:
+        async def together() -> list[Any]:
+            asked = getattr(self.generator, method)(argument), self._of_others(method, argument, waits_s=waits / 1e9)
+            own, others = await asyncio.gather(*asked)
+            return [own, *others]
+
+        answers = self._wait(together())
+        self._check()
+        return answers
+
+    def go(self, coroutine: Coroutine[Any, Any, None]) -> None:
+        """Run something in the background; an exception of it ends the trial."""
         task = self._loop.create_task(coroutine)
         self._tasks.add(task)  # the loop itself holds only weak references
         task.add_done_callback(self._ended)
@@ -264,7 +273,11 @@ class SystemRun:
     def _ended(self, task: asyncio.Task[None]) -> None:
         self._tasks.discard(task)
         if not task.cancelled() and (error := task.exception()) is not None:
-            self._problem = self._problem or error
+            self.broke(error)
+
+    def broke(self, error: BaseException) -> None:
+        """End the trial with an error."""
+        self._problem = self._problem or error
 
     def _check(self) -> None:
         """End the trial after an error in a background task or on another machine."""
@@ -284,6 +297,7 @@ class SystemRun:
         """Undo every fault."""
         self._wait(self.injector.heal())
         self.group.load_over = True
+        self._wait(self._of_others("end_load"))
         for connection in self._connections:
             connection.end_work()
 
@@ -318,15 +332,12 @@ class SystemRun:
 
     def unserved(self) -> int:
         """How many clients did not complete some operations, each after the other, within the time granted."""
-        late = len(self._wait(self.generator.probe(self.allowed)))
-        self._check()
-        return late
+        return sum(map(len, self._of_all("probe", self.allowed, self.allowed)))
 
     def read_back(self, order: Order) -> Seen:
         """Have the clients read everything that was written."""
-        seen = self._wait(self.generator.read_back(order))
-        self._check()
-        return seen
+        seen = set(self._of_all("read_back", order, 2 * order.limit))
+        return "loss" if "loss" in seen else "nothing" if seen == {"nothing"} else "answers"
 
 
 def run_system(

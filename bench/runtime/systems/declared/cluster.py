@@ -15,7 +15,7 @@ from ..members.environment import as_user
 from ..members.groups import Processes
 from ..members.guarded import Guarded
 from ..members.holders import Holder, Library
-from .description import Started, Surroundings
+from .description import Contacts, Started, Surroundings
 from .roles import Member, Role, Secrets
 from .settings import LockSettings, Settings
 
@@ -120,6 +120,17 @@ class Cluster(Processes, Started, Generic[S]):
         except BaseException:
             await self.close()
             raise
+
+    def contacts(self) -> Contacts:
+        """See :class:`.description.Started`."""
+        return {name: member.ports for name, member in self.member.items()}
+
+    def adopt(self, contacts: Contacts) -> None:
+        """Know the members that another process has started, in place of :meth:`begin`."""
+        self.servers.close()
+        roles = (role for role in self._roles for _ in range(role.count))
+        for (name, ports), role in zip(contacts.items(), roles, strict=True):
+            self.member[name] = Member(name, role, self.servers, None, ports)
 
     def _install(self) -> None:
         secrets = Secrets() if self.servers.exposed else None

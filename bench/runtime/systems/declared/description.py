@@ -25,6 +25,8 @@ if TYPE_CHECKING:
     from ..members.namespaces import Namespaces
 
 S = TypeVar("S", bound=msgspec.Struct)
+Contacts = Mapping[str, Any]
+"""The ports of each member on this machine, by its name."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -40,6 +42,8 @@ class Capabilities:
             member can have a network namespace. A trial gets these if it asks for them, or if it has troubles between
             members and ``member_links`` is false.
         power_loss: Each member keeps all its data in its data folder, which can then be a disk that loses power.
+        generators: Clients need nothing of the cluster but its settings and the members' ports, so other processes can
+            drive some of them (``--generators``). They do not see which members are alive.
     """
 
     member_links: bool = False
@@ -48,6 +52,7 @@ class Capabilities:
     machines: bool = False
     packet_links: bool = False
     power_loss: bool = False
+    generators: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -114,6 +119,10 @@ class Started(ABC):
         Raises:
             Refused: the system declined it.
         """
+        raise NotImplementedError
+
+    def contacts(self) -> Contacts:
+        """What :meth:`Description.for_generator` needs. It is called only with the capability ``generators``."""
         raise NotImplementedError
 
     def opinions(self) -> Sequence[tuple[int, str, str, bool]]:
@@ -228,6 +237,10 @@ class Description(ABC, Generic[S]):
         Raises:
             UsageError: it cannot have so many.
         """
+
+    def for_generator(self, settings: S, contacts: Contacts) -> Started:
+        """The members that another process has started. It only makes clients, and need not be closed."""
+        raise NotImplementedError
 
     @abstractmethod
     async def start(self, settings: S, nodes: int, surroundings: Surroundings) -> Started:

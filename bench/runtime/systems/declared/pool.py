@@ -48,27 +48,35 @@ class Pool(Generic[K]):
         Raises:
             Refused: there is no connection, so the request was not sent.
         """
-        connection, reuse = await self._take(member), False
+        connection = await self._take(member)
         try:
             answer = await request(connection)
-            reuse = True
-        except Exception as error:
-            matched = self._errors.rule(error)
-            reuse = matched is not None and matched[0].stays
+        except BaseException as error:
+            self.give_back(member, connection, error)
             raise
-        finally:
-            if reuse and not self._closed:
-                self._idle[member].append(connection)
-            else:
-                self._close(connection)
+        self.give_back(member, connection, None)
         return answer
 
-    async def _take(self, member: Hashable) -> K:
+    def idle(self, member: Hashable) -> K | None:
+        """Take a connection that is open and not in use, if there is one."""
         idle = self._idle[member]
         while idle:
             if self._usable(connection := idle.pop()):
                 return connection
             self._close(connection)
+        return None
+
+    def give_back(self, member: Hashable, connection: K, error: BaseException | None) -> None:
+        """Keep or close a connection whose request has ended, with that error or without any."""
+        matched = self._errors.rule(error) if isinstance(error, Exception) else None
+        if not self._closed and (error is None or (matched is not None and matched[0].stays)):
+            self._idle[member].append(connection)
+        else:
+            self._close(connection)
+
+    async def _take(self, member: Hashable) -> K:
+        if (connection := self.idle(member)) is not None:
+            return connection
         try:
             async with asyncio.timeout(self._within_s):
                 return await self._connect(member)

@@ -97,6 +97,9 @@ class Router(Generic[M]):
         find: ``async (shard)``. How this client learns the primary, such as by asking a Sentinel over its own links.
             By default it is the system's ``leader``, which no partition hides.
         refresh_s: the time after which the client looks for the primary again although it has seen no error.
+
+    Attributes:
+        turn: It moves on to the next member after an error.
     """
 
     def __init__(
@@ -115,7 +118,7 @@ class Router(Generic[M]):
         self._errors = errors
         self._find = find or self._leader
         self._refresh_s = refresh_s
-        self._turn = number
+        self.turn = number
         self._primaries: dict[str, tuple[M, float]] = {}
 
     async def ask(
@@ -133,7 +136,7 @@ class Router(Generic[M]):
             Refused: the request certainly had no effect.
             Unsure: it may have had one.
         """
-        turn, redirects = self._turn, 0
+        turn, redirects = self.turn, 0
         if to == "any" and not shard:
             member = self._members[turn % len(self._members)]
         else:
@@ -148,14 +151,27 @@ class Router(Generic[M]):
                 rule, port = matched
                 named = None if port is None or redirects == REDIRECTS else self._cluster.at(port)
                 if named is None:
-                    if not rule.stays:
-                        self._turn = turn + 1  # once, also if several requests fail together
-                        self._primaries.pop(shard, None)
-                    outcome = Unsure if rule.outcome == "info" and not reads else Refused
-                    raise outcome(str(error) or "no answer in time") from None
+                    raise self._ended(error, rule, turn, reads, shard) from None
             member, redirects = named, redirects + 1
             if to == "primary" and not rule.stays:
                 self._primaries[shard] = member, time.monotonic()
+
+    @property
+    def current(self) -> M:
+        """The member that a request to any member goes to."""
+        return self._members[self.turn % len(self._members)]
+
+    def meaning(self, error: Exception, turn: int, *, reads: bool) -> Refused | Unsure | None:
+        """What :meth:`ask` raises for an error of a request that began at that turn; None if it has no rule."""
+        matched = self._errors.rule(error)
+        return None if matched is None else self._ended(error, matched[0], turn, reads, "")
+
+    def _ended(self, error: Exception, rule: Rule, turn: int, reads: bool, shard: str) -> Refused | Unsure:
+        if not rule.stays:
+            self.turn = turn + 1  # once, also if several requests fail together
+            self._primaries.pop(shard, None)
+        outcome = Unsure if rule.outcome == "info" and not reads else Refused
+        return outcome(str(error) or "no answer in time")
 
     async def _choose(self, to: Where, shard: str) -> M:
         members = self._cluster.of(self._role, shard)
@@ -164,7 +180,7 @@ class Router(Generic[M]):
             if to == "primary" or self._cluster.load_over:
                 return primary
             members = [each for each in members if each is not primary] or members
-        return members[self._turn % len(members)]
+        return members[self.turn % len(members)]
 
     async def _primary(self, shard: str) -> M:
         known = self._primaries.get(shard)

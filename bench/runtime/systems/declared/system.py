@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Generic, Literal, TypeVar, get_args, get_origi
 
 from ....errors import UsageError
 from .cluster import Cluster
-from .description import Description, Surroundings
+from .description import Contacts, Description, Surroundings
 from .layout import Layout, Seat
 from .roles import C, Member, Program, Role
 from .settings import Settings
@@ -118,6 +118,12 @@ class Declared(Description[S], Generic[S, C]):
                 name = f"n{len(seats) + 1}"
                 seats[name] = Seat(role.name, role.shard, hosts[number % len(hosts)] if hosts else name)
         return Layout(seats)
+
+    def for_generator(self, settings: S, contacts: Contacts) -> Cluster[S]:
+        """A cluster without processes of its own."""
+        cluster = self.cluster(self, settings, len(contacts), Surroundings())
+        cluster.adopt(contacts)
+        return cluster
 
     async def start(self, settings: S, nodes: int, surroundings: Surroundings) -> Cluster[S]:
         """Start the members and wait until they serve."""

@@ -13,7 +13,7 @@ from protocols.requests import EXECUTABLE, Cas, Read, Write
 from ....workload.generator import ANOTHER
 from ..interface import Asked, Client, Group, Refused, System
 from ..members.groups import LocalGroup, check_choices
-from .description import Capabilities, Description, Started, Surroundings
+from .description import Capabilities, Contacts, Description, Started, Surroundings
 from .layout import Layout
 
 if TYPE_CHECKING:
@@ -51,6 +51,7 @@ def described(system: System | Description[Any]) -> Description[Any]:
             client_links=hasattr(system, "front"),
             machines=hasattr(system, "machines"),
             power_loss=hasattr(system, "disks"),
+            generators=hasattr(system, "for_generator"),
         ),
     )
 
@@ -112,6 +113,10 @@ class Wrapped(Description[Any]):
         """Members without roles."""
         return Layout.plain(nodes)
 
+    def for_generator(self, settings: Any, contacts: Contacts) -> Started:
+        """The adapter's."""
+        return WrappedGroup(cast(Any, self.adapter).for_generator(_given(self.adapter, settings), contacts))
+
     async def start(self, settings: Any, nodes: int, surroundings: Surroundings) -> Started:
         """Hand the surroundings over as attributes, and start the adapter's group."""
         for name, value in vars(surroundings).items():
@@ -158,6 +163,11 @@ class WrappedGroup(Started):
         """The events of the group, or of its locks and what they guard."""
         teller = getattr(self.group, "guarded", None) or self.group
         return getattr(teller, "told", ()), getattr(self.group, "settled", False)
+
+    def contacts(self) -> Contacts:
+        """The group's ports."""
+        ports: Contacts = cast(Any, self.group).ports
+        return ports
 
     def opinions(self) -> Sequence[tuple[int, str, str, bool]]:
         """The group's beliefs."""

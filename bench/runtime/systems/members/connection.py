@@ -1,7 +1,7 @@
 """A client's own connection to a server that answers in the order in which it is asked.
 
-It needs one write and one future per operation, no stream and no task. With 16 clients on one core, maintained asyncio
-libraries reach a fifth of the rate of Redis' own benchmark, and this reaches all of it.
+A request needs one write and one callback, or one future; no stream and no task, and one timer serves them all. With 16
+clients on one core, maintained asyncio libraries reach a fifth of the rate of Redis' own benchmark.
 """
 
 from __future__ import annotations
@@ -14,6 +14,18 @@ from typing import Any, Generic, TypeVar
 
 from ..interface import Refused, Unsure
 
+Hear = Callable[[Any, Any], None]
+"""``(token, answer)``. It takes the answer to a request, or :class:`Unsure` in its place."""
+
+
+def _resolve(future: asyncio.Future[Any], answer: Any) -> None:
+    if future.done():
+        return
+    if isinstance(answer, Unsure):
+        future.set_exception(answer)
+    else:
+        future.set_result(answer)
+
 
 class Connection(asyncio.Protocol):
     """A connection with its requests under way, the oldest first.
@@ -25,10 +37,11 @@ class Connection(asyncio.Protocol):
         self.broken = False
         self._within_s = within_s
         self._loop = asyncio.get_running_loop()
-        self._open: deque[tuple[float, asyncio.Future[Any]]] = deque()
+        self._open: deque[tuple[float, Hear, Any]] = deque()
         self._watch: asyncio.TimerHandle | None = None
         self._why = "the connection broke"
         self.transport: Any = None
+        self._held: list[bytes] | None = None
 
     def answers(self, data: bytes) -> Iterable[Any]:
         """The answers that these bytes complete."""
@@ -40,21 +53,30 @@ class Connection(asyncio.Protocol):
         Raises:
             Refused: it is broken already.
         """
-        if self.broken:
-            raise Refused(self._why)
         future = self._loop.create_future()
+        if not self.send(question, _resolve, future):
+            raise Refused(self._why)
+        return future
+
+    def send(self, question: bytes, hear: Hear, token: Any) -> bool:
+        """Send a request, and call ``hear(token, answer)`` later. False: it is broken already, and nothing was sent."""
+        if self.broken or self.transport.is_closing():  # the loop reports a closed socket only in its next turn
+            return False
         deadline = self._loop.time() + self._within_s
-        self._open.append((deadline, future))
+        self._open.append((deadline, hear, token))
         if self._watch is None:
             self._watch = self._loop.call_at(deadline, self._look)
-        self.transport.write(question)
-        return future
+        if self._held is None:
+            self.transport.write(question)
+        else:
+            self._held.append(question)
+        return True
 
     def _look(self) -> None:
         """Give up once the oldest request has waited for too long."""
         self._watch = None
         if self._open:
-            deadline, _ = self._open[0]
+            deadline = self._open[0][0]
             if deadline <= self._loop.time():
                 self._why = f"no answer within {self._within_s:g} s"
                 self.close()
@@ -66,11 +88,16 @@ class Connection(asyncio.Protocol):
         self.transport = transport
 
     def data_received(self, data: bytes) -> None:
-        """See :class:`asyncio.Protocol`."""
-        for answer in self.answers(data):
-            _, future = self._open.popleft()
-            if not future.done():
-                future.set_result(answer)
+        """See :class:`asyncio.Protocol`. The requests that follow from these answers go out in one write."""
+        held = self._held = []
+        try:
+            for answer in self.answers(data):
+                _, hear, token = self._open.popleft()
+                hear(token, answer)
+        finally:
+            self._held = None
+        if held and not self.transport.is_closing():
+            self.transport.write(b"".join(held))
 
     def connection_lost(self, error: Exception | None) -> None:
         """See :class:`asyncio.Protocol`."""
@@ -83,22 +110,25 @@ class Connection(asyncio.Protocol):
             self._watch.cancel()
         self.transport.abort()
         while self._open:
-            _, future = self._open.popleft()
-            if not future.done():
-                future.set_exception(Unsure(self._why))
+            _, hear, token = self._open.popleft()
+            hear(token, Unsure(self._why))
 
 
 C = TypeVar("C", bound=Connection)
 
 
 class Reconnecting(Generic[C]):
-    """The connection of one client, opened anew when it has broken."""
+    """The connection of one client, opened anew when it has broken.
+
+    Attributes:
+        now: The last one that was opened, which may be broken.
+    """
 
     def __init__(self, connect: Callable[[], Awaitable[C]], within_s: float) -> None:
         self._connect = connect
         self._within_s = within_s
         self._lock = asyncio.Lock()
-        self._now: C | None = None
+        self.now: C | None = None
 
     async def get(self) -> C:
         """The connection.
@@ -106,15 +136,15 @@ class Reconnecting(Generic[C]):
         Raises:
             Refused: none can be opened.
         """
-        if self._now is None or self._now.broken:
+        if self.now is None or self.now.broken:
             async with self._lock:
-                if self._now is None or self._now.broken:
+                if self.now is None or self.now.broken:
                     try:
                         async with asyncio.timeout(self._within_s):
-                            self._now = await self._connect()
+                            self.now = await self._connect()
                     except (OSError, TimeoutError, Unsure) as error:
                         raise Refused(f"no connection: {error or 'nobody answers'}") from None
-        return self._now
+        return self.now
 
     async def early(self) -> None:
         """Connect before the first request, so that it takes no longer than others."""
@@ -123,5 +153,5 @@ class Reconnecting(Generic[C]):
 
     def close(self) -> None:
         """Leave."""
-        if self._now is not None:
-            self._now.close()
+        if self.now is not None:
+            self.now.close()

@@ -101,9 +101,13 @@ class PostgresProgram(Program):
 POSTGRES = PostgresProgram()
 
 
-async def connect(member: Member, where: tuple[str, int] | None = None, within_s: float = CONNECT_S) -> Any:
-    """A new connection to a member, at its own address or at that of a proxy."""
+async def connect(
+    member: Member, where: tuple[str, int] | None = None, within_s: float = CONNECT_S, **session: str
+) -> Any:
+    """A new connection to a member, at its own address or at that of a proxy, with these settings of its session."""
     import asyncpg
 
     host, port = where or (member.address, member.port)
-    return await asyncpg.connect(host=host, port=port, password=member.password, timeout=within_s, **LOGIN)
+    return await asyncpg.connect(
+        host=host, port=port, password=member.password, timeout=within_s, server_settings=session or None, **LOGIN
+    )

@@ -17,6 +17,8 @@ CONNECT_S = 1.0
 BUS = "bus"
 DEFINITE = "LOADING|READONLY|NOAUTH|WRONGPASS|OOM|MISCONF|NOREPLICAS|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN"
 """The errors that Redis sends before it runs a command, or before the first write of a script."""
+_INCOMPLETE: Any = object()
+"""The parser's default for this is False, which equals the answer 0."""
 
 
 class ReplyError(Exception):
@@ -41,14 +43,13 @@ class Resp(Connection):
         import hiredis
 
         super().__init__(within_s)
-        self._reader: Reader = hiredis.Reader()
-        self._pack: Callable[[Any], bytes] = hiredis.pack_command
+        self._reader: Reader = hiredis.Reader(notEnoughData=_INCOMPLETE)
+        self.pack: Callable[[Any], bytes] = hiredis.pack_command
 
     def answers(self, data: bytes) -> Iterable[Any]:
         """See :class:`.members.connection.Connection`."""
         self._reader.feed(data)
-        while (answer := self._reader.gets()) is not False:
-            yield answer
+        return iter(self._reader.gets, _INCOMPLETE)
 
     async def command(self, *words: bytes | str | int) -> Any:
         """The answer of Redis.
@@ -57,7 +58,7 @@ class Resp(Connection):
             ReplyError: it answered with an error.
             Refused, Unsure: the connection was broken already, or there was no answer.
         """
-        answer = await self.ask(self._pack(words))
+        answer = await self.ask(self.pack(words))
         if isinstance(answer, Exception):
             raise ReplyError(str(answer))
         return answer

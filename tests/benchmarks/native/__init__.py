@@ -1,0 +1,1 @@
+"""``bench run`` beside the load generators and official clients of the real systems."""
