@@ -122,7 +122,7 @@ def _build_java() -> str | None:
     if _stale(BUILD / "SetData.class", source := SOURCES / "SetData.java"):
         if shutil.which("javac") is None:
             return "Debian's package default-jdk-headless"
-        _output(["javac", "-cp", CLASSPATH, "-d", str(BUILD), str(source)])
+        _output(["javac", "-implicit:none", "-cp", CLASSPATH, "-d", str(BUILD), str(source)])
     return None
 
 
