@@ -293,7 +293,7 @@ class KindLoad(Load):
         if type(outcome) is Ok and row is not None:
             detail = self.details[row[3]]
             result = self._kind.told(self._functions[row[1]], detail.argument, outcome.value)
-            self.details[row[3]] = detail._replace(result=result)
+            self.details[row[3]] = Detail(detail.function, detail.argument, result)
         return super().finish(operation, outcome, now)
 
     def _learn(self, row: OpenRow, value: Any) -> int:

@@ -44,6 +44,7 @@ class Contest(NamedTuple):
     load: str = "--workload write-only"
     keys: int = 1000
     warmup_s: int = 1
+    seconds: int = 1
 
 
 CONTESTS = (
@@ -56,7 +57,7 @@ CONTESTS = (
     ),
     Contest("postgres", tools.PGBENCH, [Row("postgres update", 0.8)], {"isolation": "read committed"}),
     Contest("etcd", tools.CLIENTV3, [Row("etcd put", 0.9)]),
-    Contest("zookeeper", tools.JAVA_CLIENT, [Row("zookeeper set", 1.5)], warmup_s=4),
+    Contest("zookeeper", tools.JAVA_CLIENT, [Row("zookeeper set", 1.5)], keys=16, warmup_s=3, seconds=2),
     Contest("nats", tools.NATS_GO, [Row("nats publish", 0.9)], load="--mix produce=1", keys=16),
 )
 
@@ -134,12 +135,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.native", description=__doc__)
     parser.add_argument("names", nargs="*", metavar="NAMES", help=f"of {', '.join(known)} [default: all]")
     parser.add_argument("--rounds", type=int, default=5, help="[default: 5]")
-    parser.add_argument("--seconds", type=int, default=2, help="of each measurement, after its warm-up [default: 2]")
+    parser.add_argument("--seconds", type=int, help="of each measurement, after its warm-up [default: 1; zookeeper 2]")
     parser.add_argument("--options", default="", help="more for bench run, as --options='--generators 2'")
     given = parser.parse_args()
     if unknown := [name for name in given.names if name not in known]:
         parser.error(f"there is no comparison for {unknown[0]}, but for {', '.join(known)}")
-    if min(given.rounds, given.seconds) < 1:
+    if given.rounds < 1 or (given.seconds is not None and given.seconds < 1):
         parser.error("rounds and seconds must be at least 1")
     print(f"{CLIENTS} clients, {os.cpu_count()} cores, medians of {given.rounds} rounds; CPU is native / ours.\n")
     print("| what | native ops/s | our ops/s | ratio | range | target | client CPU us/op | server CPU us/op |")
@@ -150,9 +151,8 @@ def main() -> None:
         if reason is None and (wanted := contest.tool.prepare()):
             reason = f"its native tool needs {wanted}"
         if reason is None:
-            after += [
-                f"    {each}" for each in compare(contest, given.rounds, given.seconds, shlex.split(given.options))
-            ]
+            commands = compare(contest, given.rounds, given.seconds or contest.seconds, shlex.split(given.options))
+            after += [f"    {each}" for each in commands]
         else:
             after.append(f"skipped {contest.system}: {reason}")
     print("", *after, sep="\n")
