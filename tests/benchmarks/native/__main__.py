@@ -2,6 +2,7 @@
 
 Each measurement has new servers, which the same adapter starts with the same settings. The tool and ``bench run`` take
 turns, and which of them goes first alternates. ``bench run`` stores and judges its history; the tools record none.
+The servers' CPU time covers the warm-up and connecting, which weighs on short runs of pgbench, as it connects twice.
 """
 
 from __future__ import annotations
@@ -16,9 +17,12 @@ import sys
 import tempfile
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
+from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple
 
+from bench.history import OK
+from bench.history.storage import read_history
 from bench.runtime.systems import description_of, system_named
 from bench.runtime.systems.members.servers import LOOPBACK
 
@@ -94,14 +98,16 @@ def ours(contest: Contest, row: Row, seconds: int, more: Sequence[str]) -> Measu
     with tempfile.TemporaryDirectory() as folder:
         command, variables = [sys.executable, "-m", "bench", *words, "--json", "-"], {"PYTHONPATH": str(ROOT)}
         done = subprocess.run(command, cwd=folder, env=os.environ | variables, capture_output=True, check=False)
-    told = shlex.join(["bench", *words])
-    if done.returncode:
-        raise SystemExit(f"{told} ended with {done.returncode}:\n{(done.stdout[:2000] + done.stderr).decode()}")
-    result = json.loads(done.stdout)
-    costs = result["costs"].values()
-    server_s, spent = (sum(cost[name] for cost in costs) for name in ("cpu_per_operation_s", "cpu_s"))
-    client_s = result["bias"]["generator_cpu"] * (contest.warmup_s + seconds) * server_s / spent
-    return Measured(told, result["throughput_ops_s"], client_s * (result["spec"]["generators"] or 1), server_s)
+        told = shlex.join(["bench", *words])
+        if done.returncode:
+            raise SystemExit(f"{told} ended with {done.returncode}:\n{(done.stdout[:2000] + done.stderr).decode()}")
+        result = json.loads(done.stdout)
+        history = read_history(next(Path(folder).glob(f"runs/*/{result['history']}")))
+    duration_s = contest.warmup_s + seconds
+    count = int(((history.outcome == OK) & (history.invoked < duration_s * 1e9)).sum())  # without the final reads
+    client_s = result["bias"]["generator_cpu"] * duration_s * (result["spec"]["generators"] or 1)
+    server_s = sum(cost["cpu_s"] for cost in result["costs"].values())
+    return Measured(told, result["throughput_ops_s"], client_s / count, server_s / count)
 
 
 def line(row: Row, theirs: Sequence[Measured], mine: Sequence[Measured]) -> str:

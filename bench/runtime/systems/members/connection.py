@@ -13,6 +13,7 @@ from contextlib import suppress
 from typing import Any, Generic, TypeVar
 
 from ..interface import Refused, Unsure
+from .batching import Batching
 
 Hear = Callable[[Any, Any], None]
 """``(token, answer)``. It takes the answer to a request, or :class:`Unsure` in its place."""
@@ -27,21 +28,19 @@ def _resolve(future: asyncio.Future[Any], answer: Any) -> None:
         future.set_result(answer)
 
 
-class Connection(asyncio.Protocol):
+class Connection(Batching):
     """A connection with its requests under way, the oldest first.
 
     A request that times out breaks the connection: its answer may still come, and would be taken for the next one.
     """
 
     def __init__(self, within_s: float) -> None:
+        super().__init__()
         self.broken = False
         self._within_s = within_s
-        self._loop = asyncio.get_running_loop()
         self._open: deque[tuple[float, Hear, Any]] = deque()
         self._watch: asyncio.TimerHandle | None = None
         self._why = "the connection broke"
-        self.transport: Any = None
-        self._held: list[bytes] | None = None
 
     def answers(self, data: bytes) -> Iterable[Any]:
         """The answers that these bytes complete."""
@@ -66,10 +65,7 @@ class Connection(asyncio.Protocol):
         self._open.append((deadline, hear, token))
         if self._watch is None:
             self._watch = self._loop.call_at(deadline, self._look)
-        if self._held is None:
-            self.transport.write(question)
-        else:
-            self._held.append(question)
+        self._write(question)
         return True
 
     def _look(self) -> None:
@@ -87,17 +83,10 @@ class Connection(asyncio.Protocol):
         """See :class:`asyncio.Protocol`."""
         self.transport = transport
 
-    def data_received(self, data: bytes) -> None:
-        """See :class:`asyncio.Protocol`. The requests that follow from these answers go out in one write."""
-        held = self._held = []
-        try:
-            for answer in self.answers(data):
-                _, hear, token = self._open.popleft()
-                hear(token, answer)
-        finally:
-            self._held = None
-        if held and not self.transport.is_closing():
-            self.transport.write(b"".join(held))
+    def _take_in(self, data: bytes) -> None:
+        for answer in self.answers(data):
+            _, hear, token = self._open.popleft()
+            hear(token, answer)
 
     def connection_lost(self, error: Exception | None) -> None:
         """See :class:`asyncio.Protocol`."""

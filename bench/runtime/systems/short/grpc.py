@@ -49,13 +49,13 @@ class Grpc(Multiplexed):
         super().__init__(within_s)
         self._stream = -1
         self._window = FIRST_WINDOW
-        self._received = 0
+        self._ungranted = 0
         self._messages: dict[int, bytes] = {}
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         """See :class:`asyncio.Protocol`."""
         self.transport = transport
-        self._say(PREFACE + frame(SETTINGS, 0, 0) + frame(WINDOW_UPDATE, 0, 0, GRANT.to_bytes(4, "big")))
+        self._write(PREFACE + frame(SETTINGS, 0, 0) + frame(WINDOW_UPDATE, 0, 0, GRANT.to_bytes(4, "big")))
 
     def call(self, headers: bytes, message: bytes, hear: Hear, token: Any) -> bool:
         """Make a call with the headers of :func:`method`, unless the connection is closing or its window is full."""
@@ -86,10 +86,10 @@ class Grpc(Multiplexed):
         return at
 
     def _take(self, flags: int, stream: int, body: bytes) -> None:
-        self._received += len(body)
-        if self._received >= GRANT // 2:
-            self._say(frame(WINDOW_UPDATE, 0, 0, self._received.to_bytes(4, "big")))
-            self._received = 0
+        self._ungranted += len(body)
+        if self._ungranted >= GRANT // 2:
+            self._write(frame(WINDOW_UPDATE, 0, 0, self._ungranted.to_bytes(4, "big")))
+            self._ungranted = 0
         if stream in self._open:
             part = body[1 : len(body) - body[0]] if flags & PADDED else body
             self._messages[stream] = self._messages.get(stream, b"") + part
@@ -103,9 +103,9 @@ class Grpc(Multiplexed):
         if kind == WINDOW_UPDATE and not stream:
             self._window += int.from_bytes(body, "big")
         elif kind == PING and not flags & ACK:
-            self._say(frame(PING, ACK, 0, body))
+            self._write(frame(PING, ACK, 0, body))
         elif kind == SETTINGS and not flags & ACK:
-            self._say(frame(SETTINGS, ACK, 0))
+            self._write(frame(SETTINGS, ACK, 0))
             self._greet()
         elif kind == RST_STREAM:
             self._messages.pop(stream, None)
@@ -115,4 +115,4 @@ class Grpc(Multiplexed):
 
     def _given_up(self, number: int) -> None:
         self._messages.pop(number, None)
-        self._say(frame(RST_STREAM, 0, number, CANCEL.to_bytes(4, "big")))
+        self._write(frame(RST_STREAM, 0, number, CANCEL.to_bytes(4, "big")))

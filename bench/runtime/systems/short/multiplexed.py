@@ -8,13 +8,14 @@ from contextlib import suppress
 from typing import Any, Generic, TypeVar
 
 from ..interface import Unsure
+from ..members.batching import Batching
 from ..members.connection import Hear
 
 RETRY_S = 0.05
 """The least time between two attempts to connect."""
 
 
-class Multiplexed(asyncio.Protocol):
+class Multiplexed(Batching):
     """A connection with its requests under way, by their numbers. One that times out leaves the others alone.
 
     Attributes:
@@ -22,28 +23,21 @@ class Multiplexed(asyncio.Protocol):
     """
 
     def __init__(self, within_s: float) -> None:
-        self._loop = asyncio.get_running_loop()
+        super().__init__()
         self.broken = False
         self.greeted: asyncio.Future[None] = self._loop.create_future()
-        self.transport: Any = None
         self._within_s = within_s
         self._open: dict[int, tuple[float, Hear, Any]] = {}
         self._watch: asyncio.TimerHandle | None = None
         self._rest = b""
-        self._held: list[bytes] | None = None
 
     def _parse(self, data: bytes) -> int:
         """Act on the whole messages at the beginning of these bytes; returns where they end."""
         raise NotImplementedError
 
-    def data_received(self, data: bytes) -> None:
-        """See :class:`asyncio.Protocol`. All that follows from these bytes goes out in one write."""
-        data, self._held = self._rest + data, []
-        try:
-            self._rest = data[self._parse(data) :]
-        finally:
-            held, self._held = self._held, None
-        self._say(b"".join(held))
+    def _take_in(self, data: bytes) -> None:
+        data = self._rest + data
+        self._rest = data[self._parse(data) :]
 
     def _send(self, number: int, question: bytes, hear: Hear, token: Any) -> bool:
         """See :meth:`..members.connection.Connection.send`."""
@@ -53,14 +47,8 @@ class Multiplexed(asyncio.Protocol):
         self._open[number] = deadline, hear, token
         if self._watch is None:
             self._watch = self._loop.call_at(deadline, self._look)
-        self._say(question)
+        self._write(question)
         return True
-
-    def _say(self, data: bytes) -> None:
-        if self._held is not None:
-            self._held.append(data)
-        elif not self.transport.is_closing():
-            self.transport.write(data)
 
     def _greet(self) -> None:
         if not self.greeted.done():

@@ -34,7 +34,7 @@ class Nats(Multiplexed):
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         """See :class:`asyncio.Protocol`."""
         self.transport = transport
-        self._say(CONNECT + b"SUB %b* 1\r\nPING\r\n" % self._inbox)
+        self._write(CONNECT + b"SUB %b* 1\r\nPING\r\n" % self._inbox)
 
     def request(self, subject: bytes, payload: bytes, hear: Hear, token: Any) -> bool:
         """Publish a message, unless the connection is closing."""
@@ -60,7 +60,7 @@ class Nats(Multiplexed):
                 continue
             at = start
             if verb == b"PING":
-                self._say(b"PONG\r\n")
+                self._write(b"PONG\r\n")
             elif verb == b"PONG":
                 self._greet()
             elif verb == b"-ERR":

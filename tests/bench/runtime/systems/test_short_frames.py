@@ -13,6 +13,7 @@ from bench.runtime.systems.interface import Unsure
 from bench.runtime.systems.short import grpc, postgres
 from bench.runtime.systems.short.grpc import DATA, END_STREAM, HEADERS, RST_STREAM, Grpc, frame
 from bench.runtime.systems.short.nats import Nats
+from tests.bench.runtime.systems.test_connection import Lines
 
 Script = Callable[[Any, Any], tuple[asyncio.Protocol, bytes]]
 """From a transport and a callback: a connection that has sent requests, and what the server answers."""
@@ -67,3 +68,22 @@ def test_each_request_gets_its_own_answer_once(script: Script, expected: list[An
 
     asyncio.run(talk())
     assert heard == expected
+
+
+def test_requests_that_follow_from_answers_go_out_in_one_write_and_in_order() -> None:
+    async def talk() -> list[bytes]:
+        connection, transport = Lines(60), Mock(is_closing=lambda: False)
+        connection.connection_made(transport)
+
+        def hear(token: None, answer: bytes) -> None:
+            connection.send(answer.upper(), hear, None)
+
+        for question in (b"a", b"b"):
+            connection.send(question, hear, None)
+        connection.data_received(b"a\nb\n")
+        connection.send(b"c", hear, None)
+        await asyncio.sleep(0)
+        connection.send(b"d", hear, None)
+        return [call.args[0] for call in transport.write.call_args_list]
+
+    assert asyncio.run(talk()) == [b"a", b"b", b"ABc", b"d"]
