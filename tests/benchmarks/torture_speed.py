@@ -1,0 +1,125 @@
+"""Torture seeds per second of CPU time, as ``bench torture`` runs them, alone or in turns with another checkout.
+
+    python -m tests.benchmarks.torture_speed [--beside OTHER_CHECKOUT] [--rounds 5] [--seeds N] [PROTOCOLS]
+
+Each checkout gets one process per protocol, which runs a seed before the clock starts. The two then take turns seed by
+seed, so that both meet the same load on the machine. The outcomes of all timed seeds are compared, and the trace hashes
+and verdicts of the first ``--hashes`` seeds, which are run once more for that: torture itself computes no hash.
+The exit code is 1 if any differ. ``--rounds 0 all`` only compares, for every registered protocol.
+"""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from statistics import median
+from typing import Any
+
+HERE = Path(__file__).resolve().parents[2]
+PROTOCOLS = ("raft", "leaderless", "setnx", "kafka", "commit")
+WARM_UP = 1000
+"""The seed that pays for imports and caches."""
+
+Worker = subprocess.Popen[str]
+
+
+def serve() -> None:
+    """Answer each line of the standard input, with the code of the checkout in ``PYTHONPATH``."""
+    import msgspec
+
+    from bench.hunt.campaign import judge
+    from bench.hunt.torture import torture
+    from bench.run import run_trial
+
+    for line in sys.stdin:
+        verb, protocol, seed = json.loads(line)
+        began = time.process_time()
+        if verb == "judge":
+            seen: Any = judge(protocol, None, seed)
+        else:
+            result, record = run_trial(torture(protocol, seed))
+            seen = {"trace_hash": record.trace_hash, "verdict": result.verdict, "checks": result.checks}
+        print(json.dumps([time.process_time() - began, msgspec.to_builtins(seen)]), flush=True)
+
+
+@contextmanager
+def worker(checkout: Path) -> Iterator[Worker]:
+    """A process that runs :func:`serve` on the code of that checkout, which need not have this file."""
+    command = [sys.executable, "-c", f"import runpy; runpy.run_path({__file__!r})['serve']()"]
+    environment = os.environ | {"PYTHONPATH": str(checkout)}
+    pipe = subprocess.PIPE
+    with subprocess.Popen(command, cwd=checkout, env=environment, stdin=pipe, stdout=pipe, text=True) as process:
+        yield process
+
+
+def ask(process: Worker, verb: str, protocol: str, seed: int) -> tuple[float, dict[str, Any]]:
+    """The CPU seconds that a seed took, and what came of it."""
+    assert process.stdin is not None and process.stdout is not None
+    print(json.dumps([verb, protocol, seed]), file=process.stdin, flush=True)
+    if not (line := process.stdout.readline()):
+        raise SystemExit(f"{protocol}, seed {seed}: the process ended without an answer")
+    took, seen = json.loads(line)
+    return took, seen
+
+
+def in_turns(workers: list[Worker], verb: str, protocol: str, seeds: int, differences: set[str]) -> list[float]:
+    """The CPU seconds of each worker for the seeds from 1 on; where they disagree is added to ``differences``."""
+    totals = [0.0] * len(workers)
+    for seed in range(1, seeds + 1):
+        answers = [ask(each, verb, protocol, seed) for each in workers]
+        totals = [total + took for total, (took, _) in zip(totals, answers, strict=True)]
+        here, there = answers[0][1], answers[-1][1]
+        differences.update(f"{name} of seed {seed}" for name in there if here.get(name) != there[name])
+    return totals
+
+
+def measure(checkouts: list[Path], protocol: str, rounds: int, seeds: int, hashes: int) -> bool:
+    """Print the row of a protocol, and return whether the checkouts agree."""
+    differences: set[str] = set()
+    with ExitStack() as stack:
+        workers = [stack.enter_context(worker(each)) for each in checkouts]
+        for each in workers if rounds else ():
+            ask(each, "judge", protocol, WARM_UP)
+        times = [in_turns(workers, "judge", protocol, seeds, differences) for _ in range(rounds)]
+        if len(workers) > 1:
+            in_turns(workers, "hash", protocol, hashes, differences)
+    row = f"{protocol:<24}" + "".join(f"{seeds / median(column):>9.2f}" for column in zip(*times, strict=True))
+    if len(checkouts) > 1:
+        row += f"{median(there / here for here, there in times):>9.2f}" if times else ""
+        row += "  DIFFERENT: " + ", ".join(sorted(differences)) if differences else "  same"
+    print(row, flush=True)
+    return not differences
+
+
+def main() -> None:
+    """Print the table."""
+    from bench.plugins import protocol_names
+
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("protocols", nargs="*", default=PROTOCOLS, help="names, or 'all'")
+    parser.add_argument("--beside", type=Path, help="another checkout of this repository")
+    parser.add_argument("--rounds", type=int, default=5, help="the table has the median of so many [default: 5]")
+    parser.add_argument("--seeds", type=int, default=10, help="seeds in a round [default: 10]")
+    parser.add_argument("--hashes", type=int, default=2, help="seeds whose trace hashes are compared [default: 2]")
+    options = parser.parse_args()
+    if options.beside is not None and not (options.beside / "bench" / "hunt").is_dir():
+        parser.error(f"--beside: {options.beside} is not a checkout of this repository")
+    if options.seeds < 1 or options.rounds < 0:
+        parser.error("--seeds must be at least 1, and --rounds at least 0")
+    checkouts = [HERE] if options.beside is None else [HERE, options.beside.resolve()]
+    protocols = protocol_names() if options.protocols == ["all"] else options.protocols
+    if options.rounds:
+        print(f"{'seeds per CPU second':<24}{'here':>9}" + (f"{'beside':>9}{'ratio':>9}" if options.beside else ""))
+    agreed = [measure(checkouts, each, options.rounds, options.seeds, options.hashes) for each in protocols]
+    raise SystemExit(0 if all(agreed) else 1)
+
+
+if __name__ == "__main__":
+    main()
