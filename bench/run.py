@@ -15,7 +15,7 @@ from .faults.notation import format_fault
 from .faults.spec import Action, Membership
 from .plugins import protocol_names
 from .provenance import provenance
-from .stats.assess import assess, with_floor
+from .stats.assess import all_verdicts, assess, with_floor
 from .trial import Floor, Result, Trial
 from .trial.mutation import load_family
 from .trial.params import build_configs
@@ -23,6 +23,7 @@ from .trial.record import RunRecord
 from .trial.timing import timing_of
 
 if TYPE_CHECKING:
+    from .checkers.verdict import Verdict
     from .runtime.measure.station import Found
     from .runtime.ray.driver.session import RaySession
     from .runtime.systems.existing.visit import Visit
@@ -124,6 +125,25 @@ def measure_cluster(address: str, length_s: float) -> dict[str, Found]:
     return survey(find_cluster(address), length_s)
 
 
+def run_checks(trial: Trial) -> tuple[list[Verdict], RunRecord]:
+    """Simulate a trial for its verdicts alone: without a trace hash, and without the metrics and the harm of a result.
+
+    Raises:
+        UsageError: the trial is invalid, or is one of a real server.
+    """
+    from .runtime.sim.run import simulate
+
+    family, server_config, client_config = prepare(trial)
+    if real_system(trial.protocol) is not None:
+        raise _not_simulated(trial)
+    record = simulate(trial, family, server_config, client_config, hashing=False)
+    return all_verdicts(trial, record, family), record
+
+
+def _not_simulated(trial: Trial) -> UsageError:
+    return UsageError(f"{trial.protocol} is a real server, which cannot be simulated: use --runtime ray")
+
+
 def run_trial(
     trial: Trial,
     *,
@@ -168,7 +188,7 @@ def run_trial(
         from .runtime.systems.members.machines import machines_of
 
         if trial.runtime == "sim":
-            raise UsageError(f"{trial.protocol} is a real server, which cannot be simulated: use --runtime ray")
+            raise _not_simulated(trial)
         if trial.trace:
             raise UsageError(f"{trial.protocol} is a real server, whose turns cannot be traced: leave out --spans")
         if trial.link == "ray":

@@ -13,6 +13,12 @@ from typing import Any, NamedTuple
 from .node import Context, Drain, Outcome
 
 OPERATOR = "operator"
+REQUEST = "(request)"
+"""The cause of the turns in which a client is given an operation."""
+OTHER = ""
+"""The cause of turns without a message, timer or request: the boot, the end of a batch, a sync, a broken connection."""
+REPLY = "(reply)"
+"""In :attr:`Audit.on`: any turn in which a client reports an outcome."""
 
 Servers = Mapping[str, Any]
 """The node of every server that is up, by name."""
@@ -38,6 +44,11 @@ class Turn(NamedTuple):
     replies: Mapping[int, Outcome]
 
 
+NO_STEP: Callable[[Context, Any, Any], str | None] = lambda ctx, node, servers: None  # noqa: E731
+Make = Callable[[Any], Callable[[Context, Turn], str | None] | None]
+"""node -> the check of the turns of one incarnation; None if its parameters leave nothing to check."""
+
+
 class Audit(NamedTuple):
     """One audit.
 
@@ -47,32 +58,60 @@ class Audit(NamedTuple):
         received: (context, node, sender, message) -> the same, after a turn that handled a message and before ``step``.
             A request of the operator, such as ``Drain``, counts as a message from :data:`OPERATOR`.
         turns: whether ``step`` gets the :class:`Turn` in place of the :data:`Servers`.
+        on: the causes of the only turns, besides the boot, in which ``step`` finds or remembers anything: types of
+            messages, names of timers, :data:`REQUEST`, :data:`OTHER` or :data:`REPLY`. None stands for all.
+        of: the only types of messages, besides the operator's, on which ``received`` does. None stands for all.
+        make: see :func:`each_incarnation`.
+
+    The last three only allow the simulator to save calls. An audit must find the same if it ignores them.
     """
 
     name: str
-    step: Callable[[Context, Any, Any], str | None] = lambda ctx, node, servers: None
+    step: Callable[[Context, Any, Any], str | None] = NO_STEP
     clients: bool = False
     received: Callable[[Context, Any, str, Any], str | None] | None = None
     turns: bool = False
+    on: Collection[Any] | None = None
+    of: Collection[type] | None = None
+    make: Make | None = None
 
 
-def each_incarnation(
-    name: str, make: Callable[[Any], Callable[[Context, Turn], str | None]], *, clients: bool = False
-) -> Audit:
+class Watch(NamedTuple):
+    """As the attribute ``watch`` of all invariants of a run, it saves their steps after turns that change nothing.
+
+    Attributes:
+        inspect: the method that makes their views. A server with another one is inspected after every turn.
+        summary: node -> a value that changes whenever anything does that a step, or ``Family.lagging``, reads of
+            its view.
+    """
+
+    inspect: Callable[[Any], Any]
+    summary: Callable[[Any], Any]
+
+
+def watch_of(invariants: Sequence[Any], node: Any) -> Callable[[Any], Any] | None:
+    """The summary of this node that all these invariants watch; None if they must be stepped after every turn."""
+    watch = getattr(invariants[0], "watch", None) if invariants else None
+    if not isinstance(watch, Watch) or type(node).inspect is not watch.inspect:
+        return None
+    return watch.summary if all(getattr(each, "watch", None) is watch for each in invariants) else None
+
+
+def each_incarnation(name: str, make: Make, *, clients: bool = False, on: Collection[Any] | None = None) -> Audit:
     """An audit of turns that begins anew at each boot. ``make`` gets the node, and returns the check of its turns.
 
     The node's name is put before the problem that the check returns.
     """
-    checks: dict[str, tuple[Any, Callable[[Context, Turn], str | None]]] = {}
+    checks: dict[str, tuple[Any, Callable[[Context, Turn], str | None] | None]] = {}
 
     def step(ctx: Context, node: Any, turn: Turn) -> str | None:
         known = checks.get(ctx.id)
         if known is None or known[0] is not node:
             known = checks[ctx.id] = node, make(node)
-        problem = known[1](ctx, turn)
+        problem = known[1](ctx, turn) if known[1] else None
         return problem and f"{ctx.id} {problem}"
 
-    return Audit(name, step, clients, turns=True)
+    return Audit(name, step, clients, turns=True, on=on, make=make)
 
 
 def is_unlikely(hits: int, draws: int, chance: float) -> bool:
@@ -96,7 +135,7 @@ def hands_over(stays: Callable[[Context, Any], bool]) -> Audit:
     def received(ctx: Context, node: Any, source: str, message: Any) -> str | None:
         return f"{ctx.id} was drained and does not hand over" if type(message) is Drain and stays(ctx, node) else None
 
-    return Audit("hands_over", received=received)
+    return Audit("hands_over", received=received, of=())
 
 
 def persisted(expected: Callable[[Context, Any], Mapping[str, Any]]) -> Audit:
@@ -109,14 +148,18 @@ def persisted(expected: Callable[[Context, Any], Mapping[str, Any]]) -> Audit:
     skip: dict[str, int] = {}
 
     def step(ctx: Context, node: Any, servers: Servers) -> str | None:
-        if skip.get(ctx.id):
-            skip[ctx.id] -= 1
+        name = ctx.id
+        if left := skip.get(name):
+            skip[name] = left - 1
             return None
         values = expected(ctx, node)
-        for key in (*values, *(key for key in known.get(ctx.id, ()) if key not in values)):
-            if ctx.read(key) != values.get(key):
-                return f"{ctx.id} has {key} = {values.get(key)!r:.80} in memory and {ctx.read(key)!r:.80} on disk"
-        known[ctx.id], skip[ctx.id] = values, len(values) // 2
+        for key, value in values.items():
+            if (stored := ctx.read(key)) is not value and stored != value:
+                return f"{name} has {key} = {value!r:.80} in memory and {stored!r:.80} on disk"
+        for key in known.get(name, ()):
+            if key not in values and (stored := ctx.read(key)) is not None:
+                return f"{name} has {key} = None in memory and {stored!r:.80} on disk"
+        known[name], skip[name] = values, len(values) // 2
         return None
 
     return Audit("state_is_persisted", step)

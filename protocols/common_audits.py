@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from .audit import Audit, Servers, Turn, each_incarnation
+from .audit import REPLY, REQUEST, Audit, Servers, Turn, each_incarnation
 from .node import SECOND, Context
 
 Check = Callable[[Context, Turn], str | None]
@@ -55,4 +55,4 @@ def keeps_timeout(timer: str | None = "retry") -> Audit:
 
         return check
 
-    return each_incarnation("timeout_is_kept", make, clients=True)
+    return each_incarnation("timeout_is_kept", make, clients=True, on=(REQUEST, REPLY, timer))

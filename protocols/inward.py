@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from operator import attrgetter
 from typing import Any
 
 import msgspec
@@ -23,6 +24,12 @@ class _Inward:
 
     def __init__(self, ctx: Context) -> None:
         self._ctx = ctx
+
+    # The frequent ones by name: ``__getattr__`` is reached only after an exception.
+    monotonic = property(attrgetter("_ctx.monotonic"))
+    rng = property(attrgetter("_ctx.rng"))
+    send = property(attrgetter("_ctx.send"))
+    set_timer = property(attrgetter("_ctx.set_timer"))
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._ctx, name)

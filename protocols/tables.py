@@ -45,4 +45,4 @@ def per_incarnation(make: Callable[[], Audit]) -> Audit:
             current[ctx.id] = node, make()
         return current[ctx.id][1].step(ctx, node, servers)
 
-    return make()._replace(step=step)
+    return make()._replace(step=step, make=None)

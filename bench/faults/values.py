@@ -29,6 +29,9 @@ def exact_duration(ns: int) -> str:
     sign, size = ("-", -ns) if ns < 0 else ("", ns)
     for unit in ("s", "ms", "us"):
         if size >= NS_PER[unit]:
+            if type(size) is int and size < 2**50:  # a float holds it closely enough to be read back
+                whole, rest = divmod(size, NS_PER[unit])
+                return f"{sign}{whole}{('.' + str(NS_PER[unit] + rest)[1:]).rstrip('.0')}{unit}"
             text = f"{(Decimal(size) / NS_PER[unit]).normalize():f}{unit}"
             if parse_duration(text) == size:
                 return sign + text

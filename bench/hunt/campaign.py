@@ -23,7 +23,9 @@ import msgspec
 from ..errors import EXIT_UNKNOWN, EXIT_USAGE, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
 from ..history.readers.text import json_text
 from ..provenance import provenance
-from ..run import run_trial
+from ..run import run_checks
+from ..stats.assess import by_name
+from ..stats.summary import operations
 from ..trial.mutation import changed_lines, load_family
 from ..units import plural
 from .torture import torture
@@ -67,24 +69,26 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
 def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = False) -> Outcome:
     """Run one torture trial and sum it up; ``corrected``: the mutant's trial and parameters without the mistake."""
     trial = torture(protocol, seed, mutant)
-    result, record = run_trial(msgspec.structs.replace(trial, mutant=None) if corrected else trial, hashing=False)
-    failed = tuple(sorted(name for name, word in result.checks.items() if word == "invalid"))
-    unknown = tuple(sorted(name for name, word in result.checks.items() if word == "unknown"))
+    verdicts, record = run_checks(msgspec.structs.replace(trial, mutant=None) if corrected else trial)
+    checks, violations = by_name(verdicts), [each for each in verdicts if each.verdict == "invalid"]
+    ok = operations(record.history, trial.warmup, record.load_end or trial.duration).ok
+    failed = tuple(sorted(name for name, word in checks.items() if word == "invalid"))
+    unknown = tuple(sorted(name for name, word in checks.items() if word == "unknown"))
     leaders = [mark for mark in record.leaders if mark[0] > 0]
     # A trial that is judged for safety only has no final read, so a check may have had nothing to judge.
-    empty = bool(unknown) and "liveness" not in result.checks
-    rich = result.operations.ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not record.leaders)
+    empty = bool(unknown) and "liveness" not in checks
+    rich = ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not record.leaders)
     return Outcome(
         seed=seed,
         failed=failed,
         unknown=() if failed or empty else unknown,
-        reason=result.violations[0].reason if result.violations else "",
+        reason=violations[0].reason if violations else "",
         counts=rich and not empty,
-        events=result.events,
-        ok=result.operations.ok,
-        marks=dict(result.coverage),
+        events=record.events,
+        ok=ok,
+        marks=dict(sorted(Counter(mark.name for mark in record.marks).items())),
         faults=dict(Counter(fault.kind for fault in record.faults)),
-        crashes=next((each.reason for each in result.violations if each.name == "no_handler_crash"), ""),
+        crashes=next((each.reason for each in violations if each.name == "no_handler_crash"), ""),
     )
 
 

@@ -75,7 +75,7 @@ def assess(
     acknowledged = int(np.count_nonzero(history.outcome == OK))
     of_workload = acknowledged - record.final_reads
     per_operation = (record.messages_server - record.final_messages) / of_workload if of_workload else None
-    verdicts = [*_run_checks(trial, record, family, checks), *record.verdicts, *opinions.judge(trial, record, family)]
+    verdicts = all_verdicts(trial, record, family, checks)
     more = beyond(trial.workload, family, promised(trial, family))
     measured = {model: judged(record, model, trial.check_budget_s) for model in dict.fromkeys((*trial.measure, *more))}
     reason = void_reason(trial, record, family, counted, gap)
@@ -115,7 +115,7 @@ def assess(
         trial="void" if reason else "complete",
         void_reason=reason,
         verdict=word,
-        checks=_by_name(verdicts),
+        checks=by_name(verdicts),
         violations=tuple(verdict for verdict in verdicts if verdict.verdict == "invalid"),
         harm=harm,
         harm_reason="" if word == "invalid" else allowed_because(trial, family, harm),
@@ -188,6 +188,13 @@ def _clock(record: RunRecord) -> ClockReport | None:
 # --- verdicts -------------------------------------------------------------------------------------------------------
 
 
+def all_verdicts(
+    trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None = None
+) -> list[Verdict]:
+    """What every check says of a run: those of the promised models, or else ``checks``, and those of the runtime."""
+    return [*_run_checks(trial, record, family, checks), *record.verdicts, *opinions.judge(trial, record, family)]
+
+
 def _run_checks(trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None) -> list[Verdict]:
     if checks is not None:
         return [verdict for check in checks for verdict in timed(_alone(check, record.history, trial.check_budget_s))]
@@ -208,7 +215,7 @@ def _figures(verdicts: Iterable[Verdict], record: RunRecord) -> dict[str, float]
     return dict(sorted({**named, **record.figures}.items()))
 
 
-def _by_name(verdicts: Iterable[Verdict]) -> dict[str, str]:
+def by_name(verdicts: Iterable[Verdict]) -> dict[str, str]:
     """Check -> verdict; where two speak under one name (an invariant broken twice), they merge."""
     words: dict[str, str] = {}
     for verdict in verdicts:

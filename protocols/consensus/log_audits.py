@@ -72,7 +72,7 @@ def compacts_when_due(is_due: Callable[[Any], bool]) -> Audit:
 
         return check
 
-    return each_incarnation("log_is_compacted", make)
+    return each_incarnation("log_is_compacted", make, on=("heartbeat",))
 
 
 def judge_submit(node: Any, turn: Turn, hint: str | None, grown: int) -> str | None:

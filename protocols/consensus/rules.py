@@ -9,13 +9,9 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
-from ..audit import OPERATOR, Audit, Servers, Turn
+from ..audit import OPERATOR, REQUEST, Audit, Servers, Turn
+from ..audit import OTHER as OTHER
 from ..node import Context
-
-REQUEST = "(request)"
-"""The key of the turns in which a client is given an operation."""
-OTHER = ""
-"""The key of the remaining turns: the boot, the end of a batch, a sync of the disk, a broken connection."""
 
 Judge = Callable[[Context, Any, Turn, Any], str | None]
 """(context, node, turn, the node's state before the turn) -> what the node did wrong, or None."""
@@ -39,6 +35,7 @@ def follows_rules(
     """The audit of a table of rules. ``state`` copies what they need of a node, and ``always`` checks every turn."""
     states: dict[str, tuple[Any, Any]] = {}
     requests: list[Any] = []
+    table = {key: (rule.applies, rule.judge) for key, rule in rules.items()}  # plain tuples unpack faster
 
     def received(ctx: Context, node: Any, source: str, message: Any) -> None:
         if source == OPERATOR:
@@ -46,15 +43,16 @@ def follows_rules(
 
     def step(ctx: Context, node: Any, turn: Turn) -> str | None:
         if requests:
-            turn = turn._replace(source=OPERATOR, message=requests.pop())
+            turn = Turn(OPERATOR, requests.pop(), None, "", None, turn.sends, turn.replies)
         after = state(node)
         same, before = states.get(ctx.id, (None, None))
         states[ctx.id] = node, after
         if same is not node:  # the boot has no earlier state
             problem = always(ctx, node, turn, after)
             return problem and f"{ctx.id} {problem}"
-        key = type(turn.message) if turn.message is not None else REQUEST if turn.request else turn.timer
-        applies, judge = rules.get(key, (None, None))
+        message = turn.message
+        key = type(message) if message is not None else REQUEST if turn.request else turn.timer
+        applies, judge = table.get(key, (None, None))
         if applies is not None and not applies(before, turn):
             if turn.sends or after != before:
                 return f"{ctx.id} acted on {_cause(turn)}, which it has to ignore in its state"
@@ -62,7 +60,7 @@ def follows_rules(
         problem = (judge(ctx, node, turn, before) if judge else None) or always(ctx, node, turn, before)
         return problem and f"{ctx.id} {problem}"
 
-    return Audit("rules_are_followed", step, clients, None if clients else received, turns=True)
+    return Audit("rules_are_followed", step, clients, None if clients else received, turns=True, of=())
 
 
 def _cause(turn: Turn) -> str:
@@ -78,7 +76,7 @@ def sent(turn: Turn, kind: type) -> bool:
 
 def answers(turn: Turn) -> list[type]:
     """The types of the messages that the node sent back to the sender."""
-    return [type(message) for to, message in turn.sends if to == turn.source]
+    return [type(message) for to, message in turn.sends if to == turn.source] if turn.sends else []
 
 
 def answered_with(*kinds: type) -> Judge:
@@ -107,8 +105,9 @@ def keeps_its_word(says: Mapping[type, Callable[[Any], Any]], has: Callable[[Any
     excused: set[str] = set()
 
     def received(ctx: Context, node: Any, source: str, message: Any) -> None:
-        if type(message) in says and (position := says[type(message)](message)) is not None:
-            vouched[source] = max(position, vouched.get(source, position))
+        position = says[type(message)](message) if type(message) in says else None
+        if position is not None and (source not in vouched or position > vouched[source]):
+            vouched[source] = position
 
     def step(ctx: Context, node: Any, servers: Servers) -> str | None:
         if nodes.get(ctx.id) is node:
@@ -120,4 +119,4 @@ def keeps_its_word(says: Mapping[type, Callable[[Any], Any]], has: Callable[[Any
             return f"{ctx.id} takes part after a boot at {position}, although it has acknowledged {vouched[ctx.id]}"
         return None
 
-    return Audit("acknowledgements_survive", step, received=received)
+    return Audit("acknowledgements_survive", step, received=received, on=(), of=says)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..audit import Audit, Turn, each_incarnation
+from ..audit import REQUEST, Audit, Turn, each_incarnation
 from ..node import Context
 from ..requests import Inspect
 from ..sessions import Evicted
@@ -53,6 +53,6 @@ def _inspects(ctx: Context, node: Holder, turn: Turn) -> str | None:
 def answer_audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
-        each_incarnation("resource_answers", Answers),
-        Audit("asks_the_resource", _inspects, clients=True, turns=True),
+        each_incarnation("resource_answers", Answers, on=(Look, Change)),
+        Audit("asks_the_resource", _inspects, clients=True, turns=True, on=(REQUEST,)),
     ]

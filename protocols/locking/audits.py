@@ -14,8 +14,8 @@ from .holder import Holder, Task
 
 def resource_on_disk(ctx: Context, node: Guarded) -> dict[str, Any]:
     """The values, their fences, and all that recognises a retry."""
-    tables: Mapping[str, Mapping[str, Any]] = {"value:": node.values, "done:": node.done, "stamps:": node.table.kept}
-    expected = {prefix + key: value for prefix, table in tables.items() for key, value in table.items()}
+    tables = ("value:", node.values), ("done:", node.done), ("stamps:", node.table.kept)
+    expected = {prefix + key: value for prefix, table in tables for key, value in table.items()}
     return expected if node.table.evicted == NONE else expected | {"evicted": node.table.evicted}
 
 
@@ -26,12 +26,13 @@ class AppliedOnce:
         self.node = node
         self.answers: dict[str, Changed] = dict(node.done)
 
-    def problem(self) -> str | None:
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Look at the session that was used last."""
         node = self.node
-        if not len(node.done) == len(node.table.kept) <= node.table.bound:
-            return f"keeps {len(node.done)} results for {len(node.table.kept)} of at most {node.table.bound} sessions"
-        session = next(reversed(node.table.kept), None)
+        kept = node.table.kept
+        if not len(node.done) == len(kept) <= node.table.bound:
+            return f"keeps {len(node.done)} results for {len(kept)} of at most {node.table.bound} sessions"
+        session = next(reversed(kept), None)
         if session is None or (answer := node.done[session]) is (before := self.answers.get(session)):
             return None
         self.answers[session] = answer
@@ -52,30 +53,20 @@ class FencesRise:
         self.values: dict[str, Kept] = {}
         self.skip = 0
 
-    def problem(self) -> str | None:
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare with the last look."""
-        self.skip -= 1
-        if self.skip >= 0:
+        if self.skip:
+            self.skip -= 1
             return None
-        before, self.values = self.values, dict(self.node.values)
+        before = self.values
         self.skip = len(before) // 32
-        for lock, kept in before.items() if before != self.values else ():
+        if before == self.node.values:
+            return None
+        self.values = dict(self.node.values)
+        for lock, kept in before.items():
             if (token := self.values.get(lock, NOTHING).token) < kept.token:
                 return f"lowered the fence of {lock} from token {kept.token} to {token}"
         return None
-
-
-def _each_incarnation(name: str, kind: type[AppliedOnce | FencesRise]) -> Audit:
-    """A crash may take back what nobody was told yet, so each incarnation of a server gets a new check."""
-    checks: dict[str, AppliedOnce | FencesRise] = {}
-
-    def step(ctx: Context, node: Guarded, servers: Servers) -> str | None:
-        if ctx.id not in checks or checks[ctx.id].node is not node:
-            checks[ctx.id] = kind(node)
-        problem = checks[ctx.id].problem()
-        return problem and f"{ctx.id} {problem}"
-
-    return Audit(name, step)
 
 
 def writes_while_held(needs: Callable[[str], Iterable[str]]) -> Audit:
@@ -101,14 +92,17 @@ def retries_in_time(needs: Callable[[str], Iterable[str]]) -> Audit:
 
     After that a write may have happened, so its operation must end. After a read it can begin anew.
     """
-    before: dict[str, dict[str, Task]] = {}
-    writing: dict[str, set[str]] = {}
+    before: dict[str, tuple[dict[str, Task], tuple[str, ...]]] = {}  # the tasks, and the locks of those that write
 
     def step(ctx: Context, node: Holder, turn: Turn) -> str | None:
-        tasks, before[ctx.id] = before.get(ctx.id, {}), dict(node.tasks)
-        wrote, writing[ctx.id] = writing.get(ctx.id, ()), {k for k, t in node.tasks.items() if t.stage == "writing"}
+        writing: tuple[str, ...] = ()
+        for lock, task in node.tasks.items():
+            if task.stage == "writing":
+                writing += (lock,)
         if turn.timer != "answer":
+            before[ctx.id] = node.tasks.copy(), writing
             return None
+        (tasks, wrote), before[ctx.id] = before.get(ctx.id, ({}, ())), (node.tasks.copy(), writing)
         ends = [tasks[lock].until for lock in needs(turn.key) if node.config.recheck]
         due = ctx.monotonic() < min([tasks[turn.key].deadline, *ends])
         if not due and (turn.key in wrote) != (tasks[turn.key].operation in turn.replies):
@@ -129,12 +123,13 @@ class Endings:
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare the outcomes of a turn with the answer that it handled."""
-        tasks, answer, wrote = self.node.tasks.values(), turn.message, self.writing
-        self.writing = {task.number: task.operation for task in tasks if task.stage == "writing"}
-        for task in tasks:
-            if task.number and task.tried >= task.deadline:
+        answer, wrote, self.writing = turn.message, self.writing, {}
+        for task in self.node.tasks.values():
+            if task.stage == "writing":
+                self.writing[task.number] = task.operation
+            if task.tried >= task.deadline and task.number:
                 return f"asks for {task.lock} after operation_timeout_s"
-        if not isinstance(answer, Changed | Evicted):
+        if type(answer) is not Changed and type(answer) is not Evicted:
             return None
         accepted = isinstance(answer, Changed) and answer.accepted
         if answer.number in wrote:  # operations that have timed out in the queue behind it end as well
@@ -149,8 +144,9 @@ class Endings:
 
 def _leaves_margin(ctx: Context, node: Any, servers: Servers) -> str | None:
     for task in node.tasks.values():
-        left = task.until - ctx.monotonic()
-        if task.stage != "taking" and left > node.lease_term() * (1 - node.config.drift_factor):
+        if task.stage == "taking":
+            continue
+        if (left := task.until - ctx.monotonic()) > node.lease_term() * (1 - node.config.drift_factor):
             return f"{ctx.id} counts on {task.lock} for another {left / 1e9:g} s, which leaves no margin for drift"
     return None
 
@@ -166,8 +162,9 @@ def audits(
     """A fresh set for one run. ``needs`` gives the locks that a write of a resource requires."""
     return [
         persisted(on_disk),
-        _each_incarnation("applied_once", AppliedOnce),
-        _each_incarnation("fences_rise", FencesRise),
+        # A crash may take back what nobody was told yet, so each incarnation of a server gets new checks.
+        each_incarnation("applied_once", AppliedOnce),
+        each_incarnation("fences_rise", FencesRise),
         writes_while_held(needs),
         retries_in_time(needs),
         each_incarnation("ends_when_due", Endings, clients=True),

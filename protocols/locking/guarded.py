@@ -6,6 +6,7 @@ The check of the token and the write are one turn: were they two, another write 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 from types import MappingProxyType
 from typing import Any, ClassVar
 
@@ -73,7 +74,12 @@ def place(lock: str, servers: Sequence[str]) -> int:
     >>> place("k4", ["n1", "n2", "n3"])
     1
     """
-    return int("".join(each for each in lock if each.isdigit()) or "0") % len(servers)
+    return _number(lock) % len(servers)
+
+
+@lru_cache(maxsize=1024)
+def _number(lock: str) -> int:
+    return int("".join(each for each in lock if each.isdigit()) or "0")
 
 
 def guarding(lock: str, servers: Sequence[str]) -> str:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_left
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import lru_cache
 
 import numpy as np
 import numpy.typing as npt
@@ -24,6 +25,7 @@ Allocate = Callable[[Hashes, Indices, int, int], Hashes]
 """(tokens, owners, nodes so far, tokens wanted) -> the tokens of one node more."""
 
 
+@lru_cache(maxsize=4096)
 def token(text: str) -> int:
     """The place of a key on the ring: 64 bits that look random.
 
@@ -51,6 +53,12 @@ def natural(name: str) -> tuple[str, int, str]:
 
 def random_tokens(node: str, count: int) -> Hashes:
     """A node's tokens, drawn from its name: whoever builds the ring, and whenever, finds the same."""
+    return _drawn(node, count).copy()
+
+
+@lru_cache(maxsize=64)
+def _drawn(node: str, count: int) -> Hashes:
+    """Every node of a cluster builds the same ring at every boot."""
     return tokens_of([f"{node}#{number}" for number in range(count)])
 
 
@@ -190,8 +198,7 @@ class Ring:
         known = self._known.get(place)
         if known is None:
             walk = np.concatenate([self.owners[place:], self.owners[:place]])
-            _, first = np.unique(walk, return_index=True)
-            names = [self.nodes[index] for index in walk[np.sort(first)].tolist()]
+            names = [self.nodes[index] for index in dict.fromkeys(walk.tolist())]
             known = self._known[place] = self._spread(names)
         return known
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from ..audit import Audit, Servers, Turn
+from ..audit import REPLY, REQUEST, Audit, Servers, Turn
 from ..node import SECOND, Context, Fail, Info, Ok
 from ..requests import Order, Supply, Transfer
 from .asking import Answer, Ask, AskingClient
@@ -23,13 +23,16 @@ def results_are_well_formed() -> Audit:
                 return f"{ctx.id} returned {outcome.value!r} for {request}"
         return None
 
-    return Audit("results_are_well_formed", step, clients=True, turns=True)
+    return Audit("results_are_well_formed", step, clients=True, turns=True, on=(REQUEST, REPLY))
 
 
 def _may_return(request: Any, value: bytes) -> bool:
     if isinstance(request, Order):
         return value in (request.ending.encode(), b"refused")
     return value == b"1" if isinstance(request, Transfer) else not isinstance(request, Supply)
+
+
+_REPORTED = {"done": Ok, "stale": Info, "aborted": type(None)}
 
 
 def outcomes_follow_answers() -> Audit:
@@ -46,10 +49,11 @@ def outcomes_follow_answers() -> Audit:
         answer = turn.message
         operation = asked.pop((node.session, answer.number), None) if isinstance(answer, Answer) else None
         if operation in began:
-            late = ctx.monotonic() - began[operation] >= round(node.config.operation_timeout_s * SECOND)
-            aborted = (Fail, type(None)) if late else (type(None),)
             outcome = turn.replies.get(operation)
-            if type(outcome) not in {"done": (Ok,), "stale": (Info,), "aborted": aborted}[answer.outcome]:
+            right = type(outcome) is _REPORTED[answer.outcome]
+            if type(outcome) is Fail and answer.outcome == "aborted":
+                right = ctx.monotonic() - began[operation] >= round(node.config.operation_timeout_s * SECOND)
+            if not right:
                 return f"{ctx.id} was told '{answer.outcome}' and reported {outcome or 'nothing'}"
         for operation in turn.replies:
             began.pop(operation, None)

@@ -7,7 +7,7 @@ Whoever dies comes again with its old age, and is the oldest in the end.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Literal
 
 import msgspec
@@ -73,3 +73,24 @@ class Locks:
         """The names of those that a transaction waits for."""
         claim = self.waiting.get(name)
         return [] if claim is None else [each.place[1] for each in self._in_the_way(claim)]
+
+
+class WaitsFor(Mapping[str, list[str]]):
+    """For whom each transaction waits now. It is computed when it is read, which no invariant does."""
+
+    def __init__(self, locks: Locks) -> None:
+        self._locks = locks
+
+    def __getitem__(self, name: str) -> list[str]:
+        if name not in self._locks.waiting:
+            raise KeyError(name)
+        return self._locks.waits_for(name)
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._locks.waiting)
+
+    def __len__(self) -> int:
+        return len(self._locks.waiting)
+
+    def __repr__(self) -> str:
+        return repr(dict(self))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 
 from ..requests.branches import READS, run
 from ..requests.transactions import (
@@ -28,9 +29,13 @@ def home(key: str, servers: Sequence[str]) -> str:
     >>> home("k4", ["n1", "n2", "n3"])
     'n2'
     """
-    if service := service_of(key):
-        return server_of(service, servers)
-    return servers[int("".join(each for each in key if each.isdigit()) or "0") % len(servers)]
+    service, number = _address(key)
+    return server_of(service, servers) if service else servers[number % len(servers)]
+
+
+@lru_cache(maxsize=1024)
+def _address(key: str) -> tuple[str, int]:
+    return service_of(key), int("".join(each for each in key if each.isdigit()) or "0")
 
 
 def steps_of(request: Asked) -> tuple[Step, ...]:
@@ -39,7 +44,7 @@ def steps_of(request: Asked) -> tuple[Step, ...]:
         return request.steps
     if isinstance(request, Transfer):
         return ("take", request.source, request.amount), ("give", request.target, request.amount)
-    if isinstance(request, Order | Supply):
+    if isinstance(request, (Order, Supply)):
         changes = request.changes if isinstance(request, Supply) else request.changes(request.ending)
         return tuple(("take" if amount < 0 else "give", account, abs(amount)) for account, amount in changes)
     return tuple(("look", account, None) for account in request.accounts)
@@ -56,8 +61,11 @@ def parts_of(request: Asked, servers: Sequence[str]) -> dict[str, tuple[Step, ..
 
 def keys_of(steps: Sequence[Step]) -> tuple[frozenset[str], frozenset[str]]:
     """The keys that are only read, and those that are written."""
-    writes = frozenset(key for function, key, _ in steps if function not in READS)
-    return frozenset(key for _, key, _ in steps) - writes, writes
+    reads: set[str] = set()
+    writes: set[str] = set()
+    for function, key, _ in steps:
+        (reads if function in READS else writes).add(key)
+    return frozenset(reads - writes), frozenset(writes)
 
 
 def answer(request: Asked, servers: Sequence[str], seen: Mapping[str, Sequence[bytes]]) -> bytes:

@@ -3,31 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Container
-from operator import attrgetter
-from typing import Any, NamedTuple
+from typing import Any
 
 import msgspec
 
-from .core import Core
+from .core import Core, Progress
 from .messages import InstallSnapshot, Members, Snapshot
-
-
-class Peer(NamedTuple):
-    """A copy of a leader's :class:`.core.Progress`."""
-
-    match: int
-    next: int
-    probing: bool
-    moved: bool
-    active: bool
-    sending: Snapshot | None
-    offset: int
-    goal: int
-    since: int
-    caught_up: bool
-
-
-_copy = attrgetter(*Peer._fields)
 
 
 class State(msgspec.Struct, gc=False):
@@ -43,36 +24,44 @@ class State(msgspec.Struct, gc=False):
     members: Members
     changed_at: int
     snapshot: Snapshot | None
-    votes: frozenset[str]
+    votes: set[str]
     transferee: str
     target: tuple[str, ...]
-    progress: dict[str, tuple[Any, ...]]
+    progress: dict[str, Progress]
     rounds: dict[str, int]
     read: tuple[Any, ...] | None
     """The oldest read that waits for the confirmation of the leadership."""
     incoming: InstallSnapshot | None
     received: int
 
-    def peer(self, name: str | None) -> Peer:
+    def peer(self, name: str | None) -> Progress:
         """What the leader knew of that server."""
-        return Peer(*self.progress[name or ""])
+        return self.progress[name or ""]
 
 
 def state_of(node: Core) -> State:
     """Copy what the rules need of a server."""
-    changed_at, members = node.log.changes[-1]
+    log, progress = node.log, {}
+    changed_at, members = log.changes[-1]
+    if node.progress:
+        for name, each in node.progress.items():
+            progress[name] = each.__copy__()
     return State(
-        node.role, node.term, node.voted_for, node.leader, node.heard_at, node.log.last, node.commit, members,
-        changed_at, node.snapshot, frozenset(node.votes), node.transferee, node.target,
-        {name: _copy(each) for name, each in node.progress.items()}, node.rounds.copy(),
+        node.role, node.term, node.voted_for, node.leader, node.heard_at, log.last, node.commit, members,
+        changed_at, node.snapshot, node.votes.copy(), node.transferee, node.target, progress, node.rounds.copy(),
         node.reads[0] if node.reads else None, node.incoming, sum(map(len, node.pieces)) if node.pieces else 0,
     )  # fmt: skip
 
 
 def is_quorum(names: Container[str], members: Members) -> bool:
     """Whether these are more than half of the voters, and of the outgoing ones. No server uses this."""
-    groups = filter(None, (members.voters, members.outgoing))
-    return all(2 * sum(name in names for name in group) > len(group) for group in groups)
+    for group in (members.voters, members.outgoing):
+        lead = 0
+        for name in group:
+            lead += 1 if name in names else -1
+        if group and lead <= 0:
+            return False
+    return True
 
 
 def reached(values: dict[str, int], least: int, members: Members) -> bool:

@@ -31,19 +31,20 @@ def _stale_ignored() -> Audit:
     """A message of an earlier term changes nothing (figure 2), and neither does a vote in an election that is over."""
     before: dict[str, tuple[Any, ...]] = {}
 
-    def state(node: Core) -> tuple[Any, ...]:
-        answers = (sum(node.matches.values()), sum(node.rounds.values())) if node.role == LEADER else len(node.votes)
-        return (node.term, node.role, node.voted_for, node.leader, node.log.last, node.commit, answers)
-
     def step(ctx: Context, node: Core, servers: Servers) -> None:
-        before[ctx.id] = state(node)
+        role = node.role
+        answers = (sum(node.matches.values()), sum(node.rounds.values())) if role == LEADER else len(node.votes)
+        before[ctx.id] = (node.term, role, node.voted_for, node.leader, node.log.last, node.commit, answers)
 
     def received(ctx: Context, node: Core, source: str, message: Any) -> str | None:
-        term, role = before[ctx.id][:2]
+        was = before[ctx.id]
+        term, role = was[0], was[1]
         sent_in = getattr(message, "term", term)
-        late_vote = type(message) is Vote and not message.pre and sent_in == term and role != CANDIDATE
-        if (sent_in < term or late_vote) and state(node) != before[ctx.id]:
-            return f"{ctx.id}, {role} in term {term}, acted on {source}'s {type(message).__name__} of term {sent_in}"
+        if sent_in < term or (type(message) is Vote and not message.pre and sent_in == term and role != CANDIDATE):
+            step(ctx, node, {})
+            if before[ctx.id] != was:
+                kind = type(message).__name__
+                return f"{ctx.id}, {role} in term {term}, acted on {source}'s {kind} of term {sent_in}"
         return None
 
     return Audit("stale_messages_ignored", step, received=received)
@@ -54,9 +55,9 @@ def _retries() -> Audit:
     before: dict[str, tuple[Pending, int, int]] = {}
 
     def step(ctx: Context, node: Client, servers: Servers) -> str | None:
-        oldest = next(iter(node.pending.values()), None)
-        if oldest is None:
+        if not node.pending:
             return None
+        oldest = next(iter(node.pending.values()))
         same, sent, due = before.get(ctx.id, (None, 0, 0))
         before[ctx.id] = (oldest, oldest.sent, oldest.due)
         extended = same is oldest and sent == oldest.sent and due < oldest.due
@@ -76,7 +77,7 @@ def _follows(ctx: Context, node: Core, source: str, message: Any) -> str | None:
     """A message from the leader of the current term or a later one leaves its receiver that leader's follower."""
     if type(message) not in (AppendEntries, InstallSnapshot) or message.term < node.term or node.role == AMNESIAC:
         return None
-    if (node.role, node.leader, node.term) != (FOLLOWER, source, message.term):
+    if node.role != FOLLOWER or node.leader != source or node.term != message.term:
         return f"{ctx.id}, {node.role} in term {node.term}, does not follow {source}, leader of term {message.term}"
     return None
 
@@ -92,7 +93,7 @@ def _position(node: Core) -> tuple[int, int] | None:
 def audits() -> list[Audit]:
     """A fresh set, for one run."""
     silent = stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.term, node.log.last))
-    follows = Audit("leader_is_followed", received=_follows)
+    follows = Audit("leader_is_followed", received=_follows, of=(AppendEntries, InstallSnapshot))
     return [
         persisted(_stored),
         silent,

@@ -5,16 +5,15 @@ Only the oldest few requests are watched, so that a turn costs the same however 
 
 from __future__ import annotations
 
-from copy import copy
 from itertools import islice
 from typing import Any
 
 import msgspec
 
-from ...audit import Audit, Turn
+from ...audit import OTHER, REQUEST, Audit, Turn
 from ...node import Context
 from ...requests import Read
-from ..rules import OTHER, REQUEST, Rule, follows_rules
+from ..rules import Rule, follows_rules
 from .client import INITIAL_WINDOW, Client, Pending
 from .messages import ClientRequest, Deposed, Done, Opened, OpenSession, Refused
 
@@ -37,12 +36,13 @@ class State(msgspec.Struct, gc=False):
 
 
 def _state(node: Client) -> State:
-    watched = {operation: copy(pending) for operation, pending in islice(node.pending.items(), WATCHED)}
-    held = [operation for operation in watched if operation in node.held] if node.held else []
-    return State(
-        node.leader, node.scouting, node.silent.copy(), node.named.copy(), dict(node.took or ()), watched, held,
-        len(node.pending) <= WATCHED,
-    )  # fmt: skip
+    watched, held, complete = {}, [], len(node.pending) <= WATCHED
+    for operation, pending in node.pending.items() if complete else islice(node.pending.items(), WATCHED):
+        watched[operation] = pending.__copy__()
+        if operation in node.held:
+            held.append(operation)
+    took = node.took.copy() if node.took else {}
+    return State(node.leader, node.scouting, node.silent.copy(), node.named.copy(), took, watched, held, complete)
 
 
 def _goes_anywhere(node: Client, pending: Pending) -> bool:
@@ -58,9 +58,11 @@ def _always(ctx: Context, node: Client, turn: Turn, before: State) -> str | None
         pending, now = node.pending[message.operation], ctx.monotonic()
         if type(message) is OpenSession and (not node.config.max_sessions or type(pending.requests[0]) is Read):
             return "opens a session that it does not need"
-        latest = min(pending.deadline, now + 8 * node.retry + 2 * node.backoff)
+        due, latest = pending.due, now + 8 * node.retry + 2 * node.backoff
+        if pending.deadline < latest:
+            latest = pending.deadline
         trusted = to not in node.silent or (not turn.timer and all(name in node.silent for name in node.servers))
-        if not node.alarm <= pending.due <= latest or (trusted and pending.due < min(latest, now + node.retry)):
+        if not node.alarm <= due <= latest or (trusted and due < latest and due < now + node.retry):
             return f"waits too long or too briefly for the answer of {to}"
         if not trusted and not turn.timer and not _goes_anywhere(node, pending) and node.scouting <= now:
             return f"relies on {to}, which is silent, and does not look for another leader"
@@ -172,6 +174,8 @@ def _asked_again(node: Client, was: Pending, pending: Pending, held: bool, now: 
 
 def _disconnected(ctx: Context, node: Client, turn: Turn, before: State) -> str | None:
     """A broken connection concerns one server: all requests to it, and the belief that it leads."""
+    if node.silent == before.silent:
+        return None
     peer = next((name for name, entry in node.silent.items() if entry != before.silent.get(name)), None)
     if peer is None:  # the end of a batch, or a server that was silent anyway
         return None

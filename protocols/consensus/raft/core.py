@@ -82,39 +82,24 @@ def glance(view: View) -> Glance:
     return Glance(view.role, str(view.term), log, view.commit, tuple(facts))
 
 
-class Progress:
+class Progress(msgspec.Struct, gc=False):
     """What a leader knows of one other server: ``match`` is known replicated, ``next`` is what to send next.
 
     While ``probing`` (section 10.2.2 calls the opposite pipelining) at most one message is under way, because ``next``
     is a guess; after the first success entries are sent without waiting for answers.
     """
 
-    __slots__ = (
-        "active",
-        "caught_up",
-        "goal",
-        "match",
-        "moved",
-        "next",
-        "offset",
-        "probing",
-        "sending",
-        "since",
-        "waiting",
-    )
-
-    def __init__(self, next_index: int) -> None:
-        self.next = next_index
-        self.match = 0
-        self.probing = True
-        self.waiting = False
-        self.moved = False  # answered since the last heartbeat
-        self.active = False  # answered since the last quorum check
-        self.sending: Snapshot | None = None  # it lacks what is gone from the log
-        self.offset = 0  # bytes of it that are known to have arrived
-        self.goal = 0  # a learner's round ends when it has this entry (4.2.1)
-        self.since = 0  # when the round began, ns
-        self.caught_up = False
+    next: int
+    match: int = 0
+    probing: bool = True
+    waiting: bool = False
+    moved: bool = False  # answered since the last heartbeat
+    active: bool = False  # answered since the last quorum check
+    sending: Snapshot | None = None  # it lacks what is gone from the log
+    offset: int = 0  # bytes of it that are known to have arrived
+    goal: int = 0  # a learner's round ends when it has this entry (4.2.1)
+    since: int = 0  # when the round began, ns
+    caught_up: bool = False
 
 
 Asked = ClientRequest | ReadIndex

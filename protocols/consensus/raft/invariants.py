@@ -8,21 +8,35 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from contextlib import suppress
-from typing import TYPE_CHECKING, Any
+from typing import Any
 from zlib import crc32
 
+from ...audit import Watch
 from ...family import Invariant
+from .core import Core, View
 from .messages import Entry, Snapshot
 from .sessions import SessionExpired, state_machine
 
-if TYPE_CHECKING:
-    from .core import View
+
+def _summary(node: Core) -> tuple[Any, ...]:
+    """All that the checks read. They compare entries and snapshots by identity first, and keep those named here."""
+    log, sessions = node.log, node.machine.sessions
+    entries = log.entries
+    ends = node.config.max_sessions and sessions and (next(iter(sessions.items())), next(reversed(sessions.items())))
+    return (
+        node.commit, node.applied, len(entries), id(entries[-1] if entries else entries), log.base, node.role,
+        node.term, id(node.snapshot), log.changes[-1][1], node.leased_reads, len(sessions), ends or None,
+    )  # fmt: skip
+
+
+_WATCH = Watch(Core.inspect, _summary)
 
 
 class ElectionSafety:
     """At most one leader can be elected in a given term."""
 
     name = "election_safety"
+    watch = _WATCH
 
     def __init__(self) -> None:
         self.leaders: dict[int, str] = {}
@@ -44,6 +58,7 @@ class LeaderAppendOnly:
     """A leader never overwrites or deletes entries in its log; it only appends, and compacts what is committed."""
 
     name = "leader_append_only"
+    watch = _WATCH
 
     def __init__(self) -> None:
         self.led: dict[str, tuple[int, int, Entry | None]] = {}  # node -> (term, last index, last entry)
@@ -82,6 +97,7 @@ class LogMatching:
     """
 
     name = "log_matching"
+    watch = _WATCH
 
     def __init__(self) -> None:
         self.known: dict[tuple[int, int], tuple[Entry, int]] = {}
@@ -133,6 +149,7 @@ class StateMachineSafety:
     """If a server has applied an entry at an index, no other server will ever apply a different one there."""
 
     name = "state_machine_safety"
+    watch = _WATCH
 
     def __init__(self, committed: list[Entry]) -> None:
         self.committed = committed
@@ -148,8 +165,9 @@ class StateMachineSafety:
         What is gone from a log was compared when it was committed, here or at whoever sent the snapshot; the snapshot
         itself is :class:`SnapshotSafety`'s.
         """
-        done = max(self.checked.get(node, 0), view.base)
-        commit = view.commit
+        done, commit = self.checked.get(node, 0), view.commit
+        if done < view.base:
+            done = view.base
         if commit <= done:
             return None
         committed, log, base = self.committed, view.log, view.base
@@ -174,6 +192,7 @@ class SnapshotSafety:
     """A snapshot is the state after the committed entries it stands for: data, sessions, membership, term."""
 
     name = "snapshot_safety"
+    watch = _WATCH
 
     def __init__(self, committed: list[Entry]) -> None:
         self.committed = committed
@@ -181,6 +200,8 @@ class SnapshotSafety:
         self.longest = 0
         self.right: set[tuple[int, int]] = set()  # (index, hash of the state) of snapshots that were compared already
         self.replayed: tuple[int, Any] = (0, None)  # a machine that has executed so many committed entries
+        self.searched = 0
+        self.changes: list[int] = []  # the positions of the changes of membership among that many committed entries
 
     def figures(self) -> dict[str, float]:
         """The longest log that any server kept, in entries."""
@@ -217,9 +238,11 @@ class SnapshotSafety:
             self.right.add(known)
         if snapshot.term != committed[index - 1].term:
             return f"{node}'s snapshot at {index} has term {snapshot.term}, its last entry {committed[index - 1].term}"
-        changes = [entry.members for entry in committed[:index] if entry.members is not None]
-        if changes and snapshot.members != changes[-1]:
-            return f"{node}'s snapshot at {index} has members {snapshot.members}, committed were {changes[-1]}"
+        self.changes += [at for at in range(self.searched, index) if committed[at].members is not None]
+        self.searched = max(self.searched, index)
+        members = next((committed[at].members for at in reversed(self.changes) if at < index), snapshot.members)
+        if snapshot.members != members:
+            return f"{node}'s snapshot at {index} has members {snapshot.members}, committed were {members}"
         return None
 
     def _after(self, index: int, max_sessions: int) -> Any:
@@ -242,6 +265,7 @@ class SessionAgreement:
     """
 
     name = "session_agreement"
+    watch = _WATCH
 
     def __init__(self) -> None:
         self.known: dict[int, tuple[str, int, Any, Any]] = {}  # entries applied -> who was first, and what it had
@@ -279,6 +303,7 @@ class LeaderCompleteness:
     """A committed entry is present in the logs of the leaders of all higher terms."""
 
     name = "leader_completeness"
+    watch = _WATCH
 
     def __init__(self, committed: list[Entry]) -> None:
         self.committed = committed
@@ -328,6 +353,7 @@ class LeaseSafety:
     """
 
     name = "lease_safety"
+    watch = _WATCH
 
     def __init__(self) -> None:
         self.answered: dict[str, int] = {}

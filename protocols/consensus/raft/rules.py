@@ -130,7 +130,7 @@ def _checked(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
 
 
 def _disconnected(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
-    forgot = node.role == before.role and (node.leader, node.heard_at) != (before.leader, before.heard_at)
+    forgot = (node.leader != before.leader or node.heard_at != before.heard_at) and node.role == before.role
     if forgot and not (node.config.heed_disconnects and node.role == FOLLOWER and before.leader):
         return "forgets its leader because of a broken connection"
     return None
@@ -161,7 +161,8 @@ def _append(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
     if answer.success:
         if message.entries and not holds(log, end, message.entries[-1].term):
             return f"acknowledges entry {end}, which it does not have"
-        learned = node.commit == max(before.commit, min(message.commit, end))
+        told = message.commit if message.commit < end else end
+        learned = node.commit == (told if told > before.commit else before.commit)
         return None if learned else f"has commit index {node.commit} after its leader reported {message.commit}"
     if message.term < before.term:
         return None
@@ -177,12 +178,13 @@ def _may_learn(before: State, turn: Turn) -> bool:
 
 def _confirmed(node: Core, turn: Turn, before: State) -> str | None:
     """An answer confirms its round, and with a quorum the reads and the lease that wait for it."""
-    source, members = turn.source or "", node.log.members
+    source = turn.source or ""
     earlier, latest = before.rounds.get(source, 0), node.rounds.get(source, 0)
     outdated = type(turn.message) is Appended and not turn.message.success and not turn.message.match
-    if latest != max(earlier, 0 if outdated else turn.message.round) or latest > node.round:
+    said = 0 if outdated else turn.message.round
+    if latest != (said if said > earlier else earlier) or latest > node.round:
         return f"takes round {latest} for confirmed by {source} in round {node.round}"
-    if latest == earlier or members is not before.members:
+    if latest == earlier or (members := node.log.members) is not before.members:
         return None
     if node.reads and node.term_committed and reached(node.rounds, node.reads[0][0], members):
         return "does not answer a read that a quorum has confirmed"
@@ -202,12 +204,13 @@ def _appended(ctx: Context, node: Core, turn: Turn, before: State) -> str | None
         if not (backed_up if fresh else now.next >= was.next and (now.probing == was.probing or now.sending)):
             return f"goes on at entry {now.next} after {turn.source} refused those after {message.prev_index}"
         return _confirmed(node, turn, before)
-    start = max(was.next - 1, now.match)
-    is_open = log.base <= start < now.match + config.max_in_flight
-    end = min(log.last, start + config.max_entries) if is_open else start
-    if now.match != max(was.match, message.match) or now.next != end + 1:
+    end = start = was.next - 1 if was.next > now.match else now.match
+    if log.base <= start < now.match + config.max_in_flight:
+        end = log.last if log.last < start + config.max_entries else start + config.max_entries
+    if now.match != (message.match if message.match > was.match else was.match) or now.next != end + 1:
         return f"has sent {turn.source} the entries up to {now.next - 1}, and its window ends at {end}"
-    waits = now.match > max(was.match, before.commit) and node.commit < log.last and log.members is before.members
+    gained = now.match > was.match and now.match > before.commit
+    waits = gained and node.commit < log.last and log.members is before.members
     if waits and log.term(node.commit + 1) == node.term and reached(node.matches, node.commit + 1, log.members):
         return f"does not commit entry {node.commit + 1}, which a quorum has"
     if now.since != was.since and (was.caught_up or now.match < was.goal):

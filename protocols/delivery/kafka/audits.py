@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from copy import copy
 from typing import Literal
 
 import msgspec
@@ -44,19 +43,25 @@ class Timeouts:
         self.appeared: dict[Open, int] = {}
         self.scanned: dict[Open, int] = {}
         self.ends: dict[int, int] = {}  # of each group's log after the last turn
+        self.applied: dict[int, int] = {}  # likewise; transactions appear only when entries are applied
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare what a scan has proposed with the ages of the transactions."""
-        now, timeout = ctx.monotonic(), round(self.node.config.transaction_timeout_s * SECOND)
+        scans = turn.timer == "scan"
         for group, replica in self.node.replicas.items():
+            log = replica.log
+            if not scans and self.applied.get(group) == replica.applied:
+                self.ends[group] = log.base + len(log.entries)
+                continue
+            self.applied[group], now = replica.applied, ctx.monotonic()
             transactions = replica.machine.transactions.items()
             ongoing = [(producer, each.epoch) for producer, each in transactions if each.phase == "ongoing"]
             for each in ongoing:
                 self.appeared.setdefault(each, now)
-            log = replica.log
             end, self.ends[group] = self.ends.get(group, 0), log.base + len(log.entries)
-            if turn.timer != "scan":
+            if not scans:
                 continue
+            timeout = round(self.node.config.transaction_timeout_s * SECOND)
             writes = (entry.command.request for entry in log.entries[end - log.base :])
             proposed = [_request(each.value) for each in writes if isinstance(each, Write)]
             for order in (each for each in proposed if isinstance(each, ExpireProducers)):
@@ -100,11 +105,12 @@ class Effects:
                 continue
             before, log, broker = self.transactions.get(group, {}), replica.log, replica.machine
             self.applied[group] = replica.applied
-            self.transactions[group] = {name: copy(each) for name, each in broker.transactions.items()}
+            if before != broker.transactions:
+                self.transactions[group] = {name: each.__copy__() for name, each in broker.transactions.items()}
             if last is None or last < log.base:
                 continue
-            writes = (entry.command.request for entry in log.entries[last - log.base : replica.applied - log.base])
-            requests = [_request(each.value) for each in writes if isinstance(each, Write)]
+            entries = log.entries[last - log.base : replica.applied - log.base]
+            requests = [_request(write.value) for each in entries if isinstance(write := each.command.request, Write)]
             if not requests:
                 continue
             leads = led and replica.leading
@@ -121,7 +127,7 @@ class Effects:
     ) -> str | None:
         expected: dict[str, Transaction] = {}
         for request in requests:
-            if isinstance(request, InitProducerId | AddPartitions | EndTxn | Complete):
+            if isinstance(request, (InitProducerId, AddPartitions, EndTxn, Complete)):
                 name = request.producer
                 expected[name] = _after(expected.get(name) or before.get(name) or Transaction(), request)
         for name, due in expected.items():
@@ -155,7 +161,7 @@ def _stored(broker: Broker, request: Request) -> str | None:
         states = (state for each in broker.partitions.values() for state in each.producers.values())
         if any(state.stamp is not None and state.stamp < request.before for state in states):
             return "keeps a producer that it was ordered to expire"
-    if not isinstance(request, Batch | Marker):
+    if not isinstance(request, (Batch, Marker)):
         return None
     partition, name = broker.partitions[request.address], request.producer
     state = partition.producers.get(name)
@@ -190,7 +196,9 @@ class Markers:
         if self.turn == ctx.turn:  # a request of the operator that has no handler
             return None
         self.turn, before = ctx.turn, self.before
-        now = self.before = {group: (each.leading, each.log.last) for group, each in self.node.replicas.items()}
+        now = self.before = {}
+        for group, each in self.node.replicas.items():
+            now[group] = each.leading, each.log.last
         groups, message = self.node.config.groups, turn.message
         if type(message) is Marker:
             group = home_of(message.address, groups)
@@ -198,15 +206,20 @@ class Markers:
                 return f"{'ignores' if before[group][0] else 'does not lead and appends'} {message}"
         elif type(message) is Marked and (problem := self._counted(message.marker, appended=now != before)):
             return problem
-        for sent in dict.fromkeys(sent for _, sent in turn.sends if type(sent) in (Marker, Marked)):
+        if not turn.sends:
+            return None
+        told = {}
+        for _, sent in turn.sends:
+            if type(sent) is not Marker and type(sent) is not Marked:
+                continue
             group = group_of(sent.producer, groups) if type(sent) is Marker else home_of(sent.marker.address, groups)
             if not (now[group][0] or before[group][0]):
                 return f"sends {sent} although it does not lead group {group}"
             if type(sent) is Marker and turn.timer != "resend" and self.told.get(sent.producer) == sent.epoch:
                 return f"repeats {sent} without waiting for retry_s"
-        for _, sent in turn.sends:
             if type(sent) is Marker:
-                self.told[sent.producer] = sent.epoch
+                told[sent.producer] = sent.epoch
+        self.told |= told
         return None
 
     def _counted(self, marker: Marker, *, appended: bool) -> str | None:

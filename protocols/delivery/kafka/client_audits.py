@@ -47,6 +47,8 @@ class Conversation:
                 self.oldest.discard(done.operation)
         elif cluster.number != self.number and turn.request is None and turn.timer != "wake":
             self._forget_given_up(ctx)
+        if self.number == cluster.number:
+            return None
         first, self.number = self.number + 1, cluster.number
         for number in range(first, cluster.number + 1):
             for _, client in cluster.groups.values():
@@ -69,7 +71,7 @@ class Conversation:
             self.owned.add(request.producer)
         elif isinstance(request, AddPartitions) and not response.error:
             self.open[request.producer] = request.epoch
-        elif isinstance(request, AddPartitions | Batch | EndTxn) and response.error == "fenced":
+        elif isinstance(request, (AddPartitions, Batch, EndTxn)) and response.error == "fenced":
             self.owned.discard(request.producer)
             self.fenced.add(request.producer)
         if not isinstance(request, Batch):

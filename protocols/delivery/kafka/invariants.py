@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ...audit import Watch
 from ...family import Invariant
-from .server import View
+from .server import Server, View
 
 
 class NoHangingTransaction:
     """No partition has a transaction open that its coordinator has completed (KIP-890)."""
 
     name = "no_hanging_transaction"
+    watch = Watch(Server.inspect, lambda node: [each.applied for each in node.replicas.values()])
 
     def __init__(self) -> None:
         self.applied: dict[int, int] = {}  # by group: the most that any replica has applied

@@ -50,7 +50,7 @@ class Broker(KeyValue):
         if not isinstance(command.request, Write):
             return None
         request = _request(command.request.value)
-        if not isinstance(request, Batch | ExpireProducers):
+        if not isinstance(request, (Batch, ExpireProducers)):
             self.fresh.append(Executed(request))
         return encode(self._respond(request))
 

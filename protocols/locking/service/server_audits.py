@@ -73,7 +73,7 @@ def after_access(audit: Audit) -> Audit:
     def received(ctx: Context, node: Service, source: str, message: object) -> str | None:
         return audit.step(ctx, node, {}) if type(message) in (Look, Change) else None
 
-    return Audit(audit.name, received=received)
+    return Audit(audit.name, received=received, of=(Look, Change))
 
 
 def server_audits() -> list[Audit]:

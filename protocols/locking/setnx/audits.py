@@ -17,13 +17,13 @@ from .server import Locks
 
 def _answers_match_keys(ctx: Context, node: Locks, turn: Turn) -> str | None:
     asked = turn.message
-    if not isinstance(asked, Take | Extend | Free):
+    if not isinstance(asked, (Take, Extend, Free)):
         return None
     now = ctx.wall() if node.config.clock == "wall" else ctx.monotonic()
     key = node.keys.get(asked.lock)
     key = key if key is not None and key.expires > now else None
     own = key if key is not None and key.owner == asked.owner else None
-    said = [message for _, message in turn.sends]
+    said = [turn.sends[0][1]] if len(turn.sends) == 1 else [message for _, message in turn.sends]
     if isinstance(asked, Free):
         right = own is None
     elif isinstance(asked, Take):
@@ -36,7 +36,7 @@ def _answers_match_keys(ctx: Context, node: Locks, turn: Turn) -> str | None:
     return None if right else f"{ctx.id} answered {asked} with {said}, and the key is now {key}"
 
 
-ANSWERS_MATCH_KEYS = Audit("answers_match_keys", _answers_match_keys, turns=True)
+ANSWERS_MATCH_KEYS = Audit("answers_match_keys", _answers_match_keys, turns=True, on=(Take, Extend, Free))
 """A store grants, renews and frees a lock for its owner and nobody else. A needless refusal would only cost a retry."""
 
 
@@ -64,8 +64,13 @@ class Renewals:
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare the end of each hold with the one before the turn."""
-        node, ends, answer = self.node, self.ends, turn.message
-        self.ends = {node.owner(task): task.until for task in node.tasks.values() if task.stage != "taking"}
+        ends, self.ends = self.ends, {}
+        for task in self.node.tasks.values():
+            if task.stage != "taking":
+                self.ends[self.node.owner(task)] = task.until
+        if not ends:
+            return None
+        answer = turn.message
         if isinstance(answer, Extended) and answer.owner in ends:
             ends[answer.owner] = self.end_after(ctx, turn, ends[answer.owner])
         for owner, end in self.ends.items():

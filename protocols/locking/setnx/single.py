@@ -61,17 +61,27 @@ class Attempts:
     def __init__(self, node: Client) -> None:
         self.node = node
         self.owners: dict[str, bool] = {}  # whether each attempt held its lock after the last turn
+        self.names: dict[int, str] = {}  # the owners of recent attempts, by number
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare what was sent with the attempts before and after the turn."""
-        node, before = self.node, self.owners
-        self.owners = {node.owner(task): task.stage != "taking" for task in node.tasks.values() if task.number}
-        freed = [sent.owner for _, sent in turn.sends if isinstance(sent, Free)]
-        for owner in freed:
-            if owner not in before:
-                return f"frees a lock as {owner}, which is no attempt under way"
+        node, before, names = self.node, self.owners, self.names
+        owners = self.owners = {}
+        for task in node.tasks.values():
+            if task.number:
+                if task.number not in names:
+                    if len(names) > 2 * len(node.tasks) + 16:
+                        names.clear()
+                    names[task.number] = node.owner(task)
+                owners[names[task.number]] = task.stage != "taking"
+        freed = []
+        for _, sent in turn.sends:
+            if type(sent) is Free:
+                if sent.owner not in before:
+                    return f"frees a lock as {sent.owner}, which is no attempt under way"
+                freed.append(sent.owner)
         for owner, held in before.items():
-            if held and not self.owners.get(owner) and owner not in freed:
+            if held and not owners.get(owner) and owner not in freed:
                 return f"ended the hold of {owner} without freeing the lock"
         if turn.timer == "renew" and not node.config.renew_s:
             return f"renews {turn.key} although renew_s is 0"
@@ -88,6 +98,6 @@ def audits() -> list[Audit]:
     return [
         *store_audits(),
         *answer_audits(),
-        each_incarnation("keys_are_protected", Keys),
+        each_incarnation("keys_are_protected", Keys, on=(Take, Extend, Free)),
         each_incarnation("asks_and_frees", Attempts, clients=True),
     ]

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 from itertools import islice
-from typing import Any, NamedTuple
+from typing import Any
 
-from ...audit import Audit, Servers, each_incarnation, persisted
-from ...common_audits import keeps_timeout
+import msgspec
+
+from ...audit import Audit, Servers, Turn, each_incarnation, persisted
+from ...common_audits import Check, keeps_timeout
 from ...node import SECOND, Context
-from ...tables import bounded, keyed
 from .audits_client import Asking, writes_as_asked
 from .audits_repair import Background, answers
 from .audits_rounds import Rounds
@@ -22,9 +23,18 @@ from .server import Server
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    hints = {f"{target}/{key}": hint for target, kept in node.hints.items() for key, hint in kept.items()}
-    identity = None if node.identity == Identity(ctx.id, False) else node.identity
-    return keyed(item=node.store, hint=hints) | {"identity": identity}
+    expected: dict[str, Any] = {"item:" + key: item for key, item in node.store.items()}
+    for target, kept in node.hints.items():
+        for key, hint in kept.items():
+            expected[f"hint:{target}/{key}"] = hint
+    expected["identity"] = None if node.identity == Identity(ctx.id, False) else node.identity
+    return expected
+
+
+def _hints_are_bounded(ctx: Context, node: Server, servers: Servers) -> str | None:
+    if node.hints and (size := sum(map(len, node.hints.values()))) > node.config.max_hints:
+        return f"{ctx.id} keeps {size} hints, and the limit is {node.config.max_hints}"
+    return None
 
 
 def _clock_on_disk(ctx: Context, node: Client, servers: Servers) -> str | None:
@@ -41,7 +51,7 @@ def _rejoins(ctx: Context, node: Server, servers: Servers) -> str | None:
     return None
 
 
-class _Past(NamedTuple):
+class _Past(msgspec.Struct, gc=False):
     """What is known of a read or write that its coordinator has forgotten.
 
     Attributes:
@@ -55,32 +65,38 @@ class _Past(NamedTuple):
     asked: int
 
 
-def _when_forgotten(name: str, kind: type, judge: Callable[[Context, Server, Any, _Past], str | None]) -> Audit:
-    watched: dict[str, tuple[Server, deque[tuple[int, Any, int, int]], deque[int]]] = {}
+def _when_forgotten(
+    name: str, kind: type, judge: Callable[[Context, Server, Any, _Past], str | None], *, speculating: bool = False
+) -> Audit:
+    """With ``speculating`` the audit is only for servers that speculate, and only then is ``awake`` known."""
 
-    def step(ctx: Context, node: Server, servers: Servers) -> str | None:
-        now = ctx.monotonic()
-        if ctx.id not in watched or watched[ctx.id][0] is not node:
-            watched[ctx.id] = (node, deque(), deque([now], maxlen=2))
-        _, begun, turns = watched[ctx.id]
-        if turns[-1] != now:
-            turns.append(now)
-        newest = node.rounds.get(node.last_round)
-        if newest is not None and type(newest) is kind and (not begun or begun[-1][1] is not newest):
-            begun.append((node.last_round, newest, now, len(newest.asked)))
-        while begun and begun[0][0] not in node.rounds:
-            _, work, at, asked = begun.popleft()
-            if problem := judge(ctx, node, work, _Past(now - at, turns[0] - at, asked)):
-                return problem
-        return None
+    def make(node: Server) -> Check | None:
+        begun: deque[tuple[int, Any, int, int]] = deque()
+        earlier = latest = -1  # the last two moments in which it had a turn
 
-    return Audit(name, step)
+        def check(ctx: Context, turn: Turn) -> str | None:
+            nonlocal earlier, latest
+            if speculating and (now := ctx.monotonic()) != latest:
+                earlier, latest = latest, now
+            rounds = node.rounds
+            newest = rounds.get(node.last_round)
+            if type(newest) is kind and newest is not None and (not begun or begun[-1][1] is not newest):
+                begun.append((node.last_round, newest, ctx.monotonic(), len(newest.asked)))
+            while begun and begun[0][0] not in rounds:
+                _, work, at, asked = begun.popleft()
+                if problem := judge(ctx, node, work, _Past(ctx.monotonic() - at, earlier - at, asked)):
+                    return problem
+            return None
+
+        return None if speculating and not node.config.speculate_s else check
+
+    return each_incarnation(name, make)
 
 
 def _awaited(ctx: Context, node: Server, work: Writing, past: _Past) -> str | None:
     """A replica that misses a write gets a hint only if the coordinator waits for it until the timeout."""
     if past.age < node.config.request_timeout and not set(work.replicas) <= set(work.heard):
-        return f"{ctx.id} forgot a write of {work.key} before the timeout, although a replica had not answered"
+        return f"forgot a write of {work.key} before the timeout, although a replica had not answered"
     return None
 
 
@@ -88,14 +104,14 @@ def _speculated(ctx: Context, node: Server, work: Reading, past: _Past) -> str |
     """A read does not time out without asking one replica more, if one is left and there was time."""
     had_time = 0 < 2 * node.config.speculate_s * SECOND < past.awake < node.config.request_timeout
     if had_time and not work.decided and past.asked == len(work.asked) < len(work.replicas):
-        return f"{ctx.id} let a read of {work.key} time out without the retry that speculate_s asks for"
+        return f"let a read of {work.key} time out without the retry that speculate_s asks for"
     return None
 
 
 def _suspected(ctx: Context, node: Server, work: Reading, past: _Past) -> str | None:
     """A replica that has not answered a read by its timeout is suspected, so that later reads avoid it."""
     if trusted := set(work.asked).difference(work.answers, node.suspects, (ctx.id,)):
-        return f"{ctx.id} does not suspect {min(trusted)}, which has not answered a read of {work.key}"
+        return f"does not suspect {min(trusted)}, which has not answered a read of {work.key}"
     return None
 
 
@@ -112,12 +128,14 @@ def _reads_nearby(ctx: Context, node: Server, source: str, message: Any) -> str 
 
 def _tokens_rise() -> Audit:
     """A session's token of a key never falls. The first few keys of each client are checked."""
-    before: dict[str, tuple[Client, list[tuple[str, Version]]]] = {}
+    before: dict[str, tuple[Client, dict[str, Version]]] = {}
 
     def step(ctx: Context, node: Client, servers: Servers) -> str | None:
-        same, tokens = before.get(ctx.id, (None, []))
-        before[ctx.id] = (node, list(islice(node.floors.items(), 8)))
-        fallen = [key for key, token in tokens if same is node and node.floors[key] < token]
+        same, tokens = before.get(ctx.id, (None, {}))
+        if same is node and tokens == node.floors:
+            return None
+        before[ctx.id] = (node, dict(islice(node.floors.items(), 8)))
+        fallen = [key for key, token in tokens.items() if same is node and node.floors[key] < token]
         return f"{ctx.id}'s session forgot what it has seen of {fallen[0]}" if fallen else None
 
     return Audit("session_tokens_rise", step, clients=True)
@@ -127,14 +145,14 @@ def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         persisted(_on_disk),
-        bounded(lambda node: {"hints": (sum(map(len, node.hints.values())), node.config.max_hints)}),
+        Audit("tables_are_bounded", _hints_are_bounded),
         Audit("clock_is_persisted", _clock_on_disk, clients=True),
         Audit("rejoins_when_filled", _rejoins),
         _when_forgotten("writes_await_replicas", Writing, _awaited),
-        _when_forgotten("reads_speculate", Reading, _speculated),
+        _when_forgotten("reads_speculate", Reading, _speculated, speculating=True),
         _when_forgotten("silence_is_suspected", Reading, _suspected),
         keeps_timeout(None),
-        Audit("reads_nearby", received=_reads_nearby),
+        Audit("reads_nearby", received=_reads_nearby, of=(Get,)),
         _tokens_rise(),
         each_incarnation("coordinates_as_set", Rounds),
         each_incarnation("background_as_set", Background),

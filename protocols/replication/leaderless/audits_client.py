@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...audit import Audit, Turn, is_unlikely
+from ...audit import REQUEST, Audit, Turn, is_unlikely
 from ...node import MILLISECOND, SECOND, Context
 from ...partitioning.ring import natural
 from ...requests import Write
@@ -98,4 +98,4 @@ def writes_as_asked() -> Audit:
             return f"{deletes} of {writes} writes were deletes, with deletes={node.config.deletes:g}"
         return None
 
-    return Audit("writes_as_asked", step, clients=True, turns=True)
+    return Audit("writes_as_asked", step, clients=True, turns=True, on=(REQUEST,))

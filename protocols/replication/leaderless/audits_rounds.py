@@ -35,31 +35,34 @@ class Rounds:
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Judge the round that the turn concerns."""
-        node, message, kind = self.node, turn.message, type(turn.message)
-        hinted, self.hinted = self.hinted, node.hinted
-        if turn.timer == "expire":
+        node, message, timer = self.node, turn.message, turn.timer
+        kind, hinted, self.hinted = type(message), self.hinted, node.hinted
+        if timer == "expire":
             if node.hinted > hinted and not (node.config.hints or node.config.sloppy):
                 return "keeps a hint although hints=false"
             return self._expired(ctx, turn)
         if kind in (Get, Put, Forwarded):
             return self._begun(ctx, turn, message.put if kind is Forwarded else message)
-        if kind not in (Answer, Replicated) and turn.timer != "speculate":
+        if kind not in (Answer, Replicated) and timer != "speculate":
             return None
-        number = turn.key if turn.timer else message.round
+        number = turn.key if timer else message.round
         if (known := self.rounds.get(number)) is None:
             return None
-        if turn.timer and (problem := self._speculated(known)):
+        if timer and (problem := self._speculated(known)):
             return problem
         return self._progress(ctx, turn, number, known)
 
     def _enough(self, known: _Round, servers: Collection[str]) -> bool:
+        distinct, anywhere = set(servers), known.needs.get(None)
+        if anywhere is not None and self.node.zones.keys() >= distinct:  # then no zone has a need of its own
+            return len(distinct) >= anywhere
         zones = [self.node.zones[each] for each in dict.fromkeys(servers)]
         return all((len(zones) if zone is None else zones.count(zone)) >= n for zone, n in known.needs.items())
 
     def _begun(self, ctx: Context, turn: Turn, request: Get | Put) -> str | None:
         node = self.node
         replicas, reads = node.replicas(request.key), type(request) is Get
-        forwards = any(type(sent) is Forwarded for _, sent in turn.sends)
+        forwards = Forwarded in [type(sent) for _, sent in turn.sends]
         if forwards != (not reads and node.config.conflict != "lww" and ctx.id not in replicas):
             return f"{'forwards' if forwards else 'coordinates'} a write of {request.key}, which it should not"
         if forwards or (work := node.rounds.get(node.last_round)) is None:  # a single replica is done at once
@@ -89,6 +92,8 @@ class Rounds:
         """Each suspected replica gets a stand-in of its own while there is one. Its own hint counts if it is kept."""
         node = self.node
         away = node.suspects.intersection(work.replicas) if node.config.sloppy else set()
+        if not (away or work.asked or work.stand_ins or work.level == "ANY"):
+            return None
         free = set(node.servers).difference(work.replicas, node.suspects) if away else set()
         chosen = set(work.asked.values())
         if not (work.asked.keys() <= away and chosen <= free and len(work.asked) == len(chosen)):
@@ -115,7 +120,7 @@ class Rounds:
     def _progress(self, ctx: Context, turn: Turn, number: int, known: _Round) -> str | None:
         """The client gets one answer, in the turn in which the level is reached."""
         node, work = self.node, known.work
-        answers = [sent for _, sent in turn.sends if type(sent) in (Got, Stored)]
+        answers = [sent for _, sent in turn.sends if type(sent) in (Got, Stored)] if turn.sends else []
         if known.reads:
             problem = self._read(ctx, turn, known)
             waits = node.config.read_repair == "blocking" and work.merged is not None
@@ -132,7 +137,7 @@ class Rounds:
         return problem
 
     def _written(self, turn: Turn, number: int, work: Writing, answers: list[Any]) -> str | None:
-        if any((answer.item is None) != (self.node.config.conflict == "lww") for answer in answers):
+        if answers and any((answer.item is None) != (self.node.config.conflict == "lww") for answer in answers):
             return f"acknowledges a write of {work.key} with an item that does not fit the parameter conflict"
         if number in self.node.rounds and work.done and set(work.heard) >= set(work.replicas):
             return f"keeps a write of {work.key} that every replica has acknowledged"
@@ -156,15 +161,20 @@ class Rounds:
                 return f"reads a version of {work.key} that is older than the session's token"
         elif work.decided and type(turn.message) is Answer and turn.source is not None:
             judged = () if turn.source in work.refetched and not turn.message.full else (turn.source,)
-        stale = {each for each in judged if each in work.replicas and _differs(work.answers[each], work.merged)}
-        due = stale - {ctx.id} if config.read_repair != "none" and work.merged is not None else set()
-        repaired = {to for to, sent in turn.sends if type(sent) is Replicate}
+        due, repaired = set(), set()
+        for each in judged:
+            stale = each in work.replicas and _differs(work.answers[each], work.merged)
+            if stale and each != ctx.id and config.read_repair != "none" and work.merged is not None:
+                due.add(each)
+        for to, sent in turn.sends:
+            if type(sent) is Replicate:
+                repaired.add(to)
         return None if repaired == due else f"repairs {work.key} on {sorted(repaired)} instead of {sorted(due)}"
 
     def _expired(self, ctx: Context, turn: Turn) -> str | None:
         """The client hears of a failure, and each replica that has missed a write gets a stand-in or a hint."""
         node, config = self.node, self.node.config
-        if not config.sloppy and any(type(sent) is Replicate for _, sent in turn.sends):
+        if turn.sends and not config.sloppy and any(type(sent) is Replicate for _, sent in turn.sends):
             return "asks a stand-in although sloppy=false"
         over, latest = [], ctx.monotonic() - config.request_timeout
         for number, known in self.rounds.items():
@@ -176,6 +186,8 @@ class Rounds:
                 return f"keeps an operation on {known.work.key} after request_timeout_s"
             else:
                 known.done = known.work.done  # it got more time, and its own hint may have completed the level
+        if not over and not turn.sends:
+            return None
         ended = [self.rounds.pop(number) for number in over]
         failed = [known for known in ended if not known.done]
         if len(failed) != sum(type(sent) is Short for _, sent in turn.sends):

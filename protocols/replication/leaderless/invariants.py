@@ -7,12 +7,13 @@ says who acknowledged is compared with what those have, now and after every cras
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import Any
 
 from ...family import Invariant
 from . import items, required
 from .items import Context, Item
-from .ledgers import Disks, Ledgers, holds, replicas
+from .ledgers import EVENTS, Disks, Ledgers, holds, replicas
 from .replica import View
 
 __all__ = ["Disks", "Ledgers", "holds", "invariants", "replicas"]
@@ -22,6 +23,7 @@ class VersionsRise(Ledgers):
     """A replica's item only grows: whatever arrives late, twice or by repair, nothing newer is undone by it."""
 
     name = "versions_rise"
+    watch, kinds = EVENTS, ("kept",)
 
     def event(self, node: str, view: View, views: Mapping[str, View], event: tuple[Any, ...]) -> str | None:
         """Whether what is new has taken account of what was there."""
@@ -45,7 +47,10 @@ class Deletions(Disks):
 
     def _note_deletion(self, event: tuple[Any, ...]) -> None:
         """A tombstone that arrives after its grace period is acknowledged without being kept."""
-        if event[0] in ("kept", "wrote") and items.alive(event[3 if event[0] == "kept" else 2]) == ():
+        if event[0] in ("kept", "wrote"):
+            for sibling in event[3 if event[0] == "kept" else 2].siblings:
+                if not sibling.deleted:
+                    return
             self.deleted.add(event[1])
 
     def _cleared(self, view: View, key: str) -> bool:
@@ -61,6 +66,7 @@ class AcknowledgedIsKept(Deletions):
     """Whoever a coordinator counted for a write has it on disk: at that time, and after every crash."""
 
     name = "acknowledged_is_kept"
+    watch, kinds = EVENTS, ("kept", "wrote", "removed")
 
     def __init__(self) -> None:
         super().__init__()
@@ -104,6 +110,7 @@ class QuorumsAreCounted(Ledgers):
     """An answer rests on as many different replicas as its level asks for; who stands in for one is none."""
 
     name = "quorums_are_counted"
+    watch, kinds = EVENTS, ("wrote", "read")
 
     def event(self, node: str, view: View, views: Mapping[str, View], event: tuple[Any, ...]) -> str | None:
         """Count again."""
@@ -113,14 +120,14 @@ class QuorumsAreCounted(Ledgers):
             what, (_, key, _, level, heard, standing) = "acknowledgements", event
         else:
             what, (_, _, key, _, level, heard, standing) = "answers", event
-        strangers = sorted(set(heard) - set(replicas(view, key)))
-        if strangers:
-            return f"{node} counted {', '.join(strangers)} as replicas of {key}, which they are not"
+        keepers = replicas(view, key)
+        if strangers := set(heard).difference(keepers):
+            return f"{node} counted {', '.join(sorted(strangers))} as replicas of {key}, which they are not"
         if len(set(heard)) < len(heard):
             return f"{node} counted a replica of {key} twice: {', '.join(heard)}"
         zones = _zones(view)
-        for zone, needed in required.per_zone(level, replicas(view, key), zones, node).items():
-            count = sum(zone in (None, zones[each]) for each in (*heard, *standing))
+        for zone, needed in required.per_zone(level, keepers, zones, node).items():
+            count = len([each for each in (*heard, *standing) if zone in (None, zones[each])])
             if count < needed:
                 where = "" if zone is None else f" from zone {zone}"
                 return f"{node} answered for {key} after {count} {what}{where}, too few for the level {level}"
@@ -146,6 +153,7 @@ class QuorumsIntersect(Deletions):
     """
 
     name = "quorums_intersect"
+    watch, kinds = EVENTS, ("kept", "wrote", "began", "read")
 
     def __init__(self) -> None:
         super().__init__()
@@ -174,8 +182,8 @@ class QuorumsIntersect(Deletions):
         elif event[0] == "read":
             _, number, key, found, level, heard, _ = event
             floors = self.floors.pop((node, number), [])
-            n = len(replicas(view, key))
-            quorum = required.per_zone(level, replicas(view, key), _zones(view), node).get(None)
+            keepers = replicas(view, key)
+            n, quorum = len(keepers), required.per_zone(level, keepers, _zones(view), node).get(None)
             if quorum is None or len(heard) < quorum or self._cleared(view, key):
                 return None
             for each in floors:
@@ -204,6 +212,7 @@ class NothingIsLost(Ledgers):
     """vv and dvv: a sibling goes only when some client that had seen it wrote."""
 
     name = "nothing_is_lost"
+    watch, kinds = EVENTS, ("numbered", "kept")
 
     def __init__(self) -> None:
         super().__init__()
@@ -228,6 +237,7 @@ class OneValueAVersion(Ledgers):
     """A version, or a dot, names one value for ever: else one of two writes is taken for the other, and gone."""
 
     name = "one_value_a_version"
+    watch, kinds = EVENTS, ("has",)
 
     def __init__(self) -> None:
         super().__init__()
@@ -246,6 +256,7 @@ class HintsExpire(Ledgers):
     """No hint is handed over that is older than a tombstone gets: it could undo a delete that nobody remembers."""
 
     name = "hints_expire"
+    watch, kinds = EVENTS, ("handed",)
 
     def event(self, node: str, view: View, views: Mapping[str, View], event: tuple[Any, ...]) -> str | None:
         """By the clock of who kept it."""
@@ -261,6 +272,7 @@ class CausesComeFirst(Ledgers):
     """
 
     name = "causes_come_first"
+    watch, kinds = EVENTS, ("stamped",)
 
     def __init__(self) -> None:
         super().__init__()
@@ -290,6 +302,7 @@ class LostWrites(Ledgers):
     """
 
     name = "lost_writes"
+    watch, kinds = EVENTS, ("wrote",)
 
     def __init__(self) -> None:
         super().__init__()
@@ -326,9 +339,13 @@ def _words(item: Item) -> set[bytes]:
     return {each.value[at : at + 8] for each in items.alive(item) for at in range(0, len(each.value), 8)}
 
 
-def _zones(view: View) -> dict[str, str]:
-    zones = view.config.zones
-    return {server: zones[at % len(zones)] if zones else "" for at, server in enumerate(view.servers)}
+def _zones(view: View) -> Mapping[str, str]:
+    return _placed(view.servers, view.config.zones)
+
+
+@lru_cache(maxsize=64)
+def _placed(servers: tuple[str, ...], zones: tuple[str, ...]) -> Mapping[str, str]:
+    return {server: zones[at % len(zones)] if zones else "" for at, server in enumerate(servers)}
 
 
 def invariants() -> list[Invariant]:

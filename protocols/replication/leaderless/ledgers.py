@@ -3,25 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from functools import lru_cache
+from operator import attrgetter
+from typing import Any, ClassVar
 
-from ...partitioning.ring import Ring
+from ...audit import Watch
 from . import items
 from .items import Item
 from .places import ring_of
 from .replica import View
+from .server import Server
 
-_rings: dict[Any, Ring] = {}
+_ring = lru_cache(maxsize=64)(ring_of)
 
 
 def replicas(view: View, key: str) -> tuple[str, ...]:
     """Who keeps the key."""
-    config = view.config
-    layout = (view.servers, config.vnodes, config.zones)
-    ring = _rings.get(layout)
-    if ring is None:
-        ring = _rings[layout] = ring_of(*layout)
-    return ring.preference(key)[: min(config.replicas, len(view.servers))]
+    return _preference(view.servers, view.config.vnodes, view.config.zones, key)[: view.config.replicas]
+
+
+@lru_cache(maxsize=4096)
+def _preference(servers: tuple[str, ...], vnodes: int, zones: tuple[str, ...], key: str) -> tuple[str, ...]:
+    return _ring(servers, vnodes, zones).preference(key)
 
 
 def holds(how: str, mine: Item | None, item: Item) -> bool:
@@ -34,10 +37,19 @@ def holds(how: str, mine: Item | None, item: Item) -> bool:
     return items.merge(how, mine, item) == mine
 
 
+EVENTS = Watch(Server.inspect, attrgetter("events"))
+"""For invariants that read no more of a view than its ledger, its live store, and what is fixed at the boot."""
+
+
 class Ledgers:
-    """Reads what each server has added to its ledger since its last turn."""
+    """Reads what each server has added to its ledger since its last turn.
+
+    Attributes:
+        kinds: the events that :meth:`event` is called for; None for all.
+    """
 
     name = "?"
+    kinds: ClassVar[tuple[str, ...] | None] = None
 
     def __init__(self) -> None:
         self.read: dict[str, int] = {}
@@ -52,9 +64,12 @@ class Ledgers:
         if not fresh:
             return None
         self.read[node] = view.events
-        for event in list(view.ledger)[-fresh:] if fresh < len(view.ledger) else list(view.ledger):
-            problem = self.event(node, view, views, event)
-            if problem is not None:
+        ledger, kinds = view.ledger, self.kinds
+        back = fresh if fresh < len(ledger) else len(ledger)
+        while back > 0:
+            event = ledger[-back]
+            back -= 1
+            if (kinds is None or event[0] in kinds) and (problem := self.event(node, view, views, event)) is not None:
                 return problem
         return None
 

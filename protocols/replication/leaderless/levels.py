@@ -47,8 +47,8 @@ def requirement(level: str, replicas: Sequence[str], zone_of: Callable[[str], st
     A local level counts the coordinator's zone only, or all zones where its own has no replica.
     """
     zones: dict[str, int] = {}
-    for node in replicas:
-        zones[zone_of(node)] = zones.get(zone_of(node), 0) + 1
+    for zone in map(zone_of, replicas) if level.startswith(("LOCAL_", "EACH_")) else ():
+        zones[zone] = zones.get(zone, 0) + 1
     if level == "EACH_QUORUM":
         return tuple((zone, majority(size)) for zone, size in sorted(zones.items()))
     if level.startswith("LOCAL_") and here in zones:
@@ -61,7 +61,10 @@ def requirement(level: str, replicas: Sequence[str], zone_of: Callable[[str], st
 def met(wanted: Requirement, heard: Iterable[str], zone_of: Callable[[str], str]) -> bool:
     """Whether those who were heard from, each once, are enough."""
     heard = list(heard)
-    return all(sum(zone in (ANYWHERE, zone_of(node)) for node in heard) >= number for zone, number in wanted)
+    for zone, number in wanted:
+        if (len(heard) if zone == ANYWHERE else [*map(zone_of, heard)].count(zone)) < number:
+            return False
+    return True
 
 
 def strict(read: str, write: str, n: int) -> bool:

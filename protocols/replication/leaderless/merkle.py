@@ -8,11 +8,14 @@ hash of its children. Sums of hashes are safe against chance, not against somebo
 from __future__ import annotations
 
 from hashlib import blake2b
+from struct import Struct
 
 FANOUT = 16
 BITS = 4
 MASK = (1 << 64) - 1
 Hashes = tuple[int, ...]
+
+_pack = Struct(f">{FANOUT}Q").pack
 
 
 class Tree:
@@ -50,14 +53,15 @@ class Tree:
                 known = sum(_of(key, value) for key, value in self.leaves.get(index, {}).items()) & MASK
             else:
                 children = self.children(level, index)
-                said = b"".join(child.to_bytes(8, "big") for child in children)
+                said = _pack(*children)
                 known = int.from_bytes(blake2b(said, digest_size=8).digest(), "big") if any(children) else 0
             self._inner[level][index] = known
         return known
 
     def children(self, level: int, index: int) -> Hashes:
         """Hashes of the nodes just below one."""
-        return tuple(self.hash(level + 1, (index << BITS) + child) for child in range(FANOUT))
+        known, first = self._inner[level + 1], index << BITS
+        return tuple([known[at] if at in known else self.hash(level + 1, at) for at in range(first, first + FANOUT)])
 
     def differing(self, level: int, index: int, theirs: Hashes) -> list[int]:
         """Which of the nodes just below differ from another tree's."""

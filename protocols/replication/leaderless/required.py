@@ -6,8 +6,10 @@ Coordinators count with :mod:`.levels`. This module must not, or a miscount ther
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from functools import lru_cache
 
 
+@lru_cache(maxsize=256)
 def replies(level: str, n: int) -> int:
     """How many of the n replicas that a level counts must answer.
 
@@ -27,10 +29,10 @@ def by_zone(level: str) -> bool:
 
 def per_zone(level: str, replicas: Sequence[str], zones: Mapping[str, str], coordinator: str) -> dict[str | None, int]:
     """How many servers of each zone must answer. None stands for any zone."""
+    if not by_zone(level):
+        return {None: replies(level, len(replicas))}
     placed = [zones[each] for each in replicas]
-    counted: set[str] = set()
-    if by_zone(level):
-        counted = set(placed) if level == "EACH_QUORUM" else set(placed) & {zones[coordinator]}
+    counted = set(placed) if level == "EACH_QUORUM" else set(placed) & {zones[coordinator]}
     if not counted - {""}:
         return {None: replies(level, len(replicas))}
     return {zone: replies(level, placed.count(zone)) for zone in sorted(counted)}

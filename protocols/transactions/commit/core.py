@@ -37,7 +37,7 @@ class View(msgspec.Struct):
     outcomes: dict[str, bool]
     prepared: dict[str, tuple[str, ...]]
     data: dict[str, bytes]
-    waits: dict[str, list[str]]
+    waits: Mapping[str, list[str]]
     held: dict[str, Any] = {}
 
 
@@ -92,13 +92,16 @@ class Core(Node):
         self.logged[name] = None
         if self.forgets:
             _trim(self.outcomes, self.config.max_outcomes)
-            changes |= {f"ended:{old}": None for old in _trim(self.logged, max(KEPT, self.config.max_outcomes))}
+            if len(self.logged) > KEPT:
+                changes |= {f"ended:{old}": None for old in _trim(self.logged, max(KEPT, self.config.max_outcomes))}
         return changes
 
 
 def _trim(table: dict[str, Any], size: int) -> list[str]:
     """Remove the oldest entries beyond that size, and return their keys."""
-    oldest = list(islice(table, max(0, len(table) - size)))
+    if len(table) <= size:
+        return []
+    oldest = list(islice(table, len(table) - size))
     for name in oldest:
         del table[name]
     return oldest

@@ -61,7 +61,19 @@ class LocksExclude:
         """It keeps no state."""
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
-        """Compare each pair."""
+        """Compare each with all before it, and each pair only to name the two."""
+        if len(view.prepared) < 2:
+            return None
+        used: set[str] = set()
+        written: set[str] = set()
+        for name, keys in view.prepared.items():
+            writes = view.held[name].writes or ()
+            if not (used.isdisjoint(writes) and written.isdisjoint(keys)):
+                break
+            used.update(keys)
+            written.update(writes)
+        else:
+            return None
         for one, other in combinations(view.prepared, 2):
             for writer, user in ((one, other), (other, one)):
                 for key in view.held[writer].writes or ():

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from itertools import takewhile
 
 from ...audit import Turn
 from ...node import Context
@@ -54,7 +53,7 @@ class Votes:
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Judge the reaction to a coordinator's request."""
         asked, node = turn.message, self.node
-        if not isinstance(asked, Work | Prepare) or node.silent:
+        if not isinstance(asked, (Work, Prepare)) or node.silent:
             return None
         name, kind = asked.transaction, type(asked)
         words = [sent.word for _, sent in turn.sends if type(sent) is Vote and sent.transaction == name]
@@ -65,15 +64,26 @@ class Votes:
                 return f"handles the {kind.__name__} of {name} twice"
             self.answered.add((kind, name))
         if isinstance(asked, Work) and ("busy" in words or name in node.locks.waiting):
-            earlier = takewhile(lambda each: each[0] != name, node.held.items())
-            rivals = [(held.age, other) for other, held in earlier if _conflict(held.steps, asked.steps)]
+            rivals = _rivals(node, name, asked.steps)
             if not rivals or (min(rivals) < (asked.age, name)) != ("busy" in words):
                 return f"lets {name} of age {asked.age} {'die' if words else 'wait'}, and its rivals are {rivals}"
         return None
 
 
-def _conflict(some: Sequence[Step], others: Sequence[Step]) -> bool:
-    return any(one[1] == other[1] and not READS.issuperset((one[0], other[0])) for one in some for other in others)
+def _rivals(node: Server, name: str, steps: Sequence[Step]) -> list[tuple[int, str]]:
+    """Age and name of the earlier transactions that share a key with these steps, which one of the two writes."""
+    writes: dict[str, bool] = {}
+    for function, key, _ in steps:
+        writes[key] = writes.get(key) or function not in READS
+    rivals = []
+    for other, held in node.held.items():
+        if other == name:
+            break
+        for function, key, _ in held.steps:
+            if key in writes and (writes[key] or function not in READS):
+                rivals.append((held.age, other))
+                break
+    return rivals
 
 
 class Rounds:
@@ -114,9 +124,9 @@ class Rounds:
             return f"waits for acknowledgements of {name} from no participant"
         if word in ("yes", "read"):
             return None
-        told = {to for to, sent in turn.sends if sent == Decide(name, False)}
-        untold = sorted(places.keys() - told - {turn.source if word in ("poor", "busy") else None})
-        return f"has aborted {name} and does not tell {untold[0]}" if untold else None
+        abort, refused = Decide(name, False), turn.source if word in ("poor", "busy") else None
+        untold = [place for place in places if place != refused and (place, abort) not in turn.sends]
+        return f"has aborted {name} and does not tell {min(untold)}" if untold else None
 
 
 def follows_parameters(ctx: Context, node: Server, turn: Turn) -> str | None:

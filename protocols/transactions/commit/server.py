@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from operator import itemgetter
 from typing import Any, ClassVar
 
+from ..locks import WaitsFor
 from .coordinator import Coordinator
 from .core import View
 from .participant import Participant
+
+_key = itemgetter(1)
 
 
 class Server(Coordinator, Participant):
@@ -16,8 +20,11 @@ class Server(Coordinator, Participant):
 
     def inspect(self) -> View:
         """See :class:`View`."""
-        prepared = {name: tuple(step[1] for step in held.steps) for name, held in self.held.items() if held.prepared}
-        waits = {name: self.locks.waits_for(name) for name in self.locks.waiting}
+        prepared = {}
+        for name, held in self.held.items():
+            if held.prepared:
+                prepared[name] = tuple(map(_key, held.steps))
+        waits = WaitsFor(self.locks) if self.locks.waiting else {}
         return View(self.silent, self.outcomes, prepared, self.data, waits, self.held)
 
 

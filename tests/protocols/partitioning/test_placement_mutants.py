@@ -102,7 +102,7 @@ MISTAKES = (
     Mistake(
         "a node twice among the replicas",
         "ring",
-        "for index in walk[np.sort(first)].tolist()]",
+        "for index in dict.fromkeys(walk.tolist())]",
         "for index in walk.tolist()]",
         distinct,
     ),
