@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-import bisect
 import math
 import re
+from bisect import bisect_right
 from collections.abc import Callable
+from math import exp, log, trunc
 from random import Random
 
 import msgspec
@@ -119,35 +120,31 @@ Latency = Constant | Uniform | Normal | Lognormal | Exponential | Pareto | Empir
 
 def sampler(latency: Latency, rng: Random) -> Sampler:
     """A function that draws one delay in ns, never negative, from ``rng``."""
+    # This runs once per message: ``trunc`` is ``int`` at a third of the cost, and floats multiply faster with floats.
+    random, gauss = rng.random, rng.gauss
     match latency:
         case Constant(delay):
             return lambda: delay
         case Uniform(low, high):
-            span, random = high - low, rng.random
-            return lambda: low + int(span * random())
+            span = float(high - low)
+            return lambda: low + trunc(span * random())
         case Normal(mean, sigma):
-            gauss = rng.gauss
-            return lambda: max(0, int(gauss(mean, sigma)))
+            return lambda: max(0, trunc(gauss(mean, sigma)))
         case Lognormal(median, sigma):
-            gauss, exp = rng.gauss, math.exp
-            return lambda: int(median * exp(gauss(0.0, sigma)))
+            scale = float(median)
+            return lambda: trunc(scale * exp(gauss(0.0, sigma)))
         case Exponential(mean):
-            random, log = rng.random, math.log
-            return lambda: int(-mean * log(1.0 - random()))
+            scale = -float(mean)
+            return lambda: trunc(scale * log(1.0 - random()))
         case Pareto(minimum, alpha):
-            random, power = rng.random, -1.0 / alpha
-            return lambda: int(minimum * (1.0 - random()) ** power)
+            power = -1.0 / alpha
+            return lambda: trunc(minimum * (1.0 - random()) ** power)
         case Empirical(samples):
-            return lambda: samples[int(rng.random() * len(samples))]
+            return lambda: samples[trunc(random() * len(samples))]
         case Mixture(parts):
             draws = [sampler(part, rng) for _, part in parts]
-            bounds = [sum(weight for weight, _ in parts[: i + 1]) for i in range(len(parts))]
-            last = len(draws) - 1
-
-            def mixed() -> int:
-                return draws[min(last, bisect.bisect_right(bounds, rng.random()))]()
-
-            return mixed
+            bounds = [sum(weight for weight, _ in parts[:count]) for count in range(1, len(parts))]
+            return lambda: draws[bisect_right(bounds, random())]()
     raise TypeError(f"not a latency: {latency!r}")
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import statistics
 from collections.abc import Iterator, Sequence
+from functools import lru_cache
 from random import Random
 
 from ..units import format_duration
@@ -51,7 +52,12 @@ def long_delay(network: Network) -> int:
     """ns between two servers that about one message in a hundred exceeds; between regions, of the farthest two."""
     if network.regions is not None:
         return max(map(max, network.regions.rtt)) // 2
-    draw = sampler(network.latency, Random(0))
+    return _longest_of_hundred(network.latency)
+
+
+@lru_cache(maxsize=4)  # a trial asks a dozen times
+def _longest_of_hundred(latency: Latency) -> int:
+    draw = sampler(latency, Random(0))
     return max(draw() for _ in range(100))
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from random import Random
 from typing import TYPE_CHECKING, Any
 
@@ -44,6 +44,7 @@ class Child:
         "engine",
         "id",
         "messages",
+        "monotonic",
         "name",
         "node",
         "parent",
@@ -60,6 +61,7 @@ class Child:
         self.name = name
         self.node = node
         self.id = engine.id
+        self.monotonic: Callable[[], int] = engine.monotonic
         self.bootstrap = bootstrap
         self.armed: set[TimerId] = set()
         tables = node.handlers
@@ -87,10 +89,6 @@ class Child:
                 "which it does not declare"
             )
         handler(self, source, message)
-
-    def monotonic(self) -> int:
-        """See :class:`Context`."""
-        return self.engine.monotonic()
 
     def wall(self) -> int:
         """See :class:`Context`."""
@@ -126,7 +124,8 @@ class Child:
 
     def set_timer(self, name: str, delay: int, key: Any = None) -> None:
         """See :class:`Context`."""
-        check_timer(type(self.node), name)
+        if name not in self.timers:
+            check_timer(type(self.node), name)
         timer = (self.path, name, key)
         self.armed.add(timer)
         self.engine.world.arm(self.engine, timer, delay)

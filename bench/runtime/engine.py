@@ -14,7 +14,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from protocols.node import (
     Durable,
@@ -28,9 +28,6 @@ from .child import Scoped, deliver_event, scope_durable
 from .image import Image, Write
 from .root import Root
 from .world import TimerId, World
-
-if TYPE_CHECKING:
-    pass
 
 
 class DiskFull(Exception):
@@ -87,24 +84,18 @@ class Engine(Root):
         self.turn += 1
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)
-        try:
-            handler = self._messages[type(message)]
-        except KeyError:
-            handler = self._receive_other
-        handler(self, source, message)
+        handler = self._messages.get(type(message))
+        if handler is not None:
+            handler(self, source, message)
+        elif type(message) is not Scoped:
+            raise ProtocolError(f"{type(self.node).__name__} got a {type(message).__name__}, which it does not declare")
+        elif (child := self._children.get(message.path)) is not None:
+            child.receive(source, message.message)  # a dropped child, or one not yet recreated, counts as down
         if self.writes or (
             self.unsynced_turn > self.synced_turn
             and (len(self.sends) > self.mark_send or len(self.outs) > self.mark_out)
         ):
             self.end()
-
-    def _receive_other(self, ctx: Any, source: str, message: Any) -> None:
-        """A message for a child."""
-        if type(message) is not Scoped:
-            raise ProtocolError(f"{type(self.node).__name__} got a {type(message).__name__}, which it does not declare")
-        child = self._children.get(message.path)
-        if child is not None:  # a dropped child, or one not yet recreated, counts as a node that is down
-            child.receive(source, message.message)
 
     def request(self, operation: int, request: Any) -> None:
         """A turn: the workload asks for an operation."""
@@ -122,7 +113,9 @@ class Engine(Root):
 
     def fire(self, timer: TimerId) -> None:
         """A turn: a timer ran out."""
-        self._begin()
+        self.turn += 1
+        self.mark_send = len(self.sends)
+        self.mark_out = len(self.outs)
         if type(timer) is str:
             self._timers[timer](self, None)
         else:
@@ -134,7 +127,8 @@ class Engine(Root):
                 if child is not None:
                     child.armed.discard(timer)
                     child.timers[name](child, key)
-        self.end()
+        if self.writes or self.unsynced_turn > self.synced_turn:
+            self.end()
 
     def admin(self, request: Any) -> None:
         """A turn: the operator asks for something; ignored by nodes without a handler for it."""
@@ -184,8 +178,8 @@ class Engine(Root):
         held = self.held
         while held and held[0][0] <= turn:
             _, sends, outs = held.popleft()
-            self.sends.extend(sends)
-            self.outs.extend(outs)
+            self.sends += sends
+            self.outs += outs
         if self._durable is not None:
             self._begin()
             self._durable(self, turn)

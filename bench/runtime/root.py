@@ -136,8 +136,8 @@ class Root:
         """See :class:`Context`."""
         return self.world.interval_of(self.id)
 
-    def send(self, to: str, message: Any, *, early: bool = False) -> None:
-        """See :class:`Context`."""
+    def send(self, to: str, message: Any, early: bool = False) -> None:
+        """See :class:`Context`. ``early`` is not keyword-only here, as CPython calls such functions more slowly."""
         if early and not self.disk_full:
             # before the mark, so that it is not held back with this turn
             self.sends.insert(self.mark_send, (to, message))
@@ -184,7 +184,9 @@ class Root:
     def persist(self, key: str, value: Any) -> None:
         """See :class:`Context`."""
         stored_type(type(self.node), key)
-        self._write((PUT, key, value))
+        self.writes.append((PUT, key, value))
+        if not self.disk_full:
+            self.image.keys[key] = value
 
     def read(self, key: str, default: Any = None) -> Any:
         """See :class:`Context`."""

@@ -48,6 +48,7 @@ class Scheduler(World):
 
     def __init__(self, *args: Any, **named: Any) -> None:
         super().__init__(*args, **named)
+        self.watching = True
         self.delays: list[int] = []
         self.held = 0
 
@@ -96,7 +97,7 @@ class Oblivious(Scheduler):
 
 
 def world(kind: type[Scheduler], seed: int, *, pre_vote: bool) -> Scheduler:
-    """Five servers without load, about to boot; a network that keeps order, so that messages meet the scheduler."""
+    """Five servers without load, about to boot, on a network that keeps order."""
     family = load_family("raft")
     # Heartbeats and elections only; one client, as a trial needs one.
     trial = Trial(

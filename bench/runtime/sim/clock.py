@@ -2,10 +2,18 @@
 
 from __future__ import annotations
 
-from math import ceil
+from collections.abc import Callable
+from math import ceil, trunc
+from typing import Protocol
 
 EPOCH = 1_700_000_000_000_000_000
 """Wall time at virtual time 0, ns."""
+
+
+class TrueTime(Protocol):
+    """Whatever knows the true time."""
+
+    now: int
 
 
 class Clock:
@@ -31,7 +39,17 @@ class Clock:
         """Local ns at true time ``now``; never falls, whatever the rate does."""
         if self.rate == 1.0:
             return self._anchor_local + now - self._anchor_true
-        return self._anchor_local + int((now - self._anchor_true) * self.rate)
+        return self._anchor_local + trunc((now - self._anchor_true) * self.rate)
+
+    def reader(self, time: TrueTime) -> Callable[[], int]:
+        """:meth:`monotonic` at the present time, in one call: nodes and audits ask for it more than once per turn."""
+
+        def monotonic() -> int:
+            if self.rate == 1.0:
+                return self._anchor_local + time.now - self._anchor_true
+            return self._anchor_local + trunc((time.now - self._anchor_true) * self.rate)
+
+        return monotonic
 
     def wall(self, now: int) -> int:
         """Local wall time at true time ``now``."""

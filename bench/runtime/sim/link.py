@@ -21,7 +21,9 @@ class Link:
         constant: the delay in ns where it does not vary, else -1 and ``draw`` is asked.
         cuts: how many partitions cut this link now.
         lossy: (loss, duplication) of each fault in force; the worst counts.
-        plain: nothing but the delay applies (kept up to date by :meth:`settle`): the fast path.
+        plain: nothing but the delay applies (kept up to date by :meth:`settle`).
+        simple: at most cuts, loss, duplication and FIFO order apply besides, which the world's loop handles itself.
+        random: of :attr:`rng`; set only once the link loses or duplicates messages.
         replay: of the measured trace that says the delay, by the time of sending.
         watched: its messages are traced or go through the codec.
         sent: messages handed to the link.
@@ -46,9 +48,11 @@ class Link:
         "loss",
         "lossy",
         "plain",
+        "random",
         "replay",
         "sent",
         "shared",
+        "simple",
         "target",
         "watched",
     )
@@ -94,38 +98,33 @@ class Link:
 
     def settle(self) -> None:
         """Recompute what follows from the faults in force, after any change of them."""
-        self.loss = max([self._loss, *(loss for loss, _ in self.lossy)])
-        self.duplication = max([self._duplication, *(duplication for _, duplication in self.lossy)])
-        self.plain = not (
-            self.cuts
-            or self.loss
-            or self.duplication
-            or self.extra
-            or self.fifo
-            or self.bandwidth
-            or self.watched
-            or self.by_message
-            or self.replay is not None
-        )
+        loss, duplication = self._loss, self._duplication
+        for lost, duplicated in self.lossy:
+            loss, duplication = max(loss, lost), max(duplication, duplicated)
+        self.loss, self.duplication = loss, duplication
+        if loss or duplication:
+            self.random = self.rng.random
+        self.simple = not (self.extra or self.bandwidth or self.watched or self.by_message or self.replay is not None)
+        self.plain = self.simple and not (self.cuts or loss or duplication or self.fifo)
 
     def arrivals(self, leave: int, size: int) -> tuple[int, ...]:
         """When copies of a message of ``size`` bytes that leaves at ``leave`` arrive: none, one or two times, ns."""
         if self.cuts:
             return ()
-        random = self.rng.random
-        if self.loss and random() < self.loss:
+        if self.loss and self.random() < self.loss:
             return ()
         if self.replay is not None and self.replay.lost(leave):
             return ()
         if self.bandwidth:
             # The link sends one message after the other; the delay comes on top of the queue.
             leave = self.free_at = max(leave, self.free_at) + int(size * 1e9 / self.bandwidth)
-        first = self._arrive(leave)
-        if self.duplication and random() < self.duplication:
-            return first, self._arrive(leave)
+        first = self.arrive(leave)
+        if self.duplication and self.random() < self.duplication:
+            return first, self.arrive(leave)
         return (first,)
 
-    def _arrive(self, leave: int) -> int:
+    def arrive(self, leave: int) -> int:
+        """When one copy arrives that is not lost."""
         if self.replay is not None:
             at = leave + self.replay.delay(leave)
         else:

@@ -80,6 +80,7 @@ class Lives(Wires):
         if machine.is_server:
             self.lives.append((self.now, machine.name, True))
         engine.host = machine
+        engine.monotonic = machine.clock.reader(self)
         engine.disk_full = machine.disk.full > 0
         self.note("boot", machine.name, "", "boot", detail=f"life {machine.incarnation}")
         torn, machine.torn = machine.torn, 0

@@ -7,6 +7,7 @@ import hmac
 from collections.abc import Sequence
 from heapq import heappush
 from itertools import count
+from math import ceil
 from typing import Any
 
 from protocols.family import Invariant
@@ -25,6 +26,8 @@ class Services(Observer):
         machines: by name.
         marks: in order of time.
     """
+
+    __slots__ = ("_heap", "_sequence", "machines", "marks", "seed")
 
     def __init__(self, seed: int, invariants: Sequence[Invariant], hashing: bool, tracing: bool) -> None:
         super().__init__(invariants, hashing, tracing)
@@ -49,9 +52,9 @@ class Services(Observer):
     def arm(self, engine: Root, timer: TimerId, delay: int) -> None:
         """See :class:`bench.runtime.engine.World`."""
         machine: Machine = engine.host
-        if machine.clock.rate != 1.0:
-            delay = machine.clock.true_delay(delay)
-        deadline = self.now + (delay if delay > 0 else 0)
+        rate, deadline = machine.clock.rate, self.now
+        if delay > 0:
+            deadline += delay if rate == 1.0 else ceil(delay / rate)  # Clock.true_delay(), without the call
         machine.deadlines[timer] = deadline
         armed = machine.armed.get(timer)
         if armed is None or deadline < armed:
@@ -76,20 +79,3 @@ class Services(Observer):
     def verify(self, node: str, payload: bytes, signature: bytes) -> bool:
         """See :meth:`sign`."""
         return hmac.compare_digest(self.sign(node, payload), signature)
-
-    def _due(self, machine: Machine, engine: Root, timer: TimerId, time: int) -> bool:
-        """Whether a timer fires, now that its event is due. Timers are put off far more often than they fire, so the
-        heap keeps the old event and only here looks whether the deadline has moved."""
-        if machine.engine is not engine:
-            return False
-        if machine.armed.get(timer) != time:
-            return False  # superseded by an earlier event
-        del machine.armed[timer]
-        deadline = machine.deadlines.get(timer)
-        if deadline is None:
-            return False
-        if deadline > time:
-            machine.armed[timer] = deadline
-            heappush(self._heap, (deadline, next(self._sequence), EXPIRE, machine, engine, timer))
-            return False
-        return True

@@ -34,7 +34,10 @@ class Wires(Services):
     replays: of its measured traces.
     dropped: messages that reached nobody.
     room: requests to come before a message could fill more than a frame; below 0, each is looked at.
+    watching: every message goes through :meth:`send_with_care`.
     """
+
+    __slots__ = ("_codecs", "_frames", "_uniform", "common", "dropped", "network", "replays", "room", "watching")
 
     def __init__(
         self, seed: int, network: Network, invariants: Sequence[Invariant], hashing: bool, tracing: bool, codec: bool
@@ -45,6 +48,7 @@ class Wires(Services):
         self.replays = Replays(network, seed)
         self.dropped = 0
         self.expect(0, 0)
+        self.watching = tracing or codec
         self._codecs: dict[type[Node], msgspec.msgpack.Decoder[Any]] | None = {} if codec else None
         # Where nothing tells one link from another, many servers share one to each target until a fault needs one of
         # them apart: ten thousand servers that talk to everybody would have 10^8.
@@ -53,7 +57,7 @@ class Wires(Services):
             isinstance(network.latency, Constant)
             and network.regions is None
             and not (network.loss or network.duplication or network.fifo or network.bandwidth or network.by_message)
-            and not (tracing or codec)
+            and not self.watching
         )
 
     def expect(self, value_bytes: int, servers: int) -> None:
@@ -102,12 +106,12 @@ class Wires(Services):
             if to is source:  # what a node sends to itself crosses no network
                 between, latency, network = False, Constant(0), Network()
             rng = f"{self.seed}/link/{source.name}/{target}"
-            watched = self.trace is not None or self._codecs is not None
-            link = source.links[target] = Link(to, latency, network, rng, between, watched, self.replays.of(latency))
+            replay = self.replays.of(latency) if self.replays else None
+            link = source.links[target] = Link(to, latency, network, rng, between, self.watching, replay)
         return link
 
     def send_with_care(self, link: Link, source: str, message: Any, leave: int) -> None:
-        """A message on a link that does more than delay it, or in a run that records it."""
+        """A message on any link; the world's loop has a shorter way for those that are ``simple``."""
         if self._codecs is not None:
             message = self._through_codec(link.target, message)
         name, target = type(message).__name__, link.target
@@ -117,7 +121,8 @@ class Wires(Services):
         for arrival in arrivals:
             number = next(self._sequence)
             heappush(self._heap, (arrival, number, DELIVER, target, source, message))
-            self.note("send", source, target.name, name, number, message, leave)
+            if self.trace is not None:
+                self.note("send", source, target.name, name, number, message, leave)
         if not arrivals:
             self.dropped += 1
             number = next(self._sequence)

@@ -7,9 +7,9 @@ has caught up. So throughput, queueing and group commit follow from the service 
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Sequence
 from heapq import heappop, heappush
+from math import exp, trunc
 from random import Random
 from typing import Any
 
@@ -22,7 +22,6 @@ from ..engine import Engine
 from ..root import EMIT, FENCE, REPLY
 from ..sizes import size_of
 from ..stamping import restated
-from ..world import TimerId
 from .lives import Lives
 from .machine import (
     ADMIN,
@@ -101,15 +100,17 @@ class World(Lives):
 
     def run(self, until: int) -> None:
         """Handle events up to and including virtual time ``until``, or until ``stopped`` is set."""
-        heap, pop = self._heap, heappop
+        heap, pop, after_turn = self._heap, heappop, self.after_turn
         heappush(heap, (until, NEVER, STOP, None, None, None))  # after all else at that time
         tracing, observing = self.trace is not None, self.observing
-        wakeup, per_message, plain_cpu = self._wakeup, self._per_message, not self._per_byte
+        per_message, plain_cpu = self._per_message, not self._per_byte
+        alone = self._wakeup + per_message
         while not self.stopped:
             time, sequence, code, machine, a, b = pop(heap)
             self.now = time
-            self.events += 1
+            # The most common batches are one message or one timer at an idle node. They are handled here.
             if code == DELIVER:
+                self.events += 1
                 engine = machine.engine
                 if engine is None:
                     self.dropped += 1
@@ -127,36 +128,57 @@ class World(Lives):
                     self._failed(machine, error)
                     continue
                 if observing:
-                    self.after_turn(machine, MESSAGE, a, b, sequence)
-                if plain_cpu and machine.slow == 1.0 and not (engine.at_end or machine.stall or machine.inbox):
-                    # _finish(), for the most common batch: one message at a node that is well
-                    leave = machine.busy_until = time + wakeup + (1 + len(engine.sends)) * per_message
-                    if engine.sends or engine.outs:
-                        self._release(machine, engine, leave)
-                    if engine.unsynced_turn > engine.synced_turn and not machine.syncing:
-                        self._sync(machine, leave)
-                else:
-                    self._finish(machine, 1)
+                    after_turn(machine, MESSAGE, a, b, sequence)
             elif code == EXPIRE:
-                if not self._due(machine, a, b, time):
-                    self.events -= 1  # nothing has come of it
-                elif machine.busy_until > time or machine.inbox:
+                # Timers are put off far more often than they fire, so the heap keeps the old entry, and only here
+                # does it show that the deadline has moved.
+                engine, armed = machine.engine, machine.armed
+                if engine is not a or armed.get(b) != time:
+                    continue  # of an earlier incarnation, or superseded by an earlier entry
+                deadline = machine.deadlines.get(b)
+                if deadline is not None and deadline > time:
+                    armed[b] = deadline
+                    heappush(heap, (deadline, next(self._sequence), EXPIRE, machine, engine, b))
+                    continue
+                del armed[b]
+                if deadline is None:
+                    continue
+                self.events += 1
+                if machine.busy_until > time or machine.inbox:
                     self._arrive(machine, TIMER, b, None)
-                else:
-                    self._fire_alone(machine, a, b)
-            elif code == WORK:
-                machine.scheduled = False
-                if machine.engine is not None and machine.inbox:
-                    if machine.busy_until > time:
-                        self._schedule(machine)
-                    else:
-                        self._batch(machine)
-            elif code == SYNCED:
-                self._synced(machine, a, b)
-            elif code == CALL:
-                a()
+                    continue
+                del machine.deadlines[b]
+                try:
+                    engine.fire(b)
+                except Exception as error:
+                    self._failed(machine, error)
+                    continue
+                if observing:
+                    after_turn(machine, TIMER, b, None, -1)
+                    if self.stopped:
+                        return
             else:
-                return
+                self.events += 1
+                if code == CALL:
+                    a()
+                elif code == SYNCED:
+                    self._synced(machine, a, b)
+                elif code == WORK:
+                    self._work(machine)
+                else:
+                    return
+                continue
+            if plain_cpu and machine.slow == 1.0 and not (engine.at_end or machine.stall or machine.inbox):
+                # _finish(), for one turn at a node that is well
+                if engine.sends or engine.outs:
+                    leave = machine.busy_until = time + (alone + len(engine.sends) * per_message)
+                    self._release(machine, engine, leave)
+                else:
+                    leave = machine.busy_until = time + alone
+                if engine.unsynced_turn > engine.synced_turn and not machine.syncing:
+                    self._sync(machine, leave)
+            else:
+                self._finish(machine, 1)
 
     # --- inside ------------------------------------------------------------------------------------------------------
 
@@ -174,18 +196,13 @@ class World(Lives):
         elif not machine.scheduled:
             self._schedule(machine)
 
-    def _fire_alone(self, machine: Machine, engine: Engine, timer: TimerId) -> None:
-        """:meth:`_batch` for the second most common one: a timer at an idle node."""
-        del machine.deadlines[timer]
-        try:
-            engine.fire(timer)
-        except Exception as error:
-            self._failed(machine, error)
-            return
-        if self.observing:
-            self.after_turn(machine, TIMER, timer, None)
-        if not self.stopped:
-            self._finish(machine, 1)
+    def _work(self, machine: Machine) -> None:
+        machine.scheduled = False
+        if machine.engine is not None and machine.inbox:
+            if machine.busy_until > self.now:
+                self._schedule(machine)
+            else:
+                self._batch(machine)
 
     def _batch(self, machine: Machine) -> None:
         """Handle all that waits, one turn each."""
@@ -263,13 +280,12 @@ class World(Lives):
             sends = self.lied(machine, sends, leave)
         if self.room < 0:
             sends = self.carried(machine, sends, leave)
-        heap, sequence, source, links = self._heap, self._sequence, machine.name, machine.links
-        common, shares = self.common, machine.is_server
         engine.mark_send = 0
+        source = machine.name
         for to, message in sends:
-            link = links.get(to)
+            link = machine.links.get(to)
             if link is None:
-                link = common.get(to) if shares and to != source else None
+                link = self.common.get(to) if machine.is_server and to != source else None
                 if link is None:
                     link = self.link_for(machine, to)
                     if link is None:
@@ -280,18 +296,26 @@ class World(Lives):
             link.sent += 1
             if self.weighing and link.between_servers:
                 self.weighed += size_of(message)
-            if link.plain:
-                delay = link.constant if link.draw is None else link.draw()
-                heappush(heap, (leave + delay, next(sequence), DELIVER, link.target, source, message))
-            else:
+            if not link.simple:
                 self.send_with_care(link, source, message, leave)
+            elif link.cuts or (link.loss and link.random() < link.loss):  # from here on: Link.arrivals(), unrolled
+                self.dropped += 1
+            else:
+                at = leave + (link.constant if link.draw is None else link.draw())
+                if link.fifo:
+                    at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
+                heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
+                if link.duplication and link.random() < link.duplication:
+                    at = link.arrive(leave)
+                    heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
         if engine.outs:
             outs, engine.outs = engine.outs, []
             engine.mark_out = 0
             for kind, what, value in outs:
                 if kind == REPLY:
                     if self.on_reply is not None:
-                        self.note("reply", source, "", type(value).__name__, -1, value, leave)
+                        if self.trace is not None:
+                            self.note("reply", source, "", type(value).__name__, -1, value, leave)
                         self.on_reply(source, what, value, leave)
                 elif kind == EMIT:
                     event = value if what is None else self._restated(machine, value, what, leave)
@@ -312,10 +336,10 @@ class World(Lives):
         engine = machine.engine
         assert engine is not None
         machine.syncing = True
-        done = leave + self.service.fsync + machine.slow_disk
-        if self.service.fsync_sigma:
-            factor = math.exp(machine.rng.get().gauss(0.0, self.service.fsync_sigma))
-            done = leave + int(self.service.fsync * factor) + machine.slow_disk
+        takes, sigma = self.service.fsync, self.service.fsync_sigma
+        if sigma:
+            takes = trunc(takes * exp(machine.rng.get().gauss(0.0, sigma)))
+        done = leave + takes + machine.slow_disk
         heappush(self._heap, (done, next(self._sequence), SYNCED, machine, engine, engine.unsynced_turn))
 
     def _synced(self, machine: Machine, engine: Engine, turn: int) -> None:
