@@ -144,7 +144,11 @@ def sampler(latency: Latency, rng: Random) -> Sampler:
         case Mixture(parts):
             draws = [sampler(part, rng) for _, part in parts]
             bounds = [sum(weight for weight, _ in parts[:count]) for count in range(1, len(parts))]
-            return lambda: draws[bisect_right(bounds, random())]()
+
+            def mixed() -> int:
+                return draws[bisect_right(bounds, random())]()
+
+            return mixed
     raise TypeError(f"not a latency: {latency!r}")
 
 

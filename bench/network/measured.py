@@ -300,5 +300,3 @@ def _refuse_commas(table: Table) -> None:
         text = ",".join(within[0].cells[-2:])
         either = f"{text.replace(',', '.')}, or {text.replace(',', ' and ')}"
         table.refuse(within[0].line, f"is {text} {either}? Write decimals with a point, or ';' between the cells")
-
-

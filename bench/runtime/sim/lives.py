@@ -79,6 +79,7 @@ class Lives(Wires):
         )
         if machine.is_server:
             self.lives.append((self.now, machine.name, True))
+            self.nodes[machine.name] = engine.node
         engine.host = machine
         engine.monotonic = machine.clock.reader(self)
         engine.disk_full = machine.disk.full > 0

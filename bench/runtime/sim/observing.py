@@ -17,19 +17,11 @@ from ...trial.record import TraceEvent, one_line
 from ..engine import Engine
 from ..root import REPLY
 from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, Machine
-
-IMPOSSIBLE = (LookupError, AttributeError, TypeError, ValueError, ArithmeticError)
-"""What an audit raises when a mistake has left a state that the real protocol cannot have."""
+from .unrolled import Audits, all_audits, all_invariants
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
 _new = tuple.__new__  # a named tuple's own constructor took 3% of a torture trial
-
-
-def _plan(audits: Sequence[Audit], *, clients: bool) -> tuple[bool, list[tuple[Audit, Any, Any, bool]]]:
-    """The audits of one role, unpacked for the loop that runs after every turn, and whether any needs the turn."""
-    own = [(each, each.step, each.received, each.turns) for each in audits if each.clients == clients]
-    return any(turns for *_, turns in own), own
 
 
 class Observer:
@@ -46,42 +38,65 @@ class Observer:
         observing: whether each turn is to be shown to :meth:`after_turn`.
     """
 
+    # A world has more attributes than CPython looks up quickly in an object's dictionary.
+    __slots__ = (
+        "_audits_of",
+        "_hash",
+        "_held",
+        "_violated",
+        "audits",
+        "findings",
+        "invariants",
+        "nodes",
+        "now",
+        "observing",
+        "stopped",
+        "trace",
+        "views",
+        "violations",
+    )
+
     def __init__(self, invariants: Sequence[Invariant], hashing: bool, tracing: bool) -> None:
         self.now = 0
         self.violations: list[Verdict] = []
         self.trace: list[TraceEvent] | None = [] if tracing else None
         self.views: dict[str, Any] = {}
         self.audits: list[Audit] = []
-        self._plans = _plan((), clients=True), _plan((), clients=False)  # indexed by ``Machine.is_server``
+        # by ``Machine.is_server``: the audits of that role, if it has any, and whether one of them needs the turn
+        self._audits_of: dict[bool, tuple[Audits | None, bool]] = dict.fromkeys((False, True), (None, False))
         self.findings: list[Verdict] = []
         self.nodes: dict[str, Any] = {}
         self._held: dict[str, object] = {}  # each node's latest effects that waited for its disk
         self.stopped = False
-        self.invariants = list(invariants)
+        self.invariants = tuple(invariants)
+        self._violated = all_invariants(self.invariants)
         self.observing = bool(self.invariants) or hashing or tracing
         self._hash = xxhash.xxh3_128() if hashing else None
 
     def after_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int = -1) -> None:
         """A turn is over: what it was goes into hash and trace, and the invariants look at what it left."""
         if self._hash is not None:
-            update = self._hash.update
-            update(_pack(self.now, machine.index, kind))
-            if kind == MESSAGE:
-                update(a.encode())
-            update(_encode(b) if kind in (MESSAGE, REQUEST) else repr(a).encode())
+            what = a.encode() + _encode(b) if kind == MESSAGE else _encode(b) if kind == REQUEST else repr(a).encode()
+            self._hash.update(_pack(self.now, machine.index, kind) + what)
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
-        if self.audits:
-            self._audit(machine, kind, a, b)
-        if self.invariants and machine.is_server and machine.engine is not None:
-            view = self.views[machine.name] = machine.engine.node.inspect()
-            for invariant in self.invariants:
-                problem = invariant.step(machine.name, view, self.views)
-                if problem is not None:
-                    self.violations.append(Verdict(name=invariant.name, verdict="invalid", reason=problem, at=self.now))
-                    self.note("violation", machine.name, "", invariant.name, detail=problem)
-                    self.stopped = True  # what follows a violation proves nothing
-                    return
+        engine = machine.engine
+        if engine is None:
+            return
+        audits, needs_turn = self._audits_of[machine.is_server]
+        if audits is not None:
+            turn = self._turn(engine, kind, a, b) if needs_turn else None
+            if kind == MESSAGE:
+                audits(engine, engine.node, self.nodes, turn, a, b)
+            else:
+                audits(engine, engine.node, self.nodes, turn, OPERATOR if kind == ADMIN else None, a)
+        if machine.is_server and self.invariants:
+            view = self.views[machine.name] = engine.node.inspect()
+            if (violated := self._violated(machine.name, view, self.views)) is not None:
+                name, problem = violated[0].name, violated[1]
+                self.violations.append(Verdict(name=name, verdict="invalid", reason=problem, at=self.now))
+                self.note("violation", machine.name, "", name, detail=problem)
+                self.stopped = True  # what follows a violation proves nothing
 
     def add_audits(self, audits: Sequence[Audit]) -> None:
         """Make these audits after each turn from now on."""
@@ -90,27 +105,16 @@ class Observer:
 
     def _set_audits(self, audits: list[Audit]) -> None:
         self.audits = audits
-        self._plans = _plan(audits, clients=True), _plan(audits, clients=False)
+        for server in (False, True):
+            own = [each for each in audits if each.clients != server]
+            self._audits_of[server] = all_audits(own, self._found) if own else None, any(each.turns for each in own)
 
-    def _audit(self, machine: Machine, kind: int, a: Any, b: Any) -> None:
-        if (engine := machine.engine) is None:
-            return
-        node, nodes = engine.node, self.nodes
-        if machine.is_server:
-            nodes[machine.name] = node
-        needs_turn, plan = self._plans[machine.is_server]
-        turn = self._turn(engine, kind, a, b) if needs_turn else None
-        arrived = (a, b) if kind == MESSAGE else (OPERATOR, a) if kind == ADMIN else None
-        for audit, step, received, turns in plan:
-            try:
-                problem = received(engine, node, *arrived) if received and arrived else None
-                problem = problem or step(engine, node, turn if turns else nodes)
-            except IMPOSSIBLE as error:
-                problem = f"the state of {machine.name} is inconsistent: the audit met {type(error).__name__}: {error}"
-            if problem:
-                self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
-                self.note("violation", machine.name, "", audit.name, detail=problem)
-                self._set_audits([each for each in self.audits if each is not audit])
+    def _found(self, audit: Audit, engine: Engine, problem: str | Exception) -> None:
+        if isinstance(problem, Exception):
+            problem = f"the state of {engine.id} is inconsistent: the audit met {type(problem).__name__}: {problem}"
+        self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
+        self.note("violation", engine.id, "", audit.name, detail=problem)
+        self._set_audits([each for each in self.audits if each is not audit])
 
     def _turn(self, engine: Engine, kind: int, a: Any, b: Any) -> Turn:
         if engine.held and engine.held[-1] is not self._held.get(engine.id):
@@ -118,13 +122,17 @@ class Observer:
         elif kind == SYNCED:
             sends, outs = [], []  # what a sync releases was shown with the turn that produced it
         else:
-            sends, outs = engine.sends[engine.mark_send :], engine.outs[engine.mark_out :]
+            sends = engine.sends[engine.mark_send :] if engine.sends else []
+            outs = engine.outs and engine.outs[engine.mark_out :]
         replies = {operation: outcome for what, operation, outcome in outs if what == REPLY} if outs else {}
         if kind == MESSAGE:
             return _new(Turn, (a, b, None, "", None, sends, replies))
-        path, name, key = ("", "", None) if kind != TIMER else ("", a, None) if isinstance(a, str) else a
-        timer = f"{path.rstrip('/')}/{name}" if path else name
-        return _new(Turn, (None, None, (a, b) if kind == REQUEST else None, timer, key, sends, replies))
+        if kind != TIMER:
+            return _new(Turn, (None, None, (a, b) if kind == REQUEST else None, "", None, sends, replies))
+        if type(a) is str:
+            return _new(Turn, (None, None, None, a, None, sends, replies))
+        path, name, key = a
+        return _new(Turn, (None, None, None, f"{path.rstrip('/')}/{name}" if path else name, key, sends, replies))
 
     def _trace_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int) -> None:
         if kind == MESSAGE:
