@@ -147,7 +147,7 @@ class Client(Node):
             # counts too, if it comes: the session executes the command only once.
             due = self._again_at(ctx, operation, pending, now)
         else:
-            due = now + self._patience(pending)
+            due = now + (self._patience(pending) if pending.retries else self.retry)
         self._wait(ctx, operation, pending, due if due < pending.deadline else pending.deadline, now)
 
     def _patience(self, pending: Pending) -> int:
@@ -190,7 +190,8 @@ class Client(Node):
         would be deposed.
         """
         now = self.heard = ctx.monotonic()
-        self.delivered = max(self.delivered, sent)
+        if sent > self.delivered:
+            self.delivered = sent
         most = 2
         if self.scouting or self.leader != leader:
             self.leader = leader

@@ -66,11 +66,12 @@ class Log:
 
     def extend(self, entries: tuple[Entry, ...], turn: int) -> None:
         """Append; they are durable when the writes of ``turn`` are."""
-        first = self.last + 1
         self.entries.extend(entries)
-        self.last += len(entries)
+        for entry in entries:
+            self.last += 1
+            if entry.members is not None:
+                self.changes.append((self.last, entry.members))
         self.unsynced.append((turn, self.last))
-        self._note_changes(first)
 
     def cut(self, index: int) -> None:
         """Remove the entries at ``index`` and above; with them goes the membership they brought (section 4.1)."""

@@ -167,7 +167,8 @@ class Replication(Core):
         match = prev + len(entries)
         if entries:
             # What is gone from our log was committed, so the leader's entries there are the same: skip them.
-            self._store(ctx, max(prev, log.base), entries[max(0, log.base - prev) :])
+            gone = log.base - prev if prev < log.base else 0
+            self._store(ctx, prev + gone, entries[gone:])
         # Beyond ``match`` our log may still differ from the leader's: what is committed there says nothing about it.
         self._learn_commit(ctx, min(message.commit, match))
         ctx.send(source, Appended(self.term, True, prev, match, 0, message.round))
@@ -216,7 +217,8 @@ class Replication(Core):
                     self._pursue(ctx)
                 if source == self.transferee:
                     self._hand_over(ctx)
-            progress.next = max(progress.next, progress.match + 1)
+            if progress.next <= progress.match:
+                progress.next = progress.match + 1
             progress.probing = False
             progress.sending = None
         elif message.prev_index == progress.next - 1 if progress.probing else message.prev_index > progress.match:
