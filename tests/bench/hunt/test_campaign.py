@@ -9,7 +9,10 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
-from bench.hunt.campaign import Outcome, main
+from bench.hunt.campaign import Outcome, judge, main
+from bench.hunt.torture import torture
+from bench.run import run_trial
+from protocols.registry import load
 
 ALIKE = ("counted", "violations", "unknown", "ok_operations", "coverage", "faults")
 
@@ -29,6 +32,13 @@ def test_a_campaign_in_two_parts_has_the_figures_of_one(tmp_path: Path) -> None:
     assert abs(whole["events_a_seed"].pop("mean") - parts["events_a_seed"].pop("mean")) <= 1
     assert whole["events_a_seed"] == parts["events_a_seed"]
     assert [part["seeds"] for part in parts["parts"]] == [[1, 1], [2, 4]]
+
+
+def test_a_seed_is_judged_as_bench_run_judges_it() -> None:
+    mutant = next(each for each in load("abd").mutants if each.seed)
+    seen, (result, _) = judge("abd", mutant.name, mutant.seed), run_trial(torture("abd", mutant.seed, mutant.name))
+    assert set(seen.failed) == {each.name for each in result.violations} != set()
+    assert (seen.reason, seen.ok, seen.marks) == (result.violations[0].reason, result.operations.ok, result.coverage)
 
 
 def test_only_a_campaign_of_the_same_protocol_can_go_on(tmp_path: Path) -> None:
