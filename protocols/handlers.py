@@ -106,9 +106,8 @@ class Handlers:
         exact = self.event.get((child, event))
         if exact is not None:
             return exact
-        matches = [
-            (len(name), method)
-            for (name, kind), method in self.event.items()
-            if kind is event and name.endswith("*") and child.startswith(name[:-1])
-        ]
-        return max(matches)[1] if matches else None
+        longest, found = 0, None
+        for (name, kind), method in self.event.items():
+            if kind is event and len(name) > longest and name[-1] == "*" and child.startswith(name[:-1]):
+                longest, found = len(name), method
+        return found

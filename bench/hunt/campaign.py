@@ -9,6 +9,7 @@ was not caught), 3 if a verdict was not reached, or if no seed was rich enough t
 
 from __future__ import annotations
 
+import gc
 import multiprocessing
 import os
 import time
@@ -26,6 +27,7 @@ from ..provenance import provenance
 from ..run import run_checks
 from ..stats.assess import by_name
 from ..stats.summary import operations
+from ..trial import Trial
 from ..trial.mutation import changed_lines, load_family
 from ..units import plural
 from .torture import torture
@@ -69,7 +71,17 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
 def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = False) -> Outcome:
     """Run one torture trial and sum it up; ``corrected``: the mutant's trial and parameters without the mistake."""
     trial = torture(protocol, seed, mutant)
-    verdicts, record = run_checks(msgspec.structs.replace(trial, mutant=None) if corrected else trial)
+    # All that a seed builds is garbage at its end. To look for cycles before, while it is checked, only ages it.
+    thresholds = gc.get_threshold()
+    gc.set_threshold(max(500_000, thresholds[0]))
+    try:
+        return _outcome(msgspec.structs.replace(trial, mutant=None) if corrected else trial)
+    finally:
+        gc.set_threshold(*thresholds)
+
+
+def _outcome(trial: Trial) -> Outcome:
+    verdicts, record = run_checks(trial)
     checks, violations = by_name(verdicts), [each for each in verdicts if each.verdict == "invalid"]
     ok = operations(record.history, trial.warmup, record.load_end or trial.duration).ok
     failed = tuple(sorted(name for name, word in checks.items() if word == "invalid"))
@@ -79,7 +91,7 @@ def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = Fal
     empty = bool(unknown) and "liveness" not in checks
     rich = ok >= LEAST_OK and bool(record.faults) and (bool(leaders) or not record.leaders)
     return Outcome(
-        seed=seed,
+        seed=trial.seed,
         failed=failed,
         unknown=() if failed or empty else unknown,
         reason=violations[0].reason if violations else "",

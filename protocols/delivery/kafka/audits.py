@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ...audit import Audit, Turn, each_incarnation
+from ...consensus.raft.core import LEADER
 from ...node import SECOND, Context
 from ...partitioning.replicated.placing import group_of
 from ...requests import Write
@@ -100,7 +101,7 @@ class Effects:
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare each group's state with the one before the entries that this turn has applied."""
         for group, replica in self.node.replicas.items():
-            led, self.led[group] = self.led.get(group, False), replica.leading
+            led, self.led[group] = self.led.get(group, False), replica.role == LEADER and not replica.transferee
             if (last := self.applied.get(group)) == replica.applied:
                 continue
             before, log, broker = self.transactions.get(group, {}), replica.log, replica.machine
@@ -113,7 +114,7 @@ class Effects:
             requests = [_request(write.value) for each in entries if isinstance(write := each.command.request, Write)]
             if not requests:
                 continue
-            leads = led and replica.leading
+            leads = led and self.led[group]
             if problem := _stored(broker, requests[-1]) or self._coordinated(broker, requests, before, leads=leads):
                 return problem
             if leads and turn.message is not None:  # a turn of the disk does not show all that it has sent
@@ -198,7 +199,7 @@ class Markers:
         self.turn, before = ctx.turn, self.before
         now = self.before = {}
         for group, each in self.node.replicas.items():
-            now[group] = each.leading, each.log.last
+            now[group] = each.role == LEADER and not each.transferee, each.log.last
         groups, message = self.node.config.groups, turn.message
         if type(message) is Marker:
             group = home_of(message.address, groups)

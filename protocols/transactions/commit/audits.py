@@ -2,32 +2,57 @@
 
 from __future__ import annotations
 
-from ...audit import Audit, Servers, each_incarnation
+from ...audit import Audit, Servers, Turn, each_incarnation
 from ...node import Context
 from ..asking import Answer, Ask
 from ..audits import SAYS_NOTHING, STAYS_SILENT, asking_audits
+from .coordinator import Telling
 from .message_audits import Asks, Retries, Rounds, Votes, follows_parameters
-from .messages import Prepare, Work
+from .messages import Prepare, Record, Work
 from .server import Server
 
 
-def _promises_are_logged(ctx: Context, node: Server, servers: Servers) -> str | None:
-    later = node.later  # what is named there does not stay on disk with the next write
-    for name, held in node.held.items():
-        if held.prepared:
-            key = "prepared:" + name
-            promise = None if key in later else ctx.read(key)
-            if held.writes != (promise and dict(promise.writes)):
-                return f"{ctx.id} has voted yes on {name}, and its writes in memory are not those on disk"
-    for name, telling in node.telling.items():
-        key = "running:" + name
-        record = None if key in later else ctx.read(key)
-        if record is None or record.commit != telling.commit or not {*record.participants}.issuperset(telling.left):
-            return f"{ctx.id} waits for acknowledgements of {name}, but a restart would find the record {record}"
-    for name in node.running if node.running and node.config.lists_members else ():
-        if (key := "running:" + name) in later or not ctx.read(key):
-            return f"{ctx.id} has asked for votes on {name} without a record of its participants"
-    return None
+class _Logged:
+    """What a server has promised or still has to tell is on disk, and stays there with the next write."""
+
+    def __init__(self, node: Server) -> None:
+        self.node = node
+        # Decisions pile up while a participant is down. These were found right: copies, with their keys and records.
+        self.telling: dict[str, Telling] = {}
+        self.keys: dict[str, None] = {}
+        self.records: list[Record] = []
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        node, later = self.node, self.node.later
+        for name, held in node.held.items():
+            if held.prepared:
+                key = "prepared:" + name
+                promise = None if key in later else ctx.read(key)
+                if held.writes != (promise and dict(promise.writes)):
+                    return f"has voted yes on {name}, and its writes in memory are not those on disk"
+        if node.telling and not self._unchanged(ctx) and (problem := self._told(ctx)):
+            return problem
+        for name in node.running if node.running and node.config.lists_members else ():
+            if (key := "running:" + name) in later or not ctx.read(key):
+                return f"has asked for votes on {name} without a record of its participants"
+        return None
+
+    def _unchanged(self, ctx: Context) -> bool:
+        same = self.node.telling == self.telling and self.keys.keys().isdisjoint(self.node.later.keys())
+        return same and [*map(ctx.read, self.keys)] == self.records
+
+    def _told(self, ctx: Context) -> str | None:
+        before, self.telling, self.keys, self.records = self.telling, {}, {}, []
+        for name, telling in self.node.telling.items():
+            key = "running:" + name
+            record = None if key in self.node.later else ctx.read(key)
+            if record is None or record.commit != telling.commit or not {*record.participants}.issuperset(telling.left):
+                return f"waits for acknowledgements of {name}, but a restart would find the record {record}"
+            copy = before.get(name)
+            self.telling[name] = copy if copy and copy == telling else Telling(telling.commit, telling.left.copy())
+            self.keys[key] = None
+            self.records.append(record)
+        return None
 
 
 def _presumed_abort_logs_commits(ctx: Context, node: Server, servers: Servers) -> str | None:
@@ -45,7 +70,7 @@ def shared_audits() -> list[Audit]:
         *asking_audits(),
         STAYS_SILENT,
         SAYS_NOTHING,
-        Audit("promises_are_logged", _promises_are_logged),
+        each_incarnation("promises_are_logged", _Logged),
         each_incarnation("requests_begin_once", Asks, on=(Ask,)),
         each_incarnation("votes_once_by_age", Votes, on=(Work, Prepare)),
         each_incarnation("retries_end", Retries, clients=True, on=(Answer, "again")),
