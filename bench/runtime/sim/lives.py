@@ -79,14 +79,12 @@ class Lives(Wires):
         )
         if machine.is_server:
             self.lives.append((self.now, machine.name, True))
-            self.nodes[machine.name] = engine.node
         engine.host = machine
         engine.monotonic = machine.clock.reader(self)
         engine.disk_full = machine.disk.full > 0
         self.note("boot", machine.name, "", "boot", detail=f"life {machine.incarnation}")
         torn, machine.torn = machine.torn, 0
-        for invariant in self.invariants if machine.is_server else ():
-            invariant.restarted(machine.name)
+        self._before_boot(machine, engine.node)
         try:
             engine.boot(lost=machine.disk.lost, torn=torn, corrupt=machine.disk.corrupt)
         except Exception as error:

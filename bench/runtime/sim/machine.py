@@ -32,11 +32,14 @@ class Machine:
     lie: rewrites what leaves, while a fault makes this node a liar.
     slow: factor on CPU time. stall: ns to stand still after the next batch, before its effects leave.
     stalled_until: when its last stall ends.
+    checks, shown: for audits: the checks of this incarnation, and the latest held effects that they have seen.
+    summary, seen: for invariants: the function that tells what they watch of the node, and its last value.
     """
 
     __slots__ = (
         "armed",
         "busy_until",
+        "checks",
         "clock",
         "crashes",
         "deadlines",
@@ -54,12 +57,15 @@ class Machine:
         "paused",
         "rng",
         "scheduled",
+        "seen",
         "sent",
+        "shown",
         "slow",
         "slow_disk",
         "slowed",
         "stall",
         "stalled_until",
+        "summary",
         "syncing",
         "torn",
     )
@@ -91,6 +97,10 @@ class Machine:
         self.torn = 0
         self.crashes = 0
         self.down_for_good = False
+        self.checks: dict[int, Any] = {}
+        self.shown: object = None
+        self.summary: Callable[[Node], Any] | None = None
+        self.seen: object = None
 
 
 class _LazyRandom:

@@ -9,19 +9,39 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import OPERATOR, Audit, Turn
+from protocols.audit import OPERATOR, OTHER, Audit, Turn, watch_of
+from protocols.audit import REQUEST as REQUESTED
 from protocols.family import Invariant
+from protocols.node import Node, Outcome
 
 from ...checkers.verdict import Verdict
 from ...trial.record import TraceEvent, one_line
-from ..engine import Engine
 from ..root import REPLY
-from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, Machine
-from .unrolled import Audits, all_audits, all_invariants
+from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, WORK, Machine
+from .unrolled import BOOT, ORDER, AuditPlans, all_invariants
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
 _new = tuple.__new__  # a named tuple's own constructor took 3% of a torture trial
+
+
+def _cause(kind: int, a: Any) -> str:
+    """Of a turn without a message."""
+    if kind == TIMER:
+        return a if type(a) is str else f"{a[0].rstrip('/')}/{a[1]}" if a[0] else a[1]  # type: ignore[no-any-return]
+    if kind == REQUEST:
+        return REQUESTED
+    return ORDER if kind == ADMIN else BOOT if kind == WORK and a == "boot" else OTHER
+
+
+def _other_turn(kind: int, a: Any, b: Any, cause: Any, sends: list[Any], replies: dict[int, Outcome]) -> Turn:
+    if kind == TIMER:
+        return _new(Turn, (None, None, None, cause, None if type(a) is str else a[2], sends, replies))
+    return _new(Turn, (None, None, (a, b) if kind == REQUEST else None, "", None, sends, replies))
+
+
+def _replies(outs: list[tuple[int, Any, Any]]) -> dict[int, Outcome]:
+    return {operation: outcome for what, operation, outcome in outs if what == REPLY}
 
 
 class Observer:
@@ -33,18 +53,17 @@ class Observer:
         findings: of audits, the first of each. The run goes on, to show what harm follows.
         nodes: the node of each server that is up, as audits see them.
         trace: every step, if it is asked for.
-        views: the last ``inspect`` of each server, as invariants see them.
+        views: the last ``inspect`` of each server, as invariants see them; renewed when what they watch has changed.
         stopped: nothing more is handled.
         observing: whether each turn is to be shown to :meth:`after_turn`.
     """
 
     # A world has more attributes than CPython looks up quickly in an object's dictionary.
     __slots__ = (
-        "_audits_of",
+        "_audits",
+        "_booted",
         "_hash",
-        "_held",
         "_violated",
-        "audits",
         "findings",
         "invariants",
         "nodes",
@@ -61,12 +80,10 @@ class Observer:
         self.violations: list[Verdict] = []
         self.trace: list[TraceEvent] | None = [] if tracing else None
         self.views: dict[str, Any] = {}
-        self.audits: list[Audit] = []
-        # by ``Machine.is_server``: the audits of that role, if it has any, and whether one of them needs the turn
-        self._audits_of: dict[bool, tuple[Audits | None, bool]] = dict.fromkeys((False, True), (None, False))
+        self._audits = AuditPlans(self._found)
+        self._booted = False
         self.findings: list[Verdict] = []
         self.nodes: dict[str, Any] = {}
-        self._held: dict[str, object] = {}  # each node's latest effects that waited for its disk
         self.stopped = False
         self.invariants = tuple(invariants)
         self._violated = all_invariants(self.invariants)
@@ -83,14 +100,30 @@ class Observer:
         engine = machine.engine
         if engine is None:
             return
-        audits, needs_turn = self._audits_of[machine.is_server]
-        if audits is not None:
-            turn = self._turn(engine, kind, a, b) if needs_turn else None
-            if kind == MESSAGE:
-                audits(engine, engine.node, self.nodes, turn, a, b)
+        if plans := self._audits.known:
+            if engine.held and engine.held[-1] is not machine.shown:
+                machine.shown = _, sends, outs = engine.held[-1]
+            elif kind == SYNCED:
+                sends, outs = [], []  # what a sync releases was shown with the turn that produced it
             else:
-                audits(engine, engine.node, self.nodes, turn, OPERATOR if kind == ADMIN else None, a)
+                sends = engine.sends[engine.mark_send :] if engine.sends else []
+                outs = engine.outs and engine.outs[engine.mark_out :]
+            replies = _replies(outs) if outs else {}
+            cause = type(b) if kind == MESSAGE else _cause(kind, a)
+            plan = plans[1 if machine.is_server else 0][1 if replies else 0].get(cause)  # a bool indexes slowly
+            audits, needs_turn = plan or self._audits.plan(machine.is_server, bool(replies), cause)
+            if kind == MESSAGE:
+                turn = _new(Turn, (a, b, None, "", None, sends, replies)) if needs_turn else None
+                audits(engine, engine.node, self.nodes, machine.checks, turn, a, b)
+            else:
+                turn = _other_turn(kind, a, b, cause, sends, replies) if needs_turn else None
+                audits(engine, engine.node, self.nodes, machine.checks, turn, OPERATOR, a)
         if machine.is_server and self.invariants:
+            if machine.summary is not None:
+                summary = machine.summary(engine.node)
+                if summary == machine.seen:
+                    return
+                machine.seen = summary
             view = self.views[machine.name] = engine.node.inspect()
             if (violated := self._violated(machine.name, view, self.views)) is not None:
                 name, problem = violated[0].name, violated[1]
@@ -98,41 +131,25 @@ class Observer:
                 self.note("violation", machine.name, "", name, detail=problem)
                 self.stopped = True  # what follows a violation proves nothing
 
+    def _before_boot(self, machine: Machine, node: Node) -> None:
+        """Begin to observe a new incarnation."""
+        self._booted = True
+        machine.checks = {}
+        if machine.is_server:
+            self.nodes[machine.name] = node
+            machine.summary, machine.seen = watch_of(self.invariants, node), object()
+            for invariant in self.invariants:
+                invariant.restarted(machine.name)
+
     def add_audits(self, audits: Sequence[Audit]) -> None:
         """Make these audits after each turn from now on."""
-        self._set_audits([*self.audits, *audits])
+        # Those that have missed a boot take the first turn that they see for it, so none is left out for them.
+        self._audits.add([each._replace(on=None, make=None) for each in audits] if self._booted else audits)
         self.observing = self.observing or bool(audits)
 
-    def _set_audits(self, audits: list[Audit]) -> None:
-        self.audits = audits
-        for server in (False, True):
-            own = [each for each in audits if each.clients != server]
-            self._audits_of[server] = all_audits(own, self._found) if own else None, any(each.turns for each in own)
-
-    def _found(self, audit: Audit, engine: Engine, problem: str | Exception) -> None:
-        if isinstance(problem, Exception):
-            problem = f"the state of {engine.id} is inconsistent: the audit met {type(problem).__name__}: {problem}"
+    def _found(self, audit: Audit, node: str, problem: str) -> None:
         self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
-        self.note("violation", engine.id, "", audit.name, detail=problem)
-        self._set_audits([each for each in self.audits if each is not audit])
-
-    def _turn(self, engine: Engine, kind: int, a: Any, b: Any) -> Turn:
-        if engine.held and engine.held[-1] is not self._held.get(engine.id):
-            self._held[engine.id] = _, sends, outs = engine.held[-1]
-        elif kind == SYNCED:
-            sends, outs = [], []  # what a sync releases was shown with the turn that produced it
-        else:
-            sends = engine.sends[engine.mark_send :] if engine.sends else []
-            outs = engine.outs and engine.outs[engine.mark_out :]
-        replies = {operation: outcome for what, operation, outcome in outs if what == REPLY} if outs else {}
-        if kind == MESSAGE:
-            return _new(Turn, (a, b, None, "", None, sends, replies))
-        if kind != TIMER:
-            return _new(Turn, (None, None, (a, b) if kind == REQUEST else None, "", None, sends, replies))
-        if type(a) is str:
-            return _new(Turn, (None, None, None, a, None, sends, replies))
-        path, name, key = a
-        return _new(Turn, (None, None, None, f"{path.rstrip('/')}/{name}" if path else name, key, sends, replies))
+        self.note("violation", node, "", audit.name, detail=problem)
 
     def _trace_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int) -> None:
         if kind == MESSAGE:

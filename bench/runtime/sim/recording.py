@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from operator import attrgetter
 from typing import TYPE_CHECKING
 
 from ...checkers.verdict import Verdict
@@ -106,7 +107,7 @@ def _emitted(world: World, start: int) -> list[Emitted]:
         Emitted(min(at, deaths.get((node, life), NEVER) - 1) - start, node, *described(event))
         for at, node, life, event in world.emitted
     ]
-    return sorted(rows, key=lambda each: each.at)
+    return sorted(rows, key=attrgetter("at"))
 
 
 def _shifted_verdict(verdict: Verdict, start: int) -> Verdict:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -60,3 +62,15 @@ def test_the_interval_contains_true_time_exactly_while_the_uncertainty_covers_th
     earliest, latest = clock.interval(now)
     assert latest - earliest == 2 * uncertainty
     assert (earliest <= EPOCH + now <= latest) == (uncertainty >= abs(offset))
+
+
+def test_a_reader_shows_what_the_clock_shows_through_every_change() -> None:
+    clock, time = Clock(), SimpleNamespace(now=0)
+    read = clock.reader(time)
+    for rate in (1.0, 1.0002, 0.7, 1.0):
+        clock.set_rate(time.now, rate)
+        time.now += 123_456_789
+        assert read() == clock.monotonic(time.now)
+        shown = read() - 1000
+        clock.resume_from(time.now, shown)
+        assert read() == shown

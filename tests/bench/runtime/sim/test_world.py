@@ -327,3 +327,26 @@ def test_an_ignored_request_of_the_operator_shows_audits_no_effects_of_the_turn_
     world.at(30, lambda: world.admin(world.machines["n2"], Drain()))
     world.run(100 * MS)
     assert [(turn.message, len(turn.sends)) for turn in turns] == [(Ping(1), 1), (Ping(2), 1), (None, 0)]
+
+
+@pytest.mark.parametrize("fifo", [False, True])
+@pytest.mark.parametrize("latency", [Constant(MS), Uniform(MS, 9 * MS)])
+def test_the_short_way_over_a_link_does_what_the_traced_way_does(latency: Any, fifo: bool) -> None:
+    def outcome(*, tracing: bool) -> tuple[Any, ...]:
+        network = Network(latency=latency, loss=0.2, duplication=0.2, fifo=fifo)
+        world = world_of(ECHOES, network=network, tracing=tracing)
+        link = world.link(world.machines["n1"], "n2")
+        assert link.simple != tracing
+
+        def cut(by: int) -> None:
+            link.cuts += by
+            link.settle()
+
+        for number in range(100):
+            send(world, number * MS, "n1", "n2", Ping(number))
+        world.at(30 * MS, lambda: cut(1))
+        world.at(40 * MS, lambda: cut(-1))
+        world.run(200 * MS)
+        return world.trace_hash(), world.dropped, world.events
+
+    assert outcome(tracing=False) == outcome(tracing=True)
