@@ -6,6 +6,7 @@ from collections.abc import Container
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from .core import Core, Progress
 from .messages import InstallSnapshot, Members, Snapshot
@@ -45,7 +46,7 @@ def state_of(node: Core) -> State:
     changed_at, members = log.changes[-1]
     if node.progress:
         for name, each in node.progress.items():
-            progress[name] = each.__copy__()
+            progress[name] = replace(each)
     return State(
         node.role, node.term, node.voted_for, node.leader, node.heard_at, log.last, node.commit, members,
         changed_at, node.snapshot, node.votes.copy(), node.transferee, node.target, progress, node.rounds.copy(),

@@ -9,6 +9,7 @@ from itertools import islice
 from typing import Any
 
 import msgspec
+from msgspec.structs import replace
 
 from ...audit import OTHER, REQUEST, Audit, Turn
 from ...node import Context
@@ -38,7 +39,7 @@ class State(msgspec.Struct, gc=False):
 def _state(node: Client) -> State:
     watched, held, complete = {}, [], len(node.pending) <= WATCHED
     for operation, pending in node.pending.items() if complete else islice(node.pending.items(), WATCHED):
-        watched[operation] = pending.__copy__()
+        watched[operation] = replace(pending)
         if operation in node.held:
             held.append(operation)
     took = node.took.copy() if node.took else {}

@@ -107,7 +107,7 @@ class Effects:
             before, log, broker = self.transactions.get(group, {}), replica.log, replica.machine
             self.applied[group] = replica.applied
             if before != broker.transactions:
-                self.transactions[group] = {name: each.__copy__() for name, each in broker.transactions.items()}
+                self.transactions[group] = {name: replace(each) for name, each in broker.transactions.items()}
             if last is None or last < log.base:
                 continue
             entries = log.entries[last - log.base : replica.applied - log.base]
@@ -211,9 +211,9 @@ class Markers:
             return None
         told = {}
         for _, sent in turn.sends:
-            if type(sent) is not Marker and type(sent) is not Marked:
+            if type(sent) not in (Marker, Marked):
                 continue
-            group = group_of(sent.producer, groups) if type(sent) is Marker else home_of(sent.marker.address, groups)
+            group = home_of(sent.marker.address, groups) if type(sent) is Marked else group_of(sent.producer, groups)
             if not (now[group][0] or before[group][0]):
                 return f"sends {sent} although it does not lead group {group}"
             if type(sent) is Marker and turn.timer != "resend" and self.told.get(sent.producer) == sent.epoch:
