@@ -58,9 +58,11 @@ def prepare(trial: Trial) -> tuple[Family, Any, Any]:
 
 def real_system(name: str) -> System | None:
     """The adapter of a real system; None if that is the name of a protocol."""
+    if name in protocol_names():  # without importing the adapters of all systems
+        return None
     from .runtime.systems import system_named, system_names
 
-    return system_named(name) if name not in protocol_names() and name in system_names() else None
+    return system_named(name) if name in system_names() else None
 
 
 def open_session(address: str | None = None, besides: Collection[str] = ()) -> RaySession:

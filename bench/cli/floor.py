@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 HELP = """Measure the floor: bare links, a null protocol, a bare replicated log, delays and timers.
 
 No live result can pass it. It takes about half a minute. Live trials have a shorter one, measured once a day.
+This command renews all of those. A floor that is measured while other programs keep the machine busy is not kept.
 
 \b
 Examples:
@@ -40,7 +41,7 @@ def command(clients: int, address: str | None, save: bool, as_json: bool) -> int
     from .. import limits
     from ..errors import UsageError
     from ..runtime.address import probe
-    from ..runtime.calibration import PLACE, keep
+    from ..runtime.calibration import PLACE, is_kept, keep
     from ..runtime.ray.driver.floor import measure
     from .progress import progress
     from .summary import console
@@ -54,8 +55,15 @@ def command(clients: int, address: str | None, save: bool, as_json: bool) -> int
         probe(address)
     with progress(quiet=False) as say:
         floor = measure(address, clients, whole=True, progress=say)
-    if save:
+    saved = address is None and not floor.disturbed and (save or is_kept())
+    if saved:
         keep(floor)
+    if floor.disturbed:
+        console(to_stderr=True).print(
+            f"note: this floor was disturbed and is not kept: other programs used {floor.load:.0%} of the CPU time. "
+            "Run bench floor again when the machine is idle.",
+            soft_wrap=True,
+        )
     if as_json:
         print_json(msgspec.json.format(msgspec.json.encode(floor), indent=2) + b"\n")
         return 0
@@ -65,7 +73,7 @@ def command(clients: int, address: str | None, save: bool, as_json: bool) -> int
         width = max(len(line[0]) for line in lines)
         for name, text, remark in lines:
             out.print(f"  {name:<{width}}  {text:>26}" + (f"  {remark}" if remark else ""))
-    if save:
+    if saved:
         out.print(f"kept in {PLACE}")
     return 0
 
@@ -77,6 +85,7 @@ def _sections(floor: Floor) -> Iterator[tuple[str, Lines]]:
     """(heading, lines of (what, figure, remark))."""
     from ..runtime.calibration import calibrate
     from ..trial import ServiceTimes
+    from ..trial.harness import DISTURBING_LOAD
     from .summary import duration, number
 
     def lateness(p50: float, p99: float) -> str:
@@ -99,9 +108,15 @@ def _sections(floor: Floor) -> Iterator[tuple[str, Lines]]:
         links.append(
             ("actor calls, peak", f"{number(floor.ray_link_messages_s)} messages/s", f"tcp: {ratio:.1f} x as many")
         )
+    cores: Lines = []
     if floor.two_cores:
         remark = "2: whole cores; 1: two threads of one core"
-        yield "Cores", [("two busy ones together", f"{floor.two_cores:.2f} x one alone", remark)]
+        cores.append(("two busy ones together", f"{floor.two_cores:.2f} x one alone", remark))
+    if floor.load is not None:
+        remark = "disturbed" if floor.disturbed else f"above {DISTURBING_LOAD:.0%}, a floor is disturbed"
+        cores.append(("used by other programs", f"{floor.load:.0%} of the time", remark))
+    if cores:
+        yield "Cores", cores
     pinned = f"; tcp pinned to {_cores(floor.pinned[:2])}" if floor.pinned else ""
     yield f"Bare link, messages both ways together{pinned}", links
     null: Lines = [

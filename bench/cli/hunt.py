@@ -6,15 +6,18 @@ import os
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, fields, replace
+from typing import TYPE_CHECKING
 
 import msgspec
 
 from ..errors import HarnessError
 from ..run import run_trial
-from ..sweep.pools import Here, Pool, Processes
 from ..trial import Result, Trial
 from ..trial.mutation import find_mutant, load_family
 from .build import SHAPED_BY_SEED, RunOptions, build_trial
+
+if TYPE_CHECKING:
+    from ..sweep.pools import Pool
 
 HUNT_S = 6.5
 """Seconds for which new seeds are tried: with start, diagram and summary, an answer within ten."""
@@ -43,6 +46,8 @@ def wanted(options: RunOptions) -> bool:
 
 def default_pool() -> Pool:
     """A process a core, or this one where there is only one."""
+    from ..sweep.pools import Here, Processes  # most runs do not hunt, and need not import sweeps
+
     cores = len(os.sched_getaffinity(0))
     return Here() if cores == 1 else Processes(cores)
 

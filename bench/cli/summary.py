@@ -158,7 +158,8 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
         yield "marks", _marks(result.coverage)
     if result.floor is not None:
         floor = result.floor
-        bound = _age(result) + ("; the harness bounds this result" if result.harness_bound else "")
+        bound = _age(result) + ("; disturbed" if floor.disturbed else "")
+        bound += "; the harness bounds this result" if result.harness_bound else ""
         yield (
             "floor",
             f"link round trip {duration(floor.link_rtt_s)}, {number(floor.link_messages_s)} messages/s, null protocol "

@@ -8,6 +8,7 @@ from typing import Any
 
 from ..stats import bias as look
 from ..trial import Floor, NodeCost, Result, ServiceTimes
+from ..trial.harness import DISTURBING_LOAD
 from .model import Cell, Column, Table, groups, number_text, seconds_text
 from .results.grid import axis_title, show
 from .results.result import SweepResult
@@ -53,6 +54,8 @@ def floor_table(rows: Sequence[Row]) -> Table | None:
     if not found:
         return None
     other = any(result.spec.link != "tcp" for result in found)
+    loads = any(result.floor is not None and result.floor.load is not None for result in found)
+    load = Column("other load", f"CPU time of other programs; above {DISTURBING_LOAD:.0%} the true floor is higher")
     table = Table(
         [
             Column("clients"),
@@ -66,6 +69,7 @@ def floor_table(rows: Sequence[Row]) -> Table | None:
             ),
             Column("replicated log ops/s", "a bare log, closed loop, at this client count"),
             Column("its sync, p50", "of the bare log's leader"),
+            *[load] * loads,
             Column("trials"),
             Column("bounded by the harness", "at 90% of the null protocol's messages/s or above"),
         ]
@@ -89,11 +93,18 @@ def floor_table(rows: Sequence[Row]) -> Table | None:
                 number_cell(floor.null_over(results[0].spec.link) or None, number_text),
                 number_cell(floor.log_ops_s, number_text),
                 number_cell(floor.fsync_p50_s or None, seconds_text),
+                *[_load_cell(floor)] * loads,
                 Cell(str(len(results)), len(results), "number"),
                 Cell(str(bound), bound, "number warn" if bound else "number"),
             ]
         )
     return table
+
+
+def _load_cell(floor: Floor) -> Cell:
+    if floor.disturbed:
+        return Cell(f"{floor.load:.0%}, disturbed", floor.load, "number warn")
+    return number_cell(floor.load, "{:.0%}".format)
 
 
 def pinned_text(rows: Sequence[Row]) -> str:

@@ -74,9 +74,13 @@ def calibrate(floor: Floor, fsync_s: float, base: ServiceTimes | None = None) ->
 def keep(floor: Floor, place: Path = PLACE) -> None:
     """Remember a floor of this machine, in place of an earlier one; those of other machines stay.
 
+    A disturbed floor is ignored.
+
     Raises:
         UsageError: the file cannot be written.
     """
+    if floor.disturbed:
+        return
     floors = {**_floors(place), machine()["id"]: Kept(measured=_now(), floor=floor)}
     beside = place.with_suffix(f".{os.getpid()}.tmp")
     try:
@@ -96,7 +100,8 @@ def kept(place: Path = PLACE) -> Calibration:
     found = _floors(place).get(machine()["id"])
     if found is None:
         raise UsageError(
-            f"no floor of this machine is kept in {place}, so nothing can be calibrated: run bench floor --save first"
+            f"no floor of this machine is kept in {place}, so nothing can be calibrated: run bench floor --save first, "
+            "while the machine is idle"
         )
     floor = found.floor
     times = calibrate(floor, floor.fsync_p50_s or ServiceTimes().fsync / 1e9)
@@ -107,6 +112,11 @@ def kept(place: Path = PLACE) -> Calibration:
         wakeup=times.wakeup,
         fsync=times.fsync,
     )
+
+
+def is_kept(place: Path = PLACE) -> bool:
+    """Whether a floor of this machine is kept there."""
+    return machine()["id"] in _floors(place)
 
 
 def check_service(service: str) -> None:

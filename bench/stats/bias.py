@@ -36,6 +36,9 @@ def doubts(result: Result) -> list[Doubt]:
     found = []
     if result.harness_bound:
         found.append(Doubt("harness_bound", "the floor bounds it: its rate is the harness', not the protocol's"))
+    if result.floor is not None and result.floor.disturbed:
+        text = f"other programs used {result.floor.load:.0%} of the CPU time while the floor was measured"
+        found.append(Doubt("floor", f"{text}, so the true floor is higher"))
     if result.bias is not None:
         found += _of_bias(result, result.bias)
         found += _of_machines(result, result.bias)

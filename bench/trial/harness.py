@@ -9,6 +9,9 @@ import msgspec
 GENERATOR_BUSY = 0.9
 """Share of one core from which on the generator counts as the bottleneck: an open loop is then void, and a closed one
 measures the generator."""
+DISTURBING_LOAD = 0.2
+"""Share of a machine's CPU time above which other programs disturb a floor. The kernel's threads that carry out our
+syncs and Ray's own processes count as other programs, so an idle machine does not reach 0."""
 
 
 class DelayError(msgspec.Struct, frozen=True, kw_only=True):
@@ -45,6 +48,8 @@ class Floor(msgspec.Struct, frozen=True, kw_only=True):
         ray_link_rtt_s, ray_link_messages_s: of a bare link by Ray's actor calls; its processes are not pinned.
         ray_null_messages_s: ``null_messages_s`` over links by Ray's actor calls, all others being over TCP.
         measured: when, UTC, ISO 8601; a floor stands for a day.
+        load: share of the busiest machine's CPU time that other programs or the hypervisor took, during the null
+            protocol, the bare link or the bare log, whichever is highest. None: not measured.
     """
 
     link_rtt_s: float
@@ -69,6 +74,12 @@ class Floor(msgspec.Struct, frozen=True, kw_only=True):
     ray_link_messages_s: float = 0.0
     ray_null_messages_s: float = 0.0
     measured: str = ""
+    load: float | None = None
+
+    @property
+    def disturbed(self) -> bool:
+        """Whether the machine was busy during the measurement, so that its true rates are higher."""
+        return self.load is not None and self.load > DISTURBING_LOAD
 
     def null_over(self, link: Literal["tcp", "ray", "packets"]) -> float:
         """Messages/s of the null protocol over links of that kind; 0: not measured."""

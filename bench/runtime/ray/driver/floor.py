@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ....trial import Floor
-from . import measuring
+from . import keptfloor, measuring
 from .measuring import Lengths, Say, with_ray_null
 from .session import RaySession
 
@@ -24,6 +24,7 @@ def measure(
         session: a session; or the address of a cluster, or None for an embedded Ray, each only for this measurement.
         clients: of the closed loops of null protocol and bare log.
         whole: take longer, measure the bare log at several numbers of clients, and links by actor calls too.
+            Without a session, and unless the machine was busy, also renew the floors kept for other numbers of clients.
         known: an earlier floor of this session, whose saturated null protocol need not be measured again.
         progress: called with a few words before each measurement.
 
@@ -36,4 +37,16 @@ def measure(
     if progress is not None:
         progress("starting Ray")
     with RaySession(session) as own:
-        return measuring.measure(own, clients, whole=whole, progress=progress)
+        floor = measuring.measure(own, clients, whole=whole, progress=progress)
+        if whole and not floor.disturbed:
+            _renew(own, floor, progress)
+        return floor
+
+
+def _renew(session: RaySession, fresh: Floor, progress: Say | None) -> None:
+    """Measure the floors of all other numbers of clients again; one that cannot be renewed is not used any more."""
+    place = keptfloor.place_of(session.cluster)
+    for clients in keptfloor.client_counts(place):
+        if clients != fresh.clients:
+            keptfloor.forget(place, clients)
+            measuring.measure(session, clients, known=fresh, progress=progress)

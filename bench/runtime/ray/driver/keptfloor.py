@@ -2,12 +2,16 @@
 
 They are kept in the user's cache folder, one file per number of clients. A floor belongs to one machine (or one running
 cluster), one version of this code and one version of Ray; if any of them changes, it is measured anew.
+
+A disturbed floor (:attr:`bench.trial.Floor.disturbed`) never becomes the floor of the day, and replaces none. It is set
+aside for some minutes, so that runs on a machine that is still busy do not each measure another disturbed one.
 """
 
 from __future__ import annotations
 
 import os
 import time
+from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -22,21 +26,40 @@ if TYPE_CHECKING:
 
 KEPT_S = 24 * 3600
 """How long a floor is valid."""
+DISTURBED_S = 600
+"""How long a disturbed floor may stand in while the machine stays busy."""
 
 
 def recall(place: str, clients: int) -> Floor | None:
-    """The floor that :func:`remember` kept, unless it is older than a day."""
-    file = _file(place, clients)
+    """The undisturbed floor that :func:`remember` kept, unless it is older than a day."""
+    return _read(_file(place, clients), KEPT_S)
+
+
+def recall_disturbed(place: str, clients: int) -> Floor | None:
+    """The disturbed floor of the last minutes, if there is one."""
+    return _read(_file(place, clients, disturbed=True), DISTURBED_S)
+
+
+def client_counts(place: str) -> list[int]:
+    """The numbers of clients for which a floor is kept or set aside."""
+    found = (_read(file, KEPT_S) for file in _folder().glob(f"{place}-*.json"))
+    return sorted({floor.clients for floor in found if floor is not None})
+
+
+def _read(file: Path, valid_s: float) -> Floor | None:
     try:
         age = time.time() - file.stat().st_mtime
-        return msgspec.json.decode(file.read_bytes(), type=Floor) if 0 <= age < KEPT_S else None
+        return msgspec.json.decode(file.read_bytes(), type=Floor) if 0 <= age < valid_s else None
     except (OSError, msgspec.MsgspecError):
         return None
 
 
 def remember(place: str, floor: Floor) -> None:
-    """Keep a floor for a day, in place of an earlier one. If it cannot be written, each run measures its own."""
-    file = _file(place, floor.clients)
+    """Keep a floor for a day, in place of an earlier one, or set a disturbed one aside.
+
+    If it cannot be written, each run measures its own.
+    """
+    file = _file(place, floor.clients, floor.disturbed)
     beside = file.with_suffix(f".{os.getpid()}.tmp")
     try:
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -47,6 +70,12 @@ def remember(place: str, floor: Floor) -> None:
         os.replace(beside, file)
     except OSError:
         return
+
+
+def forget(place: str, clients: int) -> None:
+    """Remove the floor that is kept for so many clients."""
+    with suppress(OSError):
+        _file(place, clients).unlink()
 
 
 def place_of(cluster: Cluster) -> str:
@@ -60,6 +89,10 @@ def place_of(cluster: Cluster) -> str:
     return xxhash.xxh3_64_hexdigest(repr((of, code_version(), versions())).encode())
 
 
-def _file(place: str, clients: int) -> Path:
+def _file(place: str, clients: int, disturbed: bool = False) -> Path:
+    return _folder() / f"{place}-{clients}{'-disturbed' if disturbed else ''}.json"
+
+
+def _folder() -> Path:
     cache = os.environ.get("XDG_CACHE_HOME") or "~/.cache"
-    return Path(cache).expanduser() / "quorumbench" / "floors" / f"{place}-{clients}.json"
+    return Path(cache).expanduser() / "quorumbench" / "floors"

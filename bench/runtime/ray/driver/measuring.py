@@ -28,6 +28,7 @@ from ..probes.precision import DelayOrder, TimerOrder
 from ..workers.calls import answers
 from ..workers.worker import Worker
 from . import keptfloor
+from .gauge import PROCESSES, Gauge
 
 if TYPE_CHECKING:
     from .session import RaySession
@@ -95,15 +96,20 @@ def measure(
     """
     say = progress or (lambda text: None)
     lengths = WHOLE if whole else Lengths()
-    null, peak = _null(session, clients, lengths, say, 0.0 if known is None else known.null_peak_messages_s)
-    workers = session.pool.take(4)
+    gauge = Gauge(session.pool)
+    peak = 0.0 if known is None or known.disturbed else known.null_peak_messages_s
+    with gauge.period():
+        null, peak = _null(session, clients, lengths, say, peak)
+    workers = session.pool.take(PROCESSES)
     folder = session.cluster.folder / "floor"
     try:
         bench = _Bench(workers, lengths, say)
         pinned = bench.pin()
-        two_cores = bench.cores(pinned)
-        rtt, windows = bench.link()
-        log, fsync = bench.log([str(session.pool.folder(worker, folder)) for worker in workers], clients, whole)
+        with gauge.period():
+            two_cores = bench.cores(pinned)
+            rtt, windows = bench.link()
+        with gauge.period():
+            log, fsync = bench.log([str(session.pool.folder(worker, folder)) for worker in workers], clients, whole)
         bench.unpin()
         delays = bench.delays()
         idle, busy = bench.timers()
@@ -136,6 +142,7 @@ def measure(
         ray_link_messages_s=ray_rate,
         ray_null_messages_s=ray_null,
         measured=datetime.now(UTC).isoformat(timespec="seconds"),
+        load=gauge.load,
     )
     keptfloor.remember(keptfloor.place_of(session.cluster), floor)
     return floor

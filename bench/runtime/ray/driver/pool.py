@@ -156,6 +156,13 @@ class Pool:
         self._taken += chosen
         return chosen
 
+    def started(self, timeout_s: float = CREATE_S) -> list[Worker]:
+        """The idle processes, once those that are being created are ready or the time is up."""
+        deadline = time.monotonic() + timeout_s
+        while any(worker.greeting is None for worker in self._free) and time.monotonic() < deadline:
+            self.poll(0.5)
+        return [worker for worker in self._free if worker.greeting is not None]
+
     def spare(self, node: str) -> Worker | None:
         """An idle process on that Ray node, if one is ready now, or None."""
         self.poll(0)

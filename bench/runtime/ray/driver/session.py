@@ -10,6 +10,7 @@ from types import TracebackType
 from ....errors import HarnessError
 from ....history import History
 from ....trial import Floor, Trial
+from ....trial.harness import DISTURBING_LOAD
 from ....trial.mutation import load_family
 from ....trial.params import build_configs
 from ....trial.record import RunRecord
@@ -18,6 +19,7 @@ from ....workload.loads import REGISTER, kind_of
 from ..workers.cluster import Cluster
 from . import keptfloor
 from .following import Follower
+from .gauge import present_load
 from .liverun import LiveRun, rescue
 from .pool import Pool
 from .supervisor import Supervisor
@@ -152,6 +154,8 @@ class RaySession:
     def floor(self, clients: int, *, anew: bool = False) -> Floor:
         """The floor of this cluster: measured once a day for each number of clients, in about 4 s.
 
+        One that was disturbed serves this session, and other sessions only while the machine is still busy.
+
         Args:
             clients: of the closed loops of null protocol and bare log.
             anew: measure it unless this session has.
@@ -159,7 +163,7 @@ class RaySession:
         found = self._floors.get(clients)
         if found is not None and not (anew and clients in self._recalled):
             return found
-        found = None if anew else keptfloor.recall(keptfloor.place_of(self.cluster), clients)
+        found = None if anew else self._recall(clients)
         if found is None:
             from .measuring import measure
 
@@ -170,6 +174,13 @@ class RaySession:
             self._recalled.add(clients)
         self._floors[clients] = found
         return found
+
+    def _recall(self, clients: int) -> Floor | None:
+        place = keptfloor.place_of(self.cluster)
+        if (found := keptfloor.recall(place, clients)) is not None:
+            return found
+        found = keptfloor.recall_disturbed(place, clients)
+        return found if found is not None and (present_load(self.pool) or 0.0) > DISTURBING_LOAD else None
 
 
 __all__ = ["HarnessError", "RaySession"]

@@ -29,6 +29,7 @@ from ..machine.alarm import Alarm
 from ..machine.hostclock import clock_id, monotonic_ns
 from ..machine.sensors import Sensor
 from ..machine.timeserver import answer_time
+from ..machine.usage import usage
 from ..orders import Conditions, Greeting, HostReport, NodeStatus, Peers, Plan, Started
 from .local import ADMIN, CPU, FENCED
 from .saving import history_file, read_from
@@ -53,6 +54,7 @@ class Host:
         """``ip``: the address to listen at; empty: the one by which the cluster knows this machine."""
         self._born = monotonic_ns()
         self._machine = clock_id()
+        self._cores = os.sched_getaffinity(0)  # before a measurement pins it to one
         self._ip = ip
         self._door = Door(self._hub)
         self._alarm: Any = None
@@ -183,6 +185,10 @@ class Host:
     async def clock(self) -> int:
         """The time of this process's clock, ns; see :mod:`..driver.clocks`, which asks by datagrams where it can."""
         return monotonic_ns()
+
+    async def usage(self) -> bytes:
+        """A :class:`..machine.usage.Usage`."""
+        return _encode(usage(self._cores))
 
     async def status(self) -> bytes:
         """The status of every node: a list of :class:`NodeStatus`."""

@@ -1,0 +1,113 @@
+"""A process that imports Ray and our hosts once, and forks the workers of a local Ray.
+
+A new worker spends nearly all of its start on imports. This server does them while the driver imports and starts Ray.
+The raylet starts a stand-in for each worker (:mod:`.standin`), which asks for a fork; the fork registers with the
+raylet under its own pid. Either of the two ends when the other does. The server ends with the driver.
+
+The file is also the server's script, so it imports nothing of quorumbench.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import gc
+import importlib
+import marshal
+import os
+import runpy
+import select
+import signal
+import socket
+import subprocess
+import sys
+from collections.abc import Sequence
+
+OF_RAY = ("ray._private.workers.default_worker", "ray.dag.compiled_dag_node", "uvloop")
+"""Modules that every worker imports before its first task."""
+
+
+class ForkServer:
+    """The driver's handle.
+
+    Attributes:
+        address: path of the socket, at which requests can be made at once.
+    """
+
+    def __init__(self, folder: str, path: Sequence[str], modules: Sequence[str]) -> None:
+        """Start the server.
+
+        Args:
+            folder: for the socket; nobody else may have access to it.
+            path: folders to search first for modules.
+            modules: to import besides Ray's.
+        """
+        self.address = os.path.join(folder, "forks")
+        with socket.socket(socket.AF_UNIX) as listener:
+            listener.bind(self.address)
+            listener.listen(socket.SOMAXCONN)
+            self._process = subprocess.Popen(
+                [sys.executable, "-P", __file__, str(listener.fileno()), ",".join(modules), *path],
+                stdin=subprocess.PIPE,
+                stdout=subprocess.DEVNULL,
+                stderr=subprocess.DEVNULL,
+                pass_fds=[listener.fileno()],
+                env={"OMP_NUM_THREADS": "1", **os.environ},  # as Ray sets it before a worker imports numpy
+                process_group=0,  # Ctrl-C must not reach it
+            )
+
+    def close(self) -> None:
+        """End the server; workers that it has forked go on."""
+        self._process.kill()
+        self._process.communicate()
+
+
+def serve(listener: socket.socket) -> socket.socket:
+    """Fork for each request, and exit when standard input ends. Returns only in a fork, with its connection."""
+    signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the kernel reaps them
+    while 0 not in select.select([0, listener.fileno()], (), ())[0]:
+        connection, _ = listener.accept()
+        if os.fork() == 0:
+            listener.close()
+            signal.signal(signal.SIGCHLD, signal.SIG_DFL)
+            return connection
+        connection.close()
+    sys.exit()
+
+
+def become_worker(connection: socket.socket) -> None:
+    """Take over what the stand-in was started with, and run Ray's worker."""
+    import ray
+
+    for number, stream in enumerate(socket.recv_fds(connection, 1, 3)[1]):
+        os.dup2(stream, number)
+        os.close(stream)
+    with connection.makefile("rb") as request:
+        sys.argv, environment, folder = marshal.load(request)
+    os.chdir(folder)
+    os.environ.clear()
+    os.environ.update(environment)
+    ray._raylet.Config.initialize("")  # Ray's settings, such as authentication, come from the environment
+    os.setpgid(0, 0)  # the raylet kills the process group of a worker that ends
+    signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})  # as in all of Ray's processes
+    # The stand-in sends nothing more, so the next event is its end. The kernel then kills us, even if we are stopped.
+    fcntl.fcntl(connection, fcntl.F_SETOWN, os.getpid())
+    fcntl.fcntl(connection, fcntl.F_SETSIG, signal.SIGKILL)
+    connection.sendall(b".")
+    fcntl.fcntl(connection, fcntl.F_SETFL, os.O_ASYNC)
+    if not select.select([connection], (), (), 0)[0]:
+        runpy.run_path(sys.argv[0], run_name="__main__")
+
+
+def main(listener: str, modules: str, *path: str) -> None:
+    """The server. If an import fails it ends, and the stand-ins start their workers without it."""
+    sys.path[:0] = path
+    gc.disable()
+    for module in (*OF_RAY, *filter(None, modules.split(","))):
+        importlib.import_module(module)
+    gc.freeze()  # so that no fork copies these pages only to collect garbage
+    gc.enable()
+    become_worker(serve(socket.socket(fileno=int(listener))))
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
