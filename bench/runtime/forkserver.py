@@ -42,6 +42,9 @@ class ForkServer:
             modules: to import besides Ray's.
         """
         self.address = os.path.join(folder, "forks")
+        # Ray reads these two only when it is imported. A worker without a job joins that of its first task, as those
+        # do that a raylet starts in advance. It watches this process, and learns of the raylet's end by its stand-in.
+        fixed = {"RAY_JOB_ID": "ffffffff", "RAY_RAYLET_PID": str(os.getpid())}
         with socket.socket(socket.AF_UNIX) as listener:
             listener.bind(self.address)
             listener.listen(socket.SOMAXCONN)
@@ -51,7 +54,7 @@ class ForkServer:
                 stdout=subprocess.DEVNULL,
                 stderr=subprocess.DEVNULL,
                 pass_fds=[listener.fileno()],
-                env={"OMP_NUM_THREADS": "1", **os.environ},  # as Ray sets it before a worker imports numpy
+                env={"OMP_NUM_THREADS": "1", **os.environ, **fixed},  # as Ray sets it before a worker imports numpy
                 process_group=0,  # Ctrl-C must not reach it
             )
 

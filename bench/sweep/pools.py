@@ -31,6 +31,9 @@ CHECK_S = 2.0
 """How often a cluster that others started is asked whether it still counts this machine among the living."""
 FETCH_S = 30.0
 """A result that is ready is here by then, or whatever held it is dead."""
+GATHERED, GATHER_S = 10, 0.1
+"""After the first result, a tenth of the tasks are awaited for at most so many seconds. Waiting and storing cost the
+driver milliseconds per batch, however small it is, and the workers have further tasks queued meanwhile."""
 
 Tag = Hashable
 Work = Callable[[bytes, str], bytes]
@@ -232,6 +235,8 @@ class RayTasks:
         references = list(self.running)
         try:
             ready, _ = self.ray.wait(references, num_returns=1, timeout=timeout_s)
+            if ready and (several := len(references) // GATHERED) > 1:
+                self.ray.wait(references, num_returns=several, timeout=min(timeout_s, GATHER_S))
             if ready:  # and whatever else is there by now
                 ready, _ = self.ray.wait(references, num_returns=len(references), timeout=0)
         except Exception as error:  # it raises for no trial, only without a Ray

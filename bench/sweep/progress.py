@@ -5,11 +5,10 @@ from __future__ import annotations
 import math
 import sys
 import time
+from bisect import insort
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Protocol, TextIO
-
-import numpy as np
 
 from ..checkers import harm as harms
 from ..literal import printable
@@ -26,11 +25,25 @@ if TYPE_CHECKING:
 LINE_EVERY_S = 5.0
 
 
+class Mean:
+    """A running mean, which costs the same after a million trials as after one."""
+
+    def __init__(self) -> None:
+        self.count = 0
+        self.value = 0.0
+
+    def add(self, value: float) -> None:
+        """Count one more."""
+        self.count += 1
+        self.value += (value - self.value) / self.count
+
+
 @dataclass
 class Tally:
     """Where one cell stands.
 
     Attributes:
+        metric: its values by runtime, in ascending order.
         silent: trials in which the system had not recovered when the load ended.
         stuck: those of the invalid that violated liveness alone.
         harmful: trials that did harm; ``harm`` is its sum.
@@ -69,12 +82,13 @@ class Tally:
         unserved = value is None and metric in LATENCIES and result.latency_s.censored > 0
         if unserved or (metric == "unavailable_s" and result.unavailable_censored):
             value = math.inf  # as in bench.sweep.observed
-        if value is not None:
-            self.metric[result.runtime].append(float(value))
+        if value is not None and not math.isnan(value):
+            insort(self.metric[result.runtime], float(value))
 
     def median(self, runtime: str) -> float:
         """Of the metric over complete trials; NaN without any."""
-        return float(np.median(self.metric[runtime])) if self.metric[runtime] else math.nan
+        values = self.metric[runtime]
+        return (values[(len(values) - 1) // 2] + values[len(values) // 2]) / 2 if values else math.nan
 
     @property
     def verdict(self) -> str:
@@ -214,7 +228,7 @@ class Lines:
         """See :class:`Progress`."""
         self.board.tallies[cell.index].add(result, self.board.metric)
         elapsed = time.monotonic() - self.board.began
-        first = self.board.done == 1
+        first = self.last == -math.inf and self.board.done == 1  # counting takes a pass over all cells
         if result.runtime == "ray" or result.error is not None or result.verdict == "invalid" or first:
             metric = self.board.metric
             shown = {**extra(result), **flat(result)}.get(metric)

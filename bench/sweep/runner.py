@@ -24,7 +24,7 @@ from . import lanes, live
 from .plan import Fixed, Plan, Saturating, UntilNarrow
 from .pools import Pool, choose
 from .preparing import default_folder, estimate_live_s
-from .progress import Board, Progress, make_progress
+from .progress import Board, Mean, Progress, make_progress
 from .worker import ENTRY, THEN, run_one
 
 FIRST_LOOK_S = 6.0
@@ -69,7 +69,7 @@ class Runner:
         self.precision: Precision | None = description.precision
         self.saturation: Saturation | None = description.saturation
         self.notes: list[str] = []
-        self.took: dict[str, list[float]] = {"sim": [], "ray": []}
+        self.took = {"sim": Mean(), "ray": Mean()}
         self.began = time.monotonic() if options.began is None else options.began
         self.deadline = None if options.budget_s is None else self.began + options.budget_s
         ends = None if options.exact else self.deadline
@@ -211,11 +211,11 @@ class Runner:
             for key, cell, result in batch
         ]
         self.folder.append(rows)
+        self.board.remaining_s = self._remaining()
         for key, cell, result in batch:
             self.done.add(key)
             if self.precision is not None or self.saturation is not None:
                 self.known[key] = result
-            self.board.remaining_s = self._remaining()
             self.progress.finished(cell, result)
 
     def _remaining(self) -> float | None:
@@ -227,11 +227,9 @@ class Runner:
                 max(0, wanted * cell.lives - tally.live if runtime == "ray" else cell.of(wanted) - tally.sim)
                 for cell, tally in zip(self.cells, self.board.tallies, strict=True)
             )
-            took = self.took[runtime]
-            if left and not took and runtime == "sim":
+            if left and not self.took[runtime].count and runtime == "sim":
                 return None
-            each = sum(took) / len(took) if took else estimate_live_s(self.cells[0].template)
-            seconds += left * each / (self.workers if runtime == "sim" else self.live_workers)
+            seconds += left * self._each(runtime) / (self.workers if runtime == "sim" else self.live_workers)
         return seconds
 
     def _late(self, each_s: float, share: float = 1.0, runtime: str = "sim") -> bool:
@@ -256,7 +254,7 @@ class Runner:
                 key, trial = wanted
                 started = time.monotonic()
                 result = run_one(trial, self.entry)
-                self.took["sim"].append(time.monotonic() - started)
+                self.took["sim"].add(time.monotonic() - started)
                 self._finished([(key, cell, result)])
 
     @property
@@ -302,7 +300,7 @@ class Runner:
                     cell, key, trial, seed = following
                     number += 1
                     took = self.took["ray"]
-                    each = sum(took) / len(took) if took else estimate_live_s(trial)
+                    each = took.value if took.count else estimate_live_s(trial)
                     left = 1 + (plan.wanted() or 0)
                     if self._late(each, LIVE_SHARE if self.seeds else 1.0, "ray"):
                         total = number - 1 + left
@@ -311,7 +309,7 @@ class Runner:
                     self.progress.phase(f"live trial {number} of {number - 1 + left}: {cell.label}")
                     started = time.monotonic()
                     result = run_live(trial)
-                    took.append(time.monotonic() - started)
+                    took.add(time.monotonic() - started)
                     self._finished([(key, cell, result)])
                     plan.tell(cell, seed, result)
                     following = self._following(plan, "ray")
@@ -382,9 +380,9 @@ class Runner:
 
     def _each(self, runtime: str = "sim") -> float:
         took = self.took[runtime]
-        if not took and runtime == "ray":
+        if not took.count and runtime == "ray":
             return estimate_live_s(self.cells[0].template)
-        return sum(took) / len(took) if took else 0.0
+        return took.value
 
     def _drain(
         self, pool: Pool, plan: Plan, following: tuple[Cell, str, Trial, int] | None, runtime: str = "sim"
@@ -413,7 +411,7 @@ class Runner:
                 cell, trial, seed = running.pop(str(tag))
                 if isinstance(answer, bytes):
                     result = msgspec.json.decode(answer, type=Result)
-                    self.took[runtime].append(result.took_s)
+                    self.took[runtime].add(result.took_s)
                 else:
                     result = failed(trial, answer, {})
                 batch.append((str(tag), cell, result))

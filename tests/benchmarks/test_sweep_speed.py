@@ -115,7 +115,7 @@ def _swept(sweep: Sweep, pool: Any, seeds: int) -> float:
         result = runner.run()
         took = time.perf_counter() - began
         pool.close = closing
-        assert len(result.rows) == seeds * 2
+        assert len(result.rows) == seeds * len(runner.cells)
         return took
 
 

@@ -228,7 +228,7 @@ class RunFolder:
         self.parts = path / "trials"
         files = self._files()
         self._next = 1 + max((int(p.stem.split("-")[1]) for p in files), default=0)
-        self._parts = len(files)
+        self._unmerged = files
 
     def _files(self) -> list[Path]:
         return sorted(self.parts.glob("part-*.parquet"))
@@ -295,9 +295,9 @@ class RunFolder:
             for row in rows
         ]
         schema = _schema(tuple(listed[0]))
-        self._write(pa.Table.from_pylist(listed, schema=schema), small=True)
-        if self._parts >= COMPACT_AT:
-            self._compact(self._files())
+        self._unmerged.append(self._write(pa.Table.from_pylist(listed, schema=schema), small=True))
+        if len(self._unmerged) >= COMPACT_AT:  # only these: rewriting all would take ever longer as the sweep goes on
+            self._compact(self._unmerged)
 
     def _write(self, table: Any, *, small: bool = False) -> Path:
         """Write a new part. A small one, written between two trials, omits what makes large files fast to search."""
@@ -309,21 +309,20 @@ class RunFolder:
         kind = {"use_dictionary": False, "write_statistics": False} if small else {"compression": "zstd"}
         pq.write_table(table, beside, **kind)
         os.replace(beside, file)
-        self._parts += 1
         return file
 
     def _compact(self, files: Sequence[Path]) -> None:
         """Merge files into one. A kill in between leaves trials twice on disk, and :meth:`rows` reads each key once."""
         import pyarrow as pa
 
-        whole = {file: table for file, table in self._tables() if file in files}
+        whole = dict(self._tables(files=files))
+        self._unmerged = []
         if not whole:
             return
         # parts of an earlier version may lack columns
         self._write(pa.concat_tables(whole.values(), promote_options="default"))
         for file in whole:
             file.unlink()
-        self._parts = 1
 
     def compact(self) -> None:
         """Merge all parts into one."""
@@ -343,11 +342,13 @@ class RunFolder:
         whole = {file for file, _ in self._tables(["key"])}
         return [file for file in self._files() if file not in whole]
 
-    def _tables(self, columns: list[str] | None = None) -> Iterator[tuple[Path, Any]]:
-        """Every part that can be read, with what it holds."""
+    def _tables(
+        self, columns: list[str] | None = None, files: Sequence[Path] | None = None
+    ) -> Iterator[tuple[Path, Any]]:
+        """Every part, or every one of ``files``, that can be read, with what it holds."""
         import pyarrow as pa
 
-        for file in self._files():
+        for file in self._files() if files is None else files:
             try:
                 yield file, read_table(file, columns, rows=limits.TRIALS)
             except (pa.ArrowInvalid, OSError):

@@ -85,3 +85,25 @@ def test_wrong_input(bench, arguments, sentence):
     done = bench("floor", *arguments)
     assert done.exit_code == errors.EXIT_USAGE
     assert sentence in done.stderr
+
+
+def test_a_saved_floor_is_renewed_but_not_by_a_disturbed_one(bench, monkeypatch, tmp_path):
+    from types import SimpleNamespace
+
+    from bench.runtime.calibration import kept
+    from bench.trial import Floor
+
+    def floor(rate, load, *options):
+        found = Floor(link_rtt_s=1e-4, link_messages_s=1e6, null_messages_s=rate, log_ops_s=9.0, load=load)
+        fake = SimpleNamespace(measure=lambda *_, **__: found)
+        monkeypatch.setitem(sys.modules, "bench.runtime.ray.driver.floor", fake)
+        return bench("floor", *options)
+
+    monkeypatch.chdir(tmp_path)
+    assert "kept in" not in floor(1e4, 0.03).stdout
+    floor(1e4, 0.03, "--save")
+    floor(2e4, 0.03)
+    assert kept().message == 50_000
+    busy = floor(5e3, 0.6, "--save")
+    assert busy.exit_code == 0 and kept().message == 50_000 and "kept in" not in busy.stdout
+    assert "disturbed and is not kept: other programs used 60%" in busy.stderr

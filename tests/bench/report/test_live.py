@@ -11,6 +11,7 @@ from bench.report import live, mislead
 from bench.report.model import Table
 from bench.report.render import page, single
 from bench.runtime.calibration import Calibration
+from bench.stats.bias import doubts
 from bench.sweep import Description, Row, SweepResult
 from bench.trial import Bias, DelayError, Floor, MachineBias, NodeCost, Projection, Result, ServiceTimes, Trial
 from bench.workload import Workload
@@ -219,3 +220,10 @@ def test_cores_that_share_one_are_named_beside_floor_and_projection() -> None:
     assert sentence(1.05, 1.1, 1.2).startswith("Two busy cores here do 1.10 times the work of one alone. They slow")
     assert sentence(1.96) == "Two busy cores here do 1.96 times the work of one alone."
     assert sentence(0.0) == "", "one core, or a floor of before this was measured"
+
+
+def test_a_disturbed_floor_is_marked() -> None:
+    busy = outcome(floor=msgspec.structs.replace(FLOOR, load=0.45))
+    assert "45%, disturbed" in texts(live.floor_table(sweep(busy).rows))[0]
+    assert "other programs used 45% of the CPU time while the floor was measured" in doubts(busy)[0].text
+    assert "floor" not in [each.subject for each in doubts(outcome(floor=msgspec.structs.replace(FLOOR, load=0.05)))]

@@ -76,3 +76,10 @@ def test_a_folder_that_cannot_be_written_to_is_named(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     with pytest.raises(UsageError, match="cannot be written to"):
         keep(floor(300e-6, 50_000), tmp_path / "file" / "floor.json")
+
+
+def test_a_disturbed_floor_calibrates_nothing(tmp_path: Path) -> None:
+    place = tmp_path / "floor.json"
+    keep(floor(300e-6, 50_000), place)
+    keep(msgspec.structs.replace(floor(300e-6, 10_000), load=0.5), place)
+    assert kept(place).message == 20_000

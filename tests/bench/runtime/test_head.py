@@ -78,7 +78,7 @@ class Mock:
 
     def assert_silent(self) -> None:
         assert self.recorded("request") == []
-        assert "agent.py" in self.programs(), "the mock did not reach Ray's own processes"
+        assert {"agent.py", "forkserver.py"} & self.programs(), "the mock did not reach Ray's own processes"
         assert "dashboard.py" not in self.programs(), "it would make its requests sooner or later"
         assert [file.name for file in self.home.iterdir()] == [BOOTSTRAP]
 

@@ -161,3 +161,15 @@ def test_a_part_that_a_loss_of_power_emptied_costs_only_its_own_trials(tmp_path:
     files.compact()
     assert files.keys() == {"a", "b", "c"} == {each.key for each in files.rows()}
     assert second.exists(), "what cannot be read is left for whoever wants to look at it"
+
+
+def test_what_was_merged_is_not_rewritten_while_the_sweep_goes_on(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("bench.report.results.store.COMPACT_AT", 3)
+    files = folder(tmp_path)
+    for i in range(7):
+        files.append([row(f"k{i}", i, float(i))])
+    assert [len(pd.read_parquet(part)) for part in sorted(files.parts.iterdir())] == [3, 3, 1]
+    files.compact()
+    assert [len(pd.read_parquet(part)) for part in files.parts.iterdir()] == [7]

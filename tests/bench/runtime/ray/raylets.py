@@ -63,6 +63,8 @@ class Raylets:
         self.address = ""
         self.options: list[str] = []
         """Of ``ray start``, where machines have ports to themselves."""
+        self.cpus = 4
+        """That each raylet claims to have."""
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
         token = {"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": secrets.token_hex(32)}
         self.variables = {**token, **environment}
@@ -88,7 +90,8 @@ class Raylets:
             ):  # then a head also serves Ray Client, at a port that may be taken
                 command += [f"--ray-client-server-port={free_port(ip)}"]
             command += [f"--temp-dir={self.folder / 'ray'}"]
-        command += ["--num-cpus=4", "--object-store-memory=80000000", "--disable-usage-stats", *self.options]
+        command += [f"--num-cpus={self.cpus}", "--object-store-memory=80000000", "--disable-usage-stats"]
+        command += self.options
         command += ["--include-log-monitor=false"]  # a process of Python a machine that nobody here needs
         if not self.options:  # one network for all: nobody may insist on a port
             command += ["--min-worker-port=0", "--max-worker-port=0", f"--dashboard-agent-listen-port={free_port(ip)}"]

@@ -6,8 +6,9 @@ from types import SimpleNamespace
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
-from bench.runtime.ray.driver import keptfloor
+from bench.runtime.ray.driver import floor, keptfloor
 from bench.runtime.ray.driver.session import RaySession
 from bench.trial import Floor
 
@@ -59,3 +60,57 @@ def test_a_session_measures_only_what_nobody_has_measured_today(monkeypatch: pyt
     assert measured == [(8, False)], "a floor of this session is as new as it gets"
     session.floor(16)
     assert measured == [(8, False), (16, True)]
+
+
+BUSY = replace(FLOOR, log_ops_s=500.0, load=0.5)
+
+
+def test_a_disturbed_floor_replaces_none_and_is_set_aside_for_minutes(tmp_path: Any) -> None:
+    keptfloor.remember("here", BUSY)
+    assert keptfloor.recall("here", 8) is None and keptfloor.recall_disturbed("here", 8) == BUSY
+    (file,) = (tmp_path / "quorumbench" / "floors").iterdir()
+    os.utime(file, (time.time() - keptfloor.DISTURBED_S - 1,) * 2)
+    assert keptfloor.recall_disturbed("here", 8) is None
+    keptfloor.remember("here", FLOOR)
+    keptfloor.remember("here", BUSY)
+    assert keptfloor.recall("here", 8) == FLOOR
+
+
+@pytest.fixture(name="machine")
+def fixture_machine(monkeypatch: pytest.MonkeyPatch) -> Any:
+    """A machine whose ``load`` a test sets, and the numbers of clients of the floors ``measured`` on it."""
+    machine = SimpleNamespace(load=0.0, measured=[], embedded=True, started_ray=lambda pids: None, close=lambda: None)
+
+    def measure(session: Any, clients: int, **_: Any) -> Floor:
+        machine.measured.append(clients)
+        found = replace(FLOOR, clients=clients, load=machine.load, log_ops_s=2e3)
+        keptfloor.remember(keptfloor.place_of(machine), found)
+        return found
+
+    monkeypatch.setattr("bench.runtime.ray.driver.measuring.measure", measure)
+    monkeypatch.setattr("bench.runtime.ray.driver.session.Cluster", lambda *a, **k: machine)
+    monkeypatch.setattr("bench.runtime.ray.driver.session.Pool", lambda *a: machine)
+    monkeypatch.setattr("bench.runtime.ray.driver.session.present_load", lambda pool: machine.load)
+    return machine
+
+
+def test_a_busy_machine_is_measured_once_and_again_when_it_is_idle(machine: Any) -> None:
+    machine.load = 0.5
+    session = RaySession()
+    assert session.floor(8).disturbed and session.floor(8).disturbed and RaySession().floor(8).disturbed
+    assert machine.measured == [8]
+    machine.load = 0.05
+    assert not RaySession().floor(8).disturbed
+    machine.load = 0.5
+    assert not RaySession().floor(8).disturbed
+    assert machine.measured == [8, 8]
+
+
+@pytest.mark.parametrize(("load", "rate"), [(0.05, 2e3), (0.5, 1e3)])
+def test_the_whole_floor_renews_all_others_unless_it_is_disturbed(machine: Any, load: float, rate: float) -> None:
+    place = keptfloor.place_of(machine)
+    for clients in (8, 16, 64):
+        keptfloor.remember(place, replace(FLOOR, clients=clients))
+    machine.load = load
+    floor.measure(None, 8, whole=True)
+    assert [keptfloor.recall(place, clients).log_ops_s for clients in (8, 16, 64)] == [rate] * 3
