@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import atexit
+import gc
 import importlib
 import io
 import os
@@ -104,6 +106,8 @@ class Bench(click.Group):
         extra["standalone_mode"] = False
         if isinstance(sys.stdout, io.TextIOWrapper):  # a diagram that cannot be printed costs neither verdict nor code
             sys.stdout.reconfigure(errors="replace")
+        atexit.unregister(gc.freeze)
+        atexit.register(gc.freeze)  # or the interpreter ends with several collections of all that was imported
         sys.exit(self._exit_code(args, prog_name or "bench", extra))
 
     @escaped_output()

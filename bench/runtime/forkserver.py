@@ -22,7 +22,7 @@ import subprocess
 import sys
 from collections.abc import Sequence
 
-OF_RAY = ("ray._private.workers.default_worker", "ray.dag.compiled_dag_node", "uvloop")
+OF_RAY = ("ray._private.workers.default_worker", "uvloop")
 """Modules that every worker imports before its first task."""
 
 
@@ -64,6 +64,26 @@ class ForkServer:
         self._process.communicate()
 
 
+def random_id_of_a_fork() -> bytes:
+    """The first id that Ray draws in a fork.
+
+    Ray seeds its generator at first use, and never again. If an import has used it, as defining an actor class does,
+    all forks draw the same ids, and crash when they store objects under them.
+    """
+    import ray
+
+    reading, writing = os.pipe()
+    if (pid := os.fork()) == 0:
+        try:
+            os.write(writing, ray.NodeID.from_random().binary())
+        finally:
+            os._exit(0)
+    os.close(writing)
+    os.waitpid(pid, 0)
+    with open(reading, "rb") as drawn:
+        return drawn.read()
+
+
 def serve(listener: socket.socket) -> socket.socket:
     """Fork for each request, and exit when standard input ends. Returns only in a fork, with its connection."""
     signal.signal(signal.SIGCHLD, signal.SIG_IGN)  # the kernel reaps them
@@ -81,7 +101,9 @@ def become_worker(connection: socket.socket) -> None:
     """Take over what the stand-in was started with, and run Ray's worker."""
     import ray
 
-    for number, stream in enumerate(socket.recv_fds(connection, 1, 3)[1]):
+    *streams, lifeline = socket.recv_fds(connection, 1, 4)[1]
+    os.set_inheritable(lifeline, False)
+    for number, stream in enumerate(streams):
         os.dup2(stream, number)
         os.close(stream)
     with connection.makefile("rb") as request:
@@ -92,21 +114,22 @@ def become_worker(connection: socket.socket) -> None:
     ray._raylet.Config.initialize("")  # Ray's settings, such as authentication, come from the environment
     os.setpgid(0, 0)  # the raylet kills the process group of a worker that ends
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})  # as in all of Ray's processes
-    # The stand-in sends nothing more, so the next event is its end. The kernel then kills us, even if we are stopped.
-    fcntl.fcntl(connection, fcntl.F_SETOWN, os.getpid())
-    fcntl.fcntl(connection, fcntl.F_SETSIG, signal.SIGKILL)
-    connection.sendall(b".")
-    fcntl.fcntl(connection, fcntl.F_SETFL, os.O_ASYNC)
-    if not select.select([connection], (), (), 0)[0]:
-        runpy.run_path(sys.argv[0], run_name="__main__")
+    # The only event on this pipe is the end of the stand-in. The kernel then kills us, even if we are stopped.
+    fcntl.fcntl(lifeline, fcntl.F_SETOWN, os.getpid())
+    fcntl.fcntl(lifeline, fcntl.F_SETSIG, signal.SIGKILL)
+    fcntl.fcntl(lifeline, fcntl.F_SETFL, os.O_ASYNC)
+    connection.sendall(b".")  # fails if it has ended already
+    runpy.run_path(sys.argv[0], run_name="__main__")
 
 
 def main(listener: str, modules: str, *path: str) -> None:
-    """The server. If an import fails it ends, and the stand-ins start their workers without it."""
+    """The server. If an import fails or makes forks unsafe, it ends, and workers start without it."""
     sys.path[:0] = path
     gc.disable()
     for module in (*OF_RAY, *filter(None, modules.split(","))):
         importlib.import_module(module)
+    if random_id_of_a_fork() == random_id_of_a_fork():
+        return
     gc.freeze()  # so that no fork copies these pages only to collect garbage
     gc.enable()
     become_worker(serve(socket.socket(fileno=int(listener))))

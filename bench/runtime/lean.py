@@ -14,6 +14,7 @@ always do. The tests in ``tests/bench/runtime/test_lean.py`` show whether a rele
 
 from __future__ import annotations
 
+import importlib
 import os
 import subprocess
 import sys
@@ -74,6 +75,7 @@ def lean_start(forks: str | None = None) -> Iterator[None]:
         # Ray imports all that the dashboard needs, only to tell its agent whether that is installed.
         with replaced(services, "start_ray_process", process), replaced(utils, "get_dashboard_dependency_error", _no):
             start_raylet(node, *arguments, **keywords)
+        importlib.import_module("ray.dag")  # for ray.shutdown, at a time when this process would only wait
         _await_registration(node)
 
     with ExitStack() as stack:

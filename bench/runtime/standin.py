@@ -50,10 +50,14 @@ def worker(address: str, python: str, setup: str, *arguments: str) -> None:
 
 
 def forked(server: socket.socket, address: str, argv: list[str]) -> bool:
-    """Ask for a process with these arguments, and our environment, folder and standard streams."""
+    """Ask for a process with these arguments, and our environment, folder and standard streams.
+
+    It also gets a pipe whose other end stays open, and unused, for as long as this process lives.
+    """
+    lifeline, _ = os.pipe()
     try:
         server.connect(address)
-        socket.send_fds(server, [b"."], [0, 1, 2])
+        socket.send_fds(server, [b"."], [0, 1, 2, lifeline])
         server.sendall(marshal.dumps((argv, dict(os.environ), os.getcwd())))
         return bool(server.recv(1))
     except OSError:

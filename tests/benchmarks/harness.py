@@ -47,7 +47,8 @@ def command(trees: dict[str, Path], rounds: int, folder: str) -> dict[str, list[
     def once(name: str) -> Round:
         began = time.perf_counter()
         words = [sys.executable, "-m", "bench", *COMMAND.split()]
-        done = subprocess.run(words, cwd=folder, env=environment(trees[name], folder), capture_output=True, text=True)
+        variables = environment(trees[name], folder)
+        done = subprocess.run(words, cwd=folder, env=variables, capture_output=True, text=True, check=False)
         assert done.returncode == 0, done.stdout + done.stderr
         if "disturbed" in done.stdout:
             print("note: the floor was disturbed, so the machine is not idle", file=sys.stderr)

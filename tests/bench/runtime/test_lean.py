@@ -7,6 +7,7 @@ import signal
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -84,9 +85,9 @@ def test_a_worker_and_its_stand_in_end_together(server: ForkServer, tmp_path: Pa
         assert process.stdout.read() == "", "both hold this pipe"
 
 
-def test_without_the_server_a_worker_starts_by_itself(tmp_path: Path) -> None:
-    server = ForkServer(str(tmp_path), [], ["no_such_module"])
-    server.close()
-    process, pid, parent = start(server.address, tmp_path)
+def test_a_worker_starts_by_itself_if_forks_would_draw_the_same_ids(tmp_path: Path) -> None:
+    (tmp_path / "draws.py").write_text("import ray; ray.NodeID.from_random()")
+    with closing(ForkServer(str(tmp_path), [str(tmp_path)], ["draws"])) as server:
+        process, pid, parent = start(server.address, tmp_path)
     with process:
         assert (pid, parent) == (process.pid, os.getpid())

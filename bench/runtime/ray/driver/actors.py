@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from typing import Any
 
 from ..node.host import Host
@@ -15,11 +16,17 @@ RESTART: dict[str, Any] = {**NO_RESTART, "max_restarts": -1}
 
 def create(kind: type[Any], *arguments: Any, code: str = "", **settings: Any) -> Any:
     """A new actor of a class whose orders are coroutine methods; ``code``: as of :func:`create_host`."""
+    if code:
+        return _actor_class(kind, shipped=True).options(**settings).remote(code, *arguments)
+    return _actor_class(kind, shipped=False).options(**settings).remote(*arguments)
+
+
+@functools.cache
+def _actor_class(kind: type[Any], *, shipped: bool) -> Any:
+    """Made once, because Ray disassembles and uploads each new actor class."""
     import ray
 
-    if code:
-        return ray.remote(**settings)(shell(kind.__module__, kind.__name__)).remote(code, *arguments)
-    return ray.remote(**settings)(kind).remote(*arguments)
+    return ray.remote(shell(kind.__module__, kind.__name__) if shipped else kind)
 
 
 def create_host(ip: str, *, code: str = "", restarts: bool = False, **options: Any) -> Any:

@@ -19,6 +19,7 @@ from weakref import WeakKeyDictionary
 import msgspec
 
 from ....trial import DelayError, Floor, Trial
+from ....trial.harness import DISTURBING_LOAD
 from ....workload.spec import PRESETS, Workload
 from ..links.raylink import dump_handle
 from ..probes.actor_calls import IN_FLIGHT, LineOrder
@@ -97,9 +98,12 @@ def measure(
     say = progress or (lambda text: None)
     lengths = WHOLE if whole else Lengths()
     gauge = Gauge(session.pool)
-    peak = 0.0 if known is None or known.disturbed else known.null_peak_messages_s
+    peak = 0.0 if known is None else known.null_peak_messages_s
     with gauge.period():
         null, peak = _null(session, clients, lengths, say, peak)
+    if known is not None and known.disturbed and (gauge.load or 0.0) <= DISTURBING_LOAD:  # its peak is too low
+        with gauge.period():
+            peak = max(peak, _null_rate(session, NULL_CLIENTS, lengths, say))
     workers = session.pool.take(PROCESSES)
     folder = session.cluster.folder / "floor"
     try:

@@ -220,7 +220,9 @@ def test_the_floor_of_a_trial_has_everything(ray_session: RaySession) -> None:
         tasks = [os.sched_getaffinity(int(task)) for task in os.listdir(f"/proc/{worker.pid}/task")]
         assert all(cores == set(allowed) for cores in tasks), "nothing is pinned any more"
         ray_session.pool.give_back([worker])
-    assert "the null protocol, 4 clients" in said and "the null protocol, 64 clients" not in said
+    assert "the null protocol, 4 clients" in said
+    assert known.disturbed or "the null protocol, 64 clients" not in said
+    assert 0 <= floor.load <= 1
 
 
 def test_streams_are_told_apart_by_their_sequence() -> None:
