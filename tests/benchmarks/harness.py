@@ -3,7 +3,7 @@
     python -m tests.benchmarks.harness [--beside OTHER_CHECKOUT] [--rounds 5] [ROWS]
 
 The rows are ``command``, ``raft``, ``sweep`` and ``driver``. The first two are also measured in the other checkout.
-The machine should do nothing else meanwhile. Five rounds take about five minutes on two cores.
+The machine should do nothing else meanwhile. Five rounds take about six minutes on two cores.
 """
 
 from __future__ import annotations

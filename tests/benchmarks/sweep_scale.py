@@ -63,7 +63,7 @@ def swept(sweep: Sweep, pool: RayTasks, seeds: int) -> float:
         return _swept(sweep, pool, seeds)
 
 
-def speed_up(address: str, rounds: int, per_core: int = 6) -> Iterator[dict[str, float]]:
+def speed_up(address: str, rounds: int, per_core: int = 10) -> Iterator[dict[str, float]]:
     """Per round, the seconds of the same trials under bare multiprocessing and as a sweep, and their ratio."""
     seeds = per_core * CORES // 2
     sweep = make(seeds)
