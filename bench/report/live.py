@@ -102,9 +102,11 @@ def floor_table(rows: Sequence[Row]) -> Table | None:
 
 
 def _load_cell(floor: Floor) -> Cell:
+    if floor.load is None:
+        return number_cell(None, number_text)
     if floor.disturbed:
         return Cell(f"{floor.load:.0%}, disturbed", floor.load, "number warn")
-    return number_cell(floor.load, lambda load: number_text(None) if load is None else f"{load:.0%}")
+    return Cell(f"{floor.load:.0%}", floor.load, "number")
 
 
 def pinned_text(rows: Sequence[Row]) -> str:

@@ -99,8 +99,6 @@ def serve(listener: socket.socket) -> socket.socket:
 
 def become_worker(connection: socket.socket) -> None:
     """Take over what the stand-in was started with, and run Ray's worker."""
-    import ray
-
     *streams, lifeline = socket.recv_fds(connection, 1, 4)[1]
     os.set_inheritable(lifeline, False)
     for number, stream in enumerate(streams):
@@ -111,7 +109,8 @@ def become_worker(connection: socket.socket) -> None:
     os.chdir(folder)
     os.environ.clear()
     os.environ.update(environment)
-    ray._raylet.Config.initialize("")  # Ray's settings, such as authentication, come from the environment
+    # Ray's settings, such as authentication, come from the environment.
+    importlib.import_module("ray._raylet").Config.initialize("")
     os.setpgid(0, 0)  # the raylet kills the process group of a worker that ends
     signal.pthread_sigmask(signal.SIG_BLOCK, {signal.SIGINT})  # as in all of Ray's processes
     # The only event on this pipe is the end of the stand-in. The kernel then kills us, even if we are stopped.

@@ -91,8 +91,7 @@ def _no(*arguments: Any) -> None:
 
 def _with_standins(command: list[str], node: Any, forks: str | None) -> list[str]:
     """The raylet's command line with stand-ins for its agents, whose ports it waits for in the session's folder."""
-    from ray import _raylet as core
-
+    core = importlib.import_module("ray._raylet")
     folder = node.get_session_dir_path()
     for name in (core.METRICS_AGENT_PORT_NAME, core.METRICS_EXPORT_PORT_NAME, core.DASHBOARD_AGENT_LISTEN_PORT_NAME):
         core.persist_port(folder, node.node_id, name, -1)  # not in use, as the agent of a minimal installation says

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import functools
-from typing import Any
+from collections.abc import Hashable
+from typing import Any, cast
 
 from ..node.host import Host
 from ..workers.shipping import shell
@@ -16,13 +17,12 @@ RESTART: dict[str, Any] = {**NO_RESTART, "max_restarts": -1}
 
 def create(kind: type[Any], *arguments: Any, code: str = "", **settings: Any) -> Any:
     """A new actor of a class whose orders are coroutine methods; ``code``: as of :func:`create_host`."""
-    if code:
-        return _actor_class(kind, shipped=True).options(**settings).remote(code, *arguments)
-    return _actor_class(kind, shipped=False).options(**settings).remote(*arguments)
+    actor = _actor_class(cast("Hashable", kind), shipped=bool(code)).options(**settings)
+    return actor.remote(code, *arguments) if code else actor.remote(*arguments)
 
 
 @functools.cache
-def _actor_class(kind: type[Any], *, shipped: bool) -> Any:
+def _actor_class(kind: Any, *, shipped: bool) -> Any:
     """Made once, because Ray disassembles and uploads each new actor class."""
     import ray
 
