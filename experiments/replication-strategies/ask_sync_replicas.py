@@ -11,28 +11,14 @@ from dataclasses import dataclass, replace
 from typing import NamedTuple
 
 from bench.errors import UsageError
-from bench.questions import (
-    Choice,
-    Comparison,
-    Configuration,
-    Decision,
-    Links,
-    Metric,
-    Panel,
-    Question,
-    Trials,
-    averaged,
-    inputs,
-    number,
-    shown,
-    words,
-)
+from bench.questions import Choice, Comparison, Configuration, Decision, Links, Metric, Panel, Question, Trials, inputs
 from bench.questions.forms import or_milliseconds, or_seconds
 from bench.questions.plots import by_setting
-from bench.questions.subjects import commits, primaries
+from bench.questions.subjects import commits, live_commits, primaries
 from bench.questions.subjects.commits import Commit
 from bench.questions.subjects.leases import DAY, with_words
 from bench.questions.subjects.primaries import NAMES, for_patroni
+from bench.report.results.answer import averaged, number, shown, words
 from bench.units import plural
 
 CUT_S, CUT_WRITES, DOWN_S = 90.0, 300, 40.0
@@ -310,7 +296,7 @@ def assumptions(given: Situation) -> list[str]:
     """What the answer rests on beside the inputs."""
     name, rate = NAMES[given.system], min(max(given.rate, RATES[0]), RATES[1])
     return [
-        f"The trials run a model with the keys of {name}, not the real server. 'Can lose' is the model's promise "
+        f"The table comes from a model with the keys of {name}, not from the real server. 'Can lose' is its promise "
         "or a bound, not a count of trials.",
         ASSUMES[name],
         f"The p99 is that of the commit alone, at {shown(rate)} writes per second from clients next to the primary. "
@@ -319,17 +305,21 @@ def assumptions(given: Situation) -> list[str]:
     ]
 
 
-def nearest(given: Situation, safe: list[Commit], listed: list[Commit]) -> list[Configuration]:
-    """What to set if no setting meets every bound. The loss comes first, and each place names the bound it misses."""
+def compromise(given: Situation, safe: list[Commit], listed: list[Commit]) -> tuple[Commit, str]:
+    """What to set if no setting meets every bound, and the bound that it misses, if it helps. The loss comes first."""
     if serving := [each for each in safe if given.serves(each)]:
-        found, misses = serving[0], "slower than your p99"
-    elif safe:
-        found, misses = min(safe, key=lambda e: e.needs), f"writes stop with {plural(given.down, 'replica')} down"
-    elif given.system == "redis":
-        found, misses = next(each for each in reversed(listed) if each.gap), "no guarantee"
-    else:
-        return []
-    return [Configuration(f"{each.where} ({misses})", each.lines) for each in found.configuration]
+        return serving[0], "slower than your p99"
+    if safe:
+        return min(safe, key=lambda each: each.needs), f"writes stop with {plural(given.down, 'replica')} down"
+    if given.system == "redis":
+        return next(each for each in reversed(listed) if each.gap), "no guarantee"
+    return listed[0], ""
+
+
+def nearest(given: Situation, safe: list[Commit], listed: list[Commit]) -> list[Configuration]:
+    """The lines of the compromise. Each place names the bound that it misses."""
+    found, misses = compromise(given, safe, listed)
+    return [Configuration(f"{each.where} ({misses})", each.lines) for each in found.configuration if misses]
 
 
 def decide(given: Situation, trials: Trials) -> Decision:
@@ -339,6 +329,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
     safe = [each for each in listed if each.within(given.loss, given.replicas) and seen[each].lost_s <= given.loss]
     best = next((each for each in safe if given.serves(each) and fast(given, seen[each])), None)
     configuration = list(best.configuration) if best else nearest(given, safe, listed)
+    stalls_s = {each: seen[each].stall.value for each in (now, best or compromise(given, safe, listed)[0])}
+    live = live_commits.confirm(name, stalls_s, given.replicas, given.down, given.network, trials)
 
     def row(each: Commit) -> Choice:
         lost = number(float(f"{seen[each].lost_s:.2g}"), "s", "simulated")
@@ -377,6 +369,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
             * (best is not None and best.needs == given.replicas),
         ],
         rests_on=rests_on,
+        confirmed=live.text,
+        checks=live.checks,
     )
 
 
