@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from typing import Any
+import functools
+from collections.abc import Hashable
+from typing import Any, cast
 
 from ..node.host import Host
 from ..workers.shipping import shell
@@ -15,11 +17,16 @@ RESTART: dict[str, Any] = {**NO_RESTART, "max_restarts": -1}
 
 def create(kind: type[Any], *arguments: Any, code: str = "", **settings: Any) -> Any:
     """A new actor of a class whose orders are coroutine methods; ``code``: as of :func:`create_host`."""
+    actor = _actor_class(cast("Hashable", kind), shipped=bool(code)).options(**settings)
+    return actor.remote(code, *arguments) if code else actor.remote(*arguments)
+
+
+@functools.cache
+def _actor_class(kind: Any, *, shipped: bool) -> Any:
+    """Made once, because Ray disassembles and uploads each new actor class."""
     import ray
 
-    if code:
-        return ray.remote(**settings)(shell(kind.__module__, kind.__name__)).remote(code, *arguments)
-    return ray.remote(**settings)(kind).remote(*arguments)
+    return ray.remote(shell(kind.__module__, kind.__name__) if shipped else kind)
 
 
 def create_host(ip: str, *, code: str = "", restarts: bool = False, **options: Any) -> Any:
