@@ -2,7 +2,7 @@
 
     python -m tests.benchmarks.torture_speed [--beside OTHER_CHECKOUT] [--rounds 5] [--seeds N] [PROTOCOLS]
 
-Each checkout gets one process per protocol, which runs a seed before the clock starts. The two then take turns seed by
+Each checkout gets one process, which runs a seed of a protocol before the clock starts. The two then take turns seed by
 seed, so that both meet the same load on the machine. The outcomes of all timed seeds are compared, and the trace hashes
 and verdicts of the first ``--hashes`` seeds, which are run once more for that: torture itself computes no hash.
 The exit code is 1 if any differ. ``--rounds 0 all`` only compares, for every registered protocol.
@@ -80,18 +80,15 @@ def in_turns(workers: list[Worker], verb: str, protocol: str, seeds: int, differ
     return totals
 
 
-def measure(checkouts: list[Path], protocol: str, rounds: int, seeds: int, hashes: int) -> bool:
+def measure(workers: list[Worker], protocol: str, rounds: int, seeds: int, hashes: int) -> bool:
     """Print the row of a protocol, and return whether the checkouts agree."""
     differences: set[str] = set()
-    with ExitStack() as stack:
-        workers = [stack.enter_context(worker(each)) for each in checkouts]
-        for each in workers if rounds else ():
-            ask(each, "judge", protocol, WARM_UP)
-        times = [in_turns(workers, "judge", protocol, seeds, differences) for _ in range(rounds)]
-        if len(workers) > 1:
-            in_turns(workers, "hash", protocol, hashes, differences)
+    for each in workers if rounds else ():
+        ask(each, "judge", protocol, WARM_UP)
+    times = [in_turns(workers, "judge", protocol, seeds, differences) for _ in range(rounds)]
     row = f"{protocol:<24}" + "".join(f"{seeds / median(column):>9.2f}" for column in zip(*times, strict=True))
-    if len(checkouts) > 1:
+    if len(workers) > 1:
+        in_turns(workers, "hash", protocol, hashes, differences)
         row += f"{median(there / here for here, there in times):>9.2f}" if times else ""
         row += "  DIFFERENT: " + ", ".join(sorted(differences)) if differences else "  same"
     print(row, flush=True)
@@ -117,7 +114,9 @@ def main() -> None:
     protocols = protocol_names() if options.protocols == ["all"] else options.protocols
     if options.rounds:
         print(f"{'seeds per CPU second':<24}{'here':>9}" + (f"{'beside':>9}{'ratio':>9}" if options.beside else ""))
-    agreed = [measure(checkouts, each, options.rounds, options.seeds, options.hashes) for each in protocols]
+    with ExitStack() as stack:
+        workers = [stack.enter_context(worker(each)) for each in checkouts]
+        agreed = [measure(workers, each, options.rounds, options.seeds, options.hashes) for each in protocols]
     raise SystemExit(0 if all(agreed) else 1)
 
 
