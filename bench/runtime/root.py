@@ -136,8 +136,8 @@ class Root:
         """See :class:`Context`."""
         return self.world.interval_of(self.id)
 
-    def send(self, to: str, message: Any, early: bool = False) -> None:
-        """See :class:`Context`. ``early`` is not keyword-only here, as CPython calls such functions more slowly."""
+    def send(self, to: str, message: Any, *, early: bool = False) -> None:
+        """See :class:`Context`."""
         if early and not self.disk_full:
             # before the mark, so that it is not held back with this turn
             self.sends.insert(self.mark_send, (to, message))

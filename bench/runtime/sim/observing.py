@@ -28,7 +28,7 @@ _new = tuple.__new__  # a named tuple's own constructor took 3% of a torture tri
 def _cause(kind: int, a: Any) -> str:
     """Of a turn without a message."""
     if kind == TIMER:
-        return a if type(a) is str else f"{a[0].rstrip('/')}/{a[1]}" if a[0] else a[1]  # type: ignore[no-any-return]
+        return a if type(a) is str else f"{a[0].rstrip('/')}/{a[1]}" if a[0] else a[1]
     if kind == REQUEST:
         return REQUESTED
     return ORDER if kind == ADMIN else BOOT if kind == WORK and a == "boot" else OTHER
