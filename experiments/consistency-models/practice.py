@@ -5,7 +5,7 @@ Three sites are 20 ms apart, with a server and six clients each. Every row gets 
 - from 0 to 3 s nothing fails, and latency is measured after the first second;
 - from 3 to 7 s one site is cut off, each in turn from seed to seed, and the answers on both sides are counted;
 - from 7 to 9 s the clients of another site have moved to the cut-off one, and read there what they had seen or written;
-- at 12 s, three seconds after the heal and the last write, every client reads once more.
+- at 16 s, when TCP has sent again all that the partition held up, every client reads once more.
 
 PostgreSQL, Redis, etcd, ZooKeeper, MongoDB and Consul are real servers. DynamoDB, Cassandra and Spanner are models:
 this project's protocols with the products' published defaults. practice.md lists the sources, and what each model
@@ -41,7 +41,7 @@ SITES, CLIENTS, READERS = 3, 18, 6
 """The first ``READERS`` clients never write: one whose write times out changes its server, and would miss reads."""
 APART_S, WITHIN_S = 0.02, 0.002
 """Round trips."""
-WARM_S, CUT_S, MOVE_S, HEAL_S, LAST_S, END_S = 1.0, 3.0, 7.0, 9.0, 12.0, 12.8
+WARM_S, CUT_S, MOVE_S, HEAL_S, LAST_S, END_S = 1.0, 3.0, 7.0, 9.0, 16.0, 16.8
 EVERY_S, TIMEOUT_S = 0.4, 0.35
 """A client gives up before its next operation is due, so each client is one session."""
 WRITES = 0.6
