@@ -59,8 +59,8 @@ def failover(
     }
     if fault not in faults:
         raise unknown_name("fault", fault, FAULTS)
-    fields = {"workload": writes(kind), "duration": at + length + nanoseconds(tail_s), "warmup": 0} | changes
-    return Trial(protocol=protocol, params=dict(params), seed=seed, faults=(faults[fault],), **fields)
+    fields: dict[str, Any] = {"workload": writes(kind), "duration": at + length + nanoseconds(tail_s), "warmup": 0}
+    return Trial(protocol=protocol, params=dict(params), seed=seed, faults=(faults[fault],), **fields | changes)
 
 
 def stranded(fault: FaultRecord) -> set[int]:

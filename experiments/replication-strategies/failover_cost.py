@@ -150,7 +150,7 @@ def _panel(df: pd.DataFrame) -> Panel:
         rows = list(df.groupby(["system", "setting"], sort=False, observed=True))
         with style() as palette:
             figure = Figure(figsize=(WIDTH * 1.15, 1.1 + 0.3 * len(rows)))
-            both = figure.subplots(1, 2, sharey=True, width_ratios=(3, 2))
+            both = figure.subplots(1, 2, sharey=True, width_ratios=(3, 2), gridspec_kw={"wspace": 0.06})
             shows = {"outage_s": "outage of writes [s]", "lost_writes": "acknowledged writes lost"}
             for axes, (metric, label) in zip(both, shows.items(), strict=True):
                 for place, ((fault, name), marker) in enumerate(zip(FAULTS.items(), "osD", strict=True)):
@@ -168,7 +168,8 @@ def _panel(df: pd.DataFrame) -> Panel:
                 axes.tick_params(axis="y", length=0)
             both[0].set_yticks(range(len(rows)), [f"{PRODUCTS[system]}, {setting}" for (system, setting), _ in rows])
             handles, names = both[0].get_legend_handles_labels()
-            figure.legend(handles, [f"primary {name}" for name in names], loc="outside upper right", ncols=3)
+            labels = [f"primary {name}" for name in names]
+            figure.legend(handles, labels, loc="outside upper right", ncols=3, handletextpad=0.1)
             return figure
 
     caption = f"Medians, and the range of the trials. The load is {failovers.RATE:g} writes per second."
@@ -214,6 +215,8 @@ def _details(df: pd.DataFrame) -> list[str]:
         "An outage is the range of the medians under the three faults, and a loss is the median under the worst fault.",
         *tuned,
         *lingering,
+        *["NATS promises no safety property at its default sync_interval, so only its liveness is judged."]
+        * bool(((df["system"] == "nats") & (df["setting"] == "default")).any()),
         *[f"In {late} of {len(faulty)} trials the fault ended before a failover had succeeded."] * bool(late),
         f"The installed versions are {'; '.join(versions)}.",
     ]
