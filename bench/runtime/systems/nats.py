@@ -26,7 +26,9 @@ REPLICAS = range(3, 6)
 FAILOVER_S = 18.0
 """A follower starts an election after 4 to 9 s without a heartbeat, which no setting changes. A split vote takes two
 such timeouts, and a restart of all members more than one."""
-START_S, MONITOR_S, POLL_S = 60.0, 1.0, 0.1
+STARTS, START_S = 4, 20.0
+"""How often the members are started, and the time that each start has for the stream: enough for a split vote."""
+MONITOR_S, POLL_S = 1.0, 0.1
 NO_MESSAGE = 10037
 """JetStream's error code for a message that does not exist."""
 BATCH = 32
@@ -131,11 +133,26 @@ class NatsCluster(Cluster[NatsSettings]):
         return found if found is not None and found.alive else None
 
     async def create_stream(self) -> None:
-        """Create the stream, and wait until all its replicas are current.
+        """Create the stream, and restart the members if that fails.
+
+        A server of NATS 2.10.27 sometimes comes up unable to send any message of Raft, and stays so until it restarts.
 
         Raises:
-            HarnessError: that takes too long.
+            HarnessError: it fails each time.
         """
+        for start in range(STARTS):
+            for name in self.members if start else ():
+                self.kill(name)
+                await self.restart(name)
+            if (why := await self._try_stream()) is None:
+                return
+        tail = self.servers.tail(self.members[0])
+        raise HarnessError(
+            f"nats has no stream after {STARTS} starts of {START_S:g} s: {why}; the log of n1 ends:\n{tail}"
+        )
+
+    async def _try_stream(self) -> str | None:
+        """Create the stream, and wait until all its replicas are current; returns why that took too long."""
         replicas = len(self.members)
         stream = {"name": STREAM, "subjects": [f"{STREAM}.*"], "storage": "file", "num_replicas": replicas}
         own, deadline = Connections(self, None, MONITOR_S), time.monotonic() + START_S
@@ -148,14 +165,13 @@ class NatsCluster(Cluster[NatsSettings]):
                         created = True
                     group = (await own.ask(f"$JS.API.STREAM.INFO.{STREAM}")).get("cluster", {})
                     if sum(each["current"] for each in group.get("replicas", ())) == replicas - 1:
-                        return
+                        return None
                 except (Refused, Unsure) as error:
                     why = str(error)
                 await asyncio.sleep(POLL_S)
         finally:
             await own.close()
-        tail = self.servers.tail(self.members[0])
-        raise HarnessError(f"nats has no stream after {START_S:g} s: {why}; the log of n1 ends:\n{tail}")
+        return why
 
     async def step_down(self, member: Member) -> None:
         """Have the stream's leader hand over, as ``nats stream cluster step-down`` does."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import signal
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +15,7 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.run import prepare, run_trial
-from bench.runtime.systems.nats import JETSTREAM, NatsSettings
+from bench.runtime.systems.nats import JETSTREAM, NatsCluster, NatsSettings
 from bench.runtime.systems.programs.nats import ClusteredProgram
 from bench.trial import Result, Trial
 from bench.trial.mutation import load_family
@@ -96,6 +98,20 @@ def test_a_failover_loses_nothing(fault: str) -> None:
     acknowledged = [each for each in during if each.function == "produce" and each.outcome == OK]
     late = [each.completed for each in acknowledged if each.invoked > struck]
     assert struck + SECOND < min(late) < 21 * SECOND, "writes stop, and another leader takes them before the heal"
+
+
+@real
+def test_a_member_that_comes_up_mute_is_restarted(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A stopped process stands in for the race in NATS 2.10.27, which cannot be provoked."""
+    create = NatsCluster.create_stream
+
+    async def create_without_n3(cluster: NatsCluster) -> None:
+        os.kill(cluster.servers.pid("n3"), signal.SIGSTOP)
+        await create(cluster)
+
+    monkeypatch.setattr(NatsCluster, "create_stream", create_without_n3)
+    result, _ = run("action step-down at 1s", 2)
+    assert result.checks == {"liveness": "valid"}
 
 
 @real
