@@ -11,7 +11,7 @@ from ..programs.mysql import MYSQL
 from .client import MEMBER, MysqlClient
 from .group import Group
 from .semisync import SemiSync
-from .settings import MysqlSettings, allows, durable, failover_s, kinds
+from .settings import MysqlSettings, allows, blocked_s, durable, failover_s, kinds
 from .topology import Topology
 
 
@@ -80,6 +80,7 @@ DECLARED: Declared[MysqlSettings, MysqlCluster] = Declared(
     durable=durable,
     notes=_notes,
     failover_s=failover_s,
+    blocked_s=blocked_s,
     background=(
         "group_replication_member_expel_timeout_s",
         "replica_net_timeout_s",

@@ -8,16 +8,19 @@ from functools import partial
 from typing import NamedTuple
 from uuid import uuid4
 
+from ....errors import HarnessError
 from ..declared import Cluster, Member, Options, Refused
-from ..programs.mysql import ADMIN, CONNECT_S
-from .settings import MysqlSettings
-from .topology import Topology
+from ..programs.mysql import ADMIN, APPLICATION, CONNECT_S, connect, execute
+from .settings import STUCK_S, MysqlSettings
+from .topology import KNOWN, Topology
 
 MEMBERS = "performance_schema.replication_group_members"
 SELF = f"SELECT 1 FROM {MEMBERS} WHERE member_id = @@server_uuid AND member_state = 'ONLINE'"
 APPLIER, RECOVERY = "group_replication_applier", "group_replication_recovery"
 CONFIRM_S = 1.0
 """Between two looks at a group that seems lost: members are not asked at the same instant."""
+FETCH_S = 15
+"""The time allowed for copying a few transactions from one member to another."""
 
 
 class Status(NamedTuple):
@@ -72,6 +75,8 @@ class Group(Topology):
         self._names: dict[str, str] = {}  # of the members, by their UUIDs
         self._views: dict[str, Mapping[str, Status]] = {}
         self._changing = asyncio.Lock()
+        self._join_failed = False  # since the group was started
+        self._fetching: set[Member] = set()  # those that may still have the channel of _fetch
 
     def options(self, member: Member) -> Options:
         """With the MYSQL communication stack, members talk at the port for clients and open no other."""
@@ -97,6 +102,7 @@ class Group(Topology):
         for member in self.members:
             self.repeat(partial(self._watch, member))
         self.repeat(self._repair)
+        self.repeat(self._restart_if_stuck)
 
         def online() -> int:
             return sum(each.state == "ONLINE" for view in self._views.values() for each in view.values())
@@ -151,12 +157,45 @@ class Group(Topology):
                 if expelled and member.name in self._views and not inside(self._views, member.name):
                     await self.attempt(self._join(member))
 
+    async def _restart_if_stuck(self) -> None:
+        """Restart all servers if a failed join has left the group blocked after the heal, although it has a majority.
+
+        The group may add a dead member, which ``replication_group_members`` does not show, and then deliver nothing.
+        Without its servers it is lost, and restarted as such.
+
+        A group that blocks for another reason fails the check liveness.
+        """
+        if not (self.cluster.load_over and self._join_failed) or (primary := self.primary()) is None:
+            return
+        if await self._delivers(primary):
+            return
+        for member in self.members:
+            self.cluster.kill(member.name)
+        await asyncio.gather(*(self.cluster.restart(member.name) for member in self.members))
+
+    async def _delivers(self, member: Member) -> bool:
+        """Whether a read that needs a message through the group is answered in time."""
+        async with asyncio.timeout(STUCK_S):
+            connection = await connect((member.address, member.port), APPLICATION)
+        try:
+            async with asyncio.timeout(STUCK_S):
+                for statement in (*self.fresh, "SELECT 1 FROM bench.registers LIMIT 1"):
+                    await execute(connection, statement)
+        except TimeoutError:
+            return False
+        finally:
+            connection.close()
+        return True
+
     async def _stop(self, member: Member) -> None:
         """Take a member out of its group, and discard torn relay logs, with which it could never join or start one.
 
         An acknowledged transaction is still in the binary log of the member that ran it.
         """
         await self.sql(member, "STOP GROUP_REPLICATION")
+        if member in self._fetching:
+            await self.sql(member, "STOP REPLICA FOR CHANNEL ''", "RESET REPLICA ALL FOR CHANNEL ''")
+            self._fetching.discard(member)
         if member.name in self.torn:
             await self.sql(member, *(f"RESET REPLICA FOR CHANNEL '{each}'" for each in (APPLIER, RECOVERY)))
             self.torn.discard(member.name)
@@ -169,9 +208,12 @@ class Group(Topology):
             member,
             f"CHANGE REPLICATION SOURCE TO SOURCE_USER = '{ADMIN}' FOR CHANNEL '{RECOVERY}'",
             f"SET GLOBAL offline_mode = OFF, GLOBAL group_replication_bootstrap_group = {int(bootstrap)}",
-            "START GROUP_REPLICATION",
-            "SET GLOBAL group_replication_bootstrap_group = OFF",
         )
+        try:
+            await self.sql(member, "START GROUP_REPLICATION", "SET GLOBAL group_replication_bootstrap_group = OFF")
+        except Exception:
+            self._join_failed = True
+            raise
 
     async def _reboot_if_lost(self) -> None:
         """Follow "Restarting a Group" in the manual. All members must answer: any may have the latest commits."""
@@ -184,7 +226,53 @@ class Group(Topology):
         for member in self.members:
             await self._stop(member)
         first, _ = await self.most_advanced(self.members, APPLIER)
+        await self._complete(first)
+        self._join_failed = False
         await self._join(first, bootstrap=True)
+
+    async def _complete(self, first: Member) -> None:
+        """Give the member that restarts the group every commit of the others.
+
+        The largest GTID set need not contain the others: a primary may commit concurrent transactions in another order
+        than that of their GTIDs, and a power loss then leaves a gap.
+        """
+        for other in self.members:
+            ((executed,),) = await self.sql(other, "SELECT @@global.gtid_executed")
+            if await self._lacks(first, executed):
+                await self._fetch(first, other, executed)
+        for other in self.members:
+            ((known,),) = await self.sql(other, KNOWN.format(APPLIER))
+            if await self._lacks(first, known):  # nobody has committed these, and the group will use their GTIDs again
+                self.torn.add(other.name)
+
+    async def _lacks(self, member: Member, gtids: str) -> bool:
+        ((has,),) = await self.sql(member, f"SELECT GTID_SUBSET('{gtids}', ({KNOWN.format(APPLIER)}))")
+        return not has
+
+    async def _fetch(self, member: Member, source: Member, gtids: str) -> None:
+        """Replicate from a source until these transactions are applied.
+
+        Raises:
+            TimeoutError: they are not, while a fault may be the cause.
+            HarnessError: they are not, without a fault. MySQL must not be blamed for a group that we cannot restart.
+        """
+        healed = self.cluster.load_over
+        self._fetching.add(member)
+        ((late,),) = await self.sql(
+            member,
+            "STOP REPLICA FOR CHANNEL ''",
+            f"CHANGE REPLICATION SOURCE TO SOURCE_HOST = '{source.address}', SOURCE_PORT = {source.port}, "
+            f"SOURCE_USER = '{ADMIN}', SOURCE_AUTO_POSITION = 1, SOURCE_CONNECT_RETRY = 1 FOR CHANNEL ''",
+            "START REPLICA FOR CHANNEL ''",
+            f"SELECT WAIT_FOR_EXECUTED_GTID_SET('{gtids}', {FETCH_S})",
+        )
+        if late and healed:
+            raise HarnessError(
+                f"the group of mysql cannot be restarted without a loss: {member.name} did not get the transactions "
+                f"{gtids} of {source.name} within {FETCH_S} s; its log ends:\n{self.cluster.servers.tail(member.name)}"
+            )
+        if late:
+            raise TimeoutError
 
     async def _all_views(self) -> Views:
         return {member.name: await self._view(member) for member in self.members}

@@ -15,6 +15,8 @@ from ..declared import Settings
 SUSPICION_S = 5.0
 EXPEL_PERIOD_S = 15.0
 """Group Replication suspects a member after 5 s of silence, and checks its suspicions every 15 s. Both are fixed."""
+STUCK_S, RESTART_S = 20.0, 40.0
+"""The time after which a group that delivers nothing after a failed join is restarted, and the time for that."""
 PROMOTION_S = 4.0
 """Allowed for the election or promotion, once the loss of the primary is certain."""
 MOST = 9
@@ -98,6 +100,11 @@ def failover_s(settings: MysqlSettings) -> float:
     return SUSPICION_S + periods * EXPEL_PERIOD_S + PROMOTION_S
 
 
+def blocked_s(settings: MysqlSettings, kind: str) -> float:
+    """A failed join can block a group until quorumbench restarts it."""
+    return STUCK_S + RESTART_S if settings.grouped else 0.0
+
+
 def linearizable(settings: MysqlSettings) -> bool:
     """Whether one member runs all transactions, and confirms each with the group first.
 
@@ -136,7 +143,6 @@ def allows(settings: MysqlSettings, kind: str) -> Mapping[str, str]:
         )
     if settings.multi_primary:
         allowed["lost_writes"] = (
-            "after a power loss the group restarts from one member, which may lack commits of the others "
-            "(group_replication_single_primary_mode=false)"
+            "quorumbench checks durability only with one primary (group_replication_single_primary_mode=false)"
         )
     return allowed

@@ -36,7 +36,7 @@ class Topology(ABC):
         serves: An SQL condition that holds at a member to which a router would send reads.
         leads: One that holds at a member which takes writes.
         fresh: The statements after which a session at such a member reads all that was committed.
-        torn: The members whose relay logs may end in a broken event, after a power loss.
+        torn: The members whose relay logs must be discarded, as when a power loss may have left a broken event.
     """
 
     serves: ClassVar[str]

@@ -10,13 +10,14 @@ import pytest
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.run import prepare, run_trial
-from bench.runtime.systems.mysql.group import LEADING, Status, lost, primary_of
+from bench.runtime.systems.mysql.group import LEADING, Group, Status, lost, primary_of
 from bench.runtime.systems.mysql.settings import MysqlSettings, allows, kinds
 from bench.runtime.systems.mysql.topology import transactions
 from bench.runtime.systems.programs.mysql import MYSQL
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.workload.spec import Workload
+from tests import systems_hunt
 from tests.bench.runtime.systems.clusters import starts
 
 SECOND = 1_000_000_000
@@ -99,6 +100,36 @@ def test_a_group_loses_nothing_when_its_primary_is_cut_off() -> None:
     result, record = run(16, WRITES, "isolate leader at 2s for 12s", **QUICK)
     assert len({name for _, name in record.leaders}) > 1
     assert result.harm["lost_writes"].count == 0 < result.harm["lost_writes"].of
+
+
+@real
+def test_a_group_is_restarted_with_the_commits_of_all_members(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each member begins with a commit that the others lack, as it can after a power loss."""
+    form, found = Group.form, []
+
+    async def form_apart(group: Group) -> None:
+        for number, member in enumerate(group.members, 1):
+            await group.sql(
+                member,
+                "SET GLOBAL super_read_only = OFF",
+                f"SET gtid_next = '{group.options(member)['group-replication-group-name']}:{number}'",
+                f"INSERT INTO bench.registers VALUES ('only at {member.name}', '')",
+                "SET gtid_next = AUTOMATIC",
+                "SET GLOBAL super_read_only = ON",
+            )
+        await form(group)
+        found.extend([(await group.sql(each, "SELECT COUNT(*) FROM bench.registers"))[0][0] for each in group.members])
+
+    monkeypatch.setattr(Group, "form", form_apart)
+    run(1, WRITES)
+    assert found == [3, 3, 3]
+
+
+@real
+def test_a_group_serves_again_after_a_member_was_killed_while_it_joined() -> None:
+    """In most runs of this schedule the group blocks, and must be restarted."""
+    found = systems_hunt.outcome(systems_hunt.arguments("mysql", 5))
+    assert found["verdict"] == "valid", found["why"]
 
 
 @real
