@@ -75,7 +75,7 @@ class Group(Topology):
         self._names: dict[str, str] = {}  # of the members, by their UUIDs
         self._views: dict[str, Mapping[str, Status]] = {}
         self._changing = asyncio.Lock()
-        self._join_failed = False  # since the group was started
+        self._join_failed = False  # since the group was started; also true during a join
         self._fetching: set[Member] = set()  # those that may still have the channel of _fetch
 
     def options(self, member: Member) -> Options:
@@ -209,11 +209,9 @@ class Group(Topology):
             f"CHANGE REPLICATION SOURCE TO SOURCE_USER = '{ADMIN}' FOR CHANNEL '{RECOVERY}'",
             f"SET GLOBAL offline_mode = OFF, GLOBAL group_replication_bootstrap_group = {int(bootstrap)}",
         )
-        try:
-            await self.sql(member, "START GROUP_REPLICATION", "SET GLOBAL group_replication_bootstrap_group = OFF")
-        except Exception:
-            self._join_failed = True
-            raise
+        before, self._join_failed = self._join_failed, True  # already now: a join may take a minute to fail
+        await self.sql(member, "START GROUP_REPLICATION", "SET GLOBAL group_replication_bootstrap_group = OFF")
+        self._join_failed = before
 
     async def _reboot_if_lost(self) -> None:
         """Follow "Restarting a Group" in the manual. All members must answer: any may have the latest commits."""
