@@ -67,7 +67,8 @@ async def _switch_over(cluster: MysqlCluster, member: Member) -> None:
 
 def _notes(settings: MysqlSettings, kind: str) -> Sequence[str]:
     ours = "MySQL does not replace a lost source: quorumbench promotes the most advanced replica"
-    return () if settings.grouped else (ours,)
+    restarts = "quorumbench restarts a group that is lost, or blocked by a failed join, as an operator would have to"
+    return (restarts if settings.grouped else ours,)
 
 
 DECLARED: Declared[MysqlSettings, MysqlCluster] = Declared(
