@@ -49,7 +49,7 @@ ROW = (
     "outcome",
 )
 """Columns of the history in the order in which they become known."""
-_pack = Struct(f"={len(ROW)}q").pack
+pack_row = Struct(f"={len(ROW)}q").pack
 """Rows wait as bytes until somebody looks: packing one costs a third of appending to so many columns."""
 
 
@@ -365,13 +365,13 @@ class Load:
         kind = type(outcome)
         if kind is Info:
             # the process may still have an operation under way somewhere: it never returns
-            self._rows += _pack(*row, NOTHING, now, INFO)
+            self._rows += pack_row(*row, NOTHING, now, INFO)
             return client
         self._free[client].append(row[0])
         if kind is not Ok:
-            self._rows += _pack(*row, NOTHING, now, FAIL)
+            self._rows += pack_row(*row, NOTHING, now, FAIL)
             return client
-        self._rows += _pack(*row, self._learn(row, outcome.value), now, OK)  # type: ignore[union-attr]
+        self._rows += pack_row(*row, self._learn(row, outcome.value), now, OK)  # type: ignore[union-attr]
         return client
 
     def _learn(self, row: OpenRow, value: Any) -> int:
@@ -407,7 +407,7 @@ class Load:
         for operation in reversed(self._open):  # in the order in which they were made
             if operation <= after:
                 break
-            rows += _pack(*self._open[operation], NOTHING, NEVER, INFO)
+            rows += pack_row(*self._open[operation], NOTHING, NEVER, INFO)
         builder = HistoryBuilder()
         _unpack(rows, builder)
         return builder, self._operation
@@ -428,7 +428,7 @@ class Load:
         for row in self._open.values():
             latest = max(now, self._ended[row[-1]] + 1)
             assert row[6] <= latest, "an operation was started after the end of the run"
-            self._rows += _pack(*row, NOTHING, NEVER, INFO)
+            self._rows += pack_row(*row, NOTHING, NEVER, INFO)
         self._open.clear()
         return count
 

@@ -22,6 +22,7 @@ from ..history.history import READ, Detail
 from ..history.operations import MISSING
 from ..history.readers.columns import operations_of
 from .choosing import effective_mix
+from .closed import ClosedLoad, can_draw_ahead
 from .generator import MAX_OPEN, Load, OpenRow, Part
 from .kind import Draws, Kind, Mix
 from .spec import FUNCTIONS, PRESETS, Call, Workload
@@ -175,13 +176,21 @@ def figures(history: History, kind: Kind) -> dict[str, float]:
 
 
 def make_load(
-    workload: Workload, seed: int, duration: int, family: Family, *, max_open: int = MAX_OPEN, part: Part | None = None
+    workload: Workload,
+    seed: int,
+    duration: int,
+    family: Family,
+    *,
+    max_open: int = MAX_OPEN,
+    part: Part | None = None,
+    ahead: bool = False,
 ) -> Load:
-    """The load of a trial; arguments as those of :class:`Load`."""
+    """The load of a trial; arguments as those of :class:`Load`. ``ahead``: a :class:`ClosedLoad` if possible."""
     kind = kind_of(workload, family)
     functions = served(kind, family)
     if kind.name == REGISTER:
-        return Load(workload, seed, duration, functions, max_open=max_open, part=part)
+        made = ClosedLoad if ahead and can_draw_ahead(workload) else Load
+        return made(workload, seed, duration, functions, max_open=max_open, part=part)
     return KindLoad(workload, seed, duration, functions, max_open=max_open, part=part, kind=kind)
 
 

@@ -82,11 +82,23 @@ class Client(Node):
     @on_request(*APPLICABLE)
     def request(self, ctx: Context, operation: int, request: Applicable) -> None:
         """Ask at once, or together with whatever else we are asked for in this moment."""
-        if self.config.max_batch == 1:
-            self._ask(ctx, (operation,), (request,))
-        else:
+        leader = self.leader
+        if self.config.max_batch > 1:
             self.fresh.append((operation, request))
             ctx.at_batch_end()
+        elif leader and self.idle and leader not in self.silent and type(request) is not Read:
+            # Nearly every write: what _ask does with a session at hand and a leader that answers.
+            session, last = self.idle.pop()
+            message = ClientRequest(operation, session, last + 1, request)
+            now = ctx.monotonic()
+            due = now + (self.retry if self.retry < self.patience else self.patience)
+            pending = Pending(message, (request,), (operation,), now + self.patience, due, leader, now)
+            self.pending[operation] = pending
+            ctx.attempt(operation)
+            ctx.send(leader, message)
+            self._wait(ctx, operation, pending, due, now)
+        else:
+            self._ask(ctx, (operation,), (request,))
 
     @on_batch_end
     def gathered(self, ctx: Context) -> None:
@@ -230,6 +242,8 @@ class Client(Node):
         pending = self.pending.pop(message.operation, None)
         if pending is None:
             return
+        if not self.pending:
+            self.queue.clear()  # cheaper than to find out, one by one, that none of them counts
         if self.took and type(pending.requests[0]) is Read:
             if source == pending.server:
                 self.took[source] = ctx.monotonic() - pending.sent

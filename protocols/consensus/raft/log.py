@@ -3,8 +3,11 @@
 from __future__ import annotations
 
 from collections import deque
+from operator import attrgetter
 
 from .messages import Entry, Members
+
+_members = attrgetter("members")
 
 
 class Log:
@@ -67,11 +70,17 @@ class Log:
     def extend(self, entries: tuple[Entry, ...], turn: int) -> None:
         """Append; they are durable when the writes of ``turn`` are."""
         self.entries.extend(entries)
-        for entry in entries:
-            self.last += 1
-            if entry.members is not None:
-                self.changes.append((self.last, entry.members))
+        if any(map(_members, entries)):
+            self._note_changes(self.last + 1)
+        self.last += len(entries)
         self.unsynced.append((turn, self.last))
+
+    def append(self, entry: Entry, turn: int) -> int:
+        """As :meth:`extend`, for one entry that leaves the membership as it is; returns its index."""
+        self.entries.append(entry)
+        self.last = last = self.last + 1
+        self.unsynced.append((turn, last))
+        return last
 
     def cut(self, index: int) -> None:
         """Remove the entries at ``index`` and above; with them goes the membership they brought (section 4.1)."""

@@ -75,8 +75,9 @@ class Replication(Core):
         if self.role != LEADER or self.transferee:
             ctx.send(source, Refused(operation, self.transferee or self.leader))
             return
-        self._append(ctx, command)
-        self.waiting[self.log.last] = (source, operation)
+        entry = Entry(self.term, command)
+        self.waiting[self.log.append(entry, ctx.turn)] = (source, operation)
+        ctx.append("log", (entry,))
         ctx.at_batch_end()
 
     @on_batch_end

@@ -16,6 +16,7 @@ from protocols.family import Family
 from protocols.node import Fail, Info, Ok, Outcome
 
 from ....trial import Trial
+from ....workload.closed import ClosedLoad
 from ....workload.final import FinalRead, Order, Seen, final_read
 from ....workload.generator import MAX_OPEN, Part
 from ....workload.loads import kind_of, make_load
@@ -48,9 +49,13 @@ class Generator:
         clients: Sequence[LocalNode],
         hand_over: HandOver,
         part: Part | None = None,
+        *,
+        ahead: bool = False,
     ) -> None:
+        """``ahead``: whether the caller uses :meth:`follow` and :meth:`settle`."""
         most = MAX_OPEN // (part.of if part is not None else 1)
-        self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, part=part)
+        self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, part=part, ahead=ahead)
+        self._ahead = self.load if isinstance(self.load, ClosedLoad) else None
         self._kind = kind_of(trial.workload, family)
         self._closed_loop = trial.workload.closed
         self._threads = trial.workload.threads
@@ -145,6 +150,19 @@ class Generator:
         elif self._probing and client >= 0:
             self._probed(operation, outcome, client)
         return None
+
+    def follow(self, operation: int, outcome: Outcome) -> tuple[int, Any] | None:
+        """As :meth:`reply`, but the history may lag until :meth:`settle`, which must be called in the same tick."""
+        if self._ahead is not None and type(outcome) is Ok and not self._probing:
+            now = monotonic_ns() - self._started
+            if now < self._duration and (following := self._ahead.follow(operation, outcome.value, now)) is not None:
+                return following
+        return self.reply(operation, outcome)
+
+    def settle(self) -> None:
+        """Do what :meth:`follow` has put off. Called once the requests have left, it overlaps with the servers' work."""
+        if self._ahead is not None:
+            self._ahead.settle()
 
     def _probed(self, operation: int, outcome: Outcome, client: int) -> None:
         """Record that an operation has ended in the liveness phase."""

@@ -70,6 +70,14 @@ class LocalNode:
             :class:`.wires.Wires`.
     """
 
+    # With so many attributes, each node would have a dictionary of its own, and a generator's tick visits all nodes.
+    __slots__ = (
+        "_alarm", "_arrive", "_bootstrap", "_emitted", "_engine_type", "_former", "_held", "_lies", "_map", "_notes",
+        "_read_in", "_reading", "_resting", "_seed", "_shift", "_synced", "_trouble", "_true_offset", "_trust", "clock",
+        "counters", "cpu_before", "deadlines", "engine", "folder", "lie", "make", "name", "number", "on_mark", "paused",
+        "pending_at", "turns_before", "waiting", "wal", "ways",
+    )  # fmt: skip
+
     def __init__(
         self,
         name: str,
@@ -134,6 +142,7 @@ class LocalNode:
         self.clock = Clock(time_ns() - monotonic_ns() - EPOCH)
         self.clock.uncertainty = UNCERTAINTY
         self._true_offset = self.clock.offset
+        self._shift: int | None = 0  # ns that its monotonic clock is ahead of the host's; None while it drifts
 
     @property
     def life(self) -> int:
@@ -173,6 +182,7 @@ class LocalNode:
         )
         engine.thaw = lambda prefix, kind: thaw(found.image, prefix, kind)
         engine.host = self
+        engine.monotonic = self.monotonic_of
         self.engine, self.wal = engine, wal
         self.apply(self._trouble)
         engine.boot(lost=False, torn=found.torn, corrupt=found.corrupt)
@@ -208,6 +218,7 @@ class LocalNode:
         self.clock.offset = self._true_offset + trouble.clock_offset
         if self.clock.rate != trouble.clock_rate:
             self.clock.set_rate(monotonic_ns(), trouble.clock_rate)
+            self._shift = self.clock.monotonic(0) if trouble.clock_rate == 1.0 else None
         if self.engine is not None:
             self.engine.disk_full = trouble.disk_full
         if self.wal is not None:
@@ -367,9 +378,10 @@ class LocalNode:
 
     # --- World, as an engine sees it ---------------------------------------------------------------------------------
 
-    def monotonic_of(self, node: str) -> int:
-        """See :class:`bench.runtime.engine.World`."""
-        self._reading = reading = self.clock.monotonic(monotonic_ns())
+    def monotonic_of(self, node: str = "") -> int:
+        """See :class:`bench.runtime.engine.World`; without a name, it is the engine's ``monotonic``."""
+        shift = self._shift
+        self._reading = reading = self.clock.monotonic(monotonic_ns()) if shift is None else monotonic_ns() + shift
         self._read_in = 0 if self.engine is None else self.engine.turn
         return reading
 

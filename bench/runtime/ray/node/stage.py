@@ -68,7 +68,7 @@ class Stage:
         self.wires = Wires(plan, machine, alarm, kind, self.nodes, self._inbox.put, self._inbox.put_all)
         if plan.generate:
             clients = list(self.nodes.values())
-            self.generator = Generator(plan.trial, self.family, alarm, clients, self.hand_over, plan.part)
+            self.generator = Generator(plan.trial, self.family, alarm, clients, self.hand_over, plan.part, ahead=True)
         self.apply_conditions(plan.conditions)
 
     def _make_nodes(self) -> tuple[Family, type[Node]]:
@@ -207,6 +207,8 @@ class Stage:
                 engine.mark_send = 0
                 send(node, sends)
         self._end(touched)
+        if generator is not None:
+            generator.settle()
         self._ticking = bool(inbox)
         if inbox:
             self._loop.call_soon(self._tick)
@@ -279,9 +281,10 @@ class Stage:
 
     def _answer(self, node: LocalNode, engine: Engine, generator: Generator) -> None:
         """Hand a client's answers to the load at once, and make its next operation part of this tick."""
-        assert node.wal is not None
-        if engine.synced_turn > node.wal.durable_turn and not self.plan.unchecked:
-            self._premature(node, engine.synced_turn, node.wal.durable_turn)
+        wal = node.wal
+        assert wal is not None
+        if engine.synced_turn and engine.synced_turn > wal.durable_turn and not self.plan.unchecked:
+            self._premature(node, engine.synced_turn, wal.durable_turn)
             return
         patience = MOST  # a client that answers without sending a message must not keep us here for ever
         while (outs := engine.outs) and node.engine is engine:
@@ -289,7 +292,7 @@ class Stage:
             engine.mark_out = 0
             for kind, what, value in outs:
                 if kind == REPLY:
-                    following = generator.reply(what, value)
+                    following = generator.follow(what, value)
                     if following is None:
                         continue
                     if node.engine is not engine or not patience:

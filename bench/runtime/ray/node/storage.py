@@ -87,15 +87,7 @@ class Wal:
         crash before the first, and atomic turns stay atomic. Values cannot change until then: stored types are
         immutable.
         """
-        buffer = self._buffer
-        for write in writes:
-            kind, name, what = write
-            if kind != APPEND:
-                buffer.append(write)
-            elif buffer and buffer[-1][0] == APPEND and buffer[-1][1] == name:
-                buffer[-1][2].extend(what)
-            else:
-                buffer.append((APPEND, name, list(what)))
+        self._buffer += writes
         self._turn = turn
 
     @property
@@ -150,7 +142,7 @@ class Wal:
         return SyncFailed(f"{self.path}: {failure}")
 
     def _take(self) -> bytes:
-        data = encode_record(self.life, self._turn, self._buffer)
+        data = encode_record(self.life, self._turn, _merged(self._buffer))
         self._buffer = []
         if self._compaction is not None:
             self._compaction.grown(len(data))
@@ -227,6 +219,23 @@ class Wal:
             self._damaged = False
             with suppress(OSError):  # then the next life is told again
                 (self.path.parent / checkpoint.DAMAGED).unlink()
+
+
+def _merged(writes: list[Write]) -> list[Write]:
+    """The same writes, with each run of appends to one log as one append."""
+    merged: list[Write] = []
+    log = None  # to which the last write appended
+    for write in writes:
+        kind, name, what = write
+        if kind != APPEND:
+            merged.append(write)
+            log = None
+        elif name != log:
+            log, entries = name, list(what)
+            merged.append((APPEND, name, entries))
+        else:
+            entries += what
+    return merged
 
 
 def append_note(fd: int, notes: Iterable[bytes]) -> None:

@@ -1,0 +1,114 @@
+"""A closed loop of registers that draws its requests ahead and records their rows later, both in bulk.
+
+Live clients move in step, so the servers wait while the generator handles a batch of answers. This load does as little
+as it can between an answer and the next request, and the rest while the servers work. Its requests and rows are those
+that :class:`.generator.Load` makes of the same seed and the same times.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections import deque
+from typing import Any
+
+from protocols.node import Outcome
+from protocols.requests import Delete, Read, Request, Write
+
+from ..history import NIL, NOTHING, OK
+from ..history.history import READ, WRITE
+from .generator import MAX_OPEN, Load, OpenRow, Part, pack_row
+from .spec import Workload
+
+MOST_AHEAD = 256
+"""Requests that are drawn ahead at most."""
+
+Drawn = tuple[Request, int, int, int]
+"""A request, and the function, key and argument of its row."""
+
+
+def can_draw_ahead(workload: Workload) -> bool:
+    """Whether no request of a workload of registers depends on an answer, as that of a compare-and-set does."""
+    return workload.closed and all(function != "cas" for function, _ in workload.mix)
+
+
+class ClosedLoad(Load):
+    """A load with :meth:`follow`. After a batch of such calls, :meth:`settle` brings the history up to date."""
+
+    __slots__ = ("_ahead", "_followed", "_stock")
+
+    def __init__(
+        self,
+        workload: Workload,
+        seed: int,
+        duration: int,
+        functions: tuple[str, ...],
+        *,
+        max_open: int = MAX_OPEN,
+        part: Part | None = None,
+    ) -> None:
+        assert can_draw_ahead(workload)
+        super().__init__(workload, seed, duration, functions, max_open=max_open, part=part)
+        self._stock = min(len(self._mine) * workload.threads, MOST_AHEAD)
+        self._ahead: deque[Drawn] = deque()
+        self._followed: list[tuple[OpenRow, Any, int, Drawn]] = []  # (what ended, its value, when, what followed)
+
+    def follow(self, operation: int, value: Any, now: int) -> tuple[int, Request] | None:
+        """:meth:`finish` an operation with ``Ok(value)`` and :meth:`start` its client's next one, both at ``now``.
+
+        Does nothing and returns None if no request is drawn, or the operation is not recorded as under way.
+        """
+        if not self._ahead or (row := self._open.pop(operation, None)) is None:
+            return None
+        drawn = self._ahead.popleft()
+        self._followed.append((row, value, now, drawn))
+        self._operation = following = self._operation + 1
+        return following, drawn[0]
+
+    def settle(self) -> None:
+        """Record what :meth:`follow` did, and draw the next requests."""
+        self._record()
+        self._draw(self._stock - len(self._ahead))
+
+    def _record(self) -> None:
+        rows, under_way, ended = self._rows, self._open, self._ended
+        operation = self._operation - len(self._followed)
+        for row, value, now, (_, code, key, argument) in self._followed:
+            process, function, _, _, _, _, invoked, client = row
+            ended[client] = completed = now if now > invoked else invoked
+            rows += pack_row(*row, NOTHING if function == WRITE else self._learn(row, value), completed, OK)
+            operation += 1
+            under_way[operation] = (process, code, key, argument, NOTHING, now, completed + 1, client)
+        self._followed.clear()
+
+    def _draw(self, count: int) -> None:
+        codes, bounds, names, draw_key, add = self._codes, self._bounds, self._names, self._draw_key, self._ahead.append
+        for _ in range(count):
+            code = codes[bisect_right(bounds, self._rng.random())] if bounds else codes[0]
+            key = draw_key(code)
+            if code == WRITE:
+                self._value = value = self._value + self._step
+                add((Write(names[key], value.to_bytes(8, "big") + self._padding), WRITE, key, value))
+            elif code == READ:
+                add((Read(names[key]), READ, key, NOTHING))
+            else:
+                add((Delete(names[key]), WRITE, key, NIL))
+
+    # --- what may be called in the middle of a batch -----------------------------------------------------------------
+
+    def start(self, client: int, intended: int, now: int) -> tuple[int, Request] | None:
+        """See :meth:`Load.start`. Requests are used in the order in which they were drawn."""
+        self._record()
+        if not self._ahead or len(self._open) >= self.max_open:
+            return super().start(client, intended, now)
+        request, code, key, argument = self._ahead.popleft()
+        return self._open_row(code, key, argument, NOTHING, client, intended, now), request
+
+    def finish(self, operation: int, outcome: Outcome, now: int) -> int:
+        """See :meth:`Load.finish`."""
+        self._record()
+        return super().finish(operation, outcome, now)
+
+    def under_way(self, client: int) -> list[int]:
+        """See :meth:`Load.under_way`."""
+        self._record()
+        return super().under_way(client)
