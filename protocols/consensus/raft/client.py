@@ -96,7 +96,9 @@ class Client(Node):
             self.pending[operation] = pending
             ctx.attempt(operation)
             ctx.send(leader, message)
-            self._wait(ctx, operation, pending, due, now)
+            heappush(self.queue, (due, operation))
+            if due < self.alarm:
+                self._set_alarm(ctx, due, now)
         else:
             self._ask(ctx, (operation,), (request,))
 
@@ -230,15 +232,19 @@ class Client(Node):
         pending.due = due
         heappush(self.queue, (due, operation))
         if due < self.alarm:
-            self.alarm = due
-            ctx.set_timer("retry", due - now)
+            self._set_alarm(ctx, due, now)
+
+    def _set_alarm(self, ctx: Context, due: int, now: int) -> None:
+        self.alarm = due
+        ctx.set_timer("retry", due - now)
 
     # --- answers -----------------------------------------------------------------------------------------------------
 
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:
         """The operation took effect exactly once, however often it was sent."""
-        self.silent.pop(source, None)
+        if self.silent:
+            self.silent.pop(source, None)
         pending = self.pending.pop(message.operation, None)
         if pending is None:
             return
@@ -346,8 +352,7 @@ class Client(Node):
                 self._again(ctx, operation, pending, now)
             else:
                 if due < self.alarm:
-                    self.alarm = due
-                    ctx.set_timer("retry", due - now)
+                    self._set_alarm(ctx, due, now)
                 break
 
     def _again(self, ctx: Context, operation: int, pending: Pending, now: int) -> None:

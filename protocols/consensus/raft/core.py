@@ -241,8 +241,8 @@ class Core(Node):
             return
         self.commit = index
         log, apply = self.log, self.machine.apply
-        while self.applied < index:
-            command = log.entries[self.applied - log.base].command
+        for entry in log.entries[self.applied - log.base : index - log.base]:
+            command = entry.command
             try:
                 result, expired = apply(command), False
             except SessionExpired:

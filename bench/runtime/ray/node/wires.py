@@ -334,12 +334,16 @@ class Wires:
 
     def send(self, node: LocalNode, sends: list[tuple[str, Any]]) -> None:
         """Queue messages of a node; :meth:`flush` sends them."""
-        number, ways = node.number, node.ways
-        if node.lie is not None and node.engine is not None:
+        number, ways, engine = node.number, node.ways, node.engine
+        if node.lie is not None and engine is not None:
             sends = node.lie(sends)
-        to_servers = nowhere = 0
-        if node.engine is None or node.engine.parental:
+        if engine is None or engine.parental:
             self._scoped = True
+        if len(sends) == 1 and (way := ways.get(sends[0][0])) is not None:  # as of each client for each operation
+            way[1]((number, way[0], sends[0][1]))
+            node.counters[TO_SERVERS if way[2] else TO_CLIENTS] += 1
+            return
+        to_servers = nowhere = 0
         last = None
         for to, message in sends:
             if to is not last:
