@@ -15,34 +15,15 @@ from __future__ import annotations
 from heapq import heappop, heappush
 from typing import Any, ClassVar
 
-import msgspec
-
 from ...node import SECOND, Context, Durable, Fail, Node, Ok, on, on_batch_end, on_disconnect, on_request, on_timer
 from ...requests import APPLICABLE, Applicable, Read
 from .config import ClientConfig
 from .messages import ClientRequest, Deposed, Done, Expired, Opened, OpenSession, Refused
+from .pending import NEVER as NEVER
+from .pending import Pending as Pending
 
-NEVER = 1 << 63
 INITIAL_WINDOW = 8
 """So many of those that waited for a leader are sent to it at once."""
-
-
-class Pending(msgspec.Struct, gc=False):
-    """What is under way as one command: the operations, what they ask, where it was last sent.
-
-    At ``due`` (ns) it is asked again, and from ``deadline`` on no more.
-    """
-
-    message: ClientRequest | OpenSession
-    requests: tuple[Applicable, ...]
-    operations: tuple[int, ...]
-    deadline: int
-    due: int = NEVER
-    server: str = ""
-    sent: int = 0
-    hinted: bool = False
-    """Following a hint; the next one waits, for two servers may name each other."""
-    retries: int = 0
 
 
 class Client(Node):
@@ -92,8 +73,7 @@ class Client(Node):
             message = ClientRequest(operation, session, last + 1, request)
             now = ctx.monotonic()
             due = now + (self.retry if self.retry < self.patience else self.patience)
-            pending = Pending(message, (request,), (operation,), now + self.patience, due, leader, now)
-            self.pending[operation] = pending
+            self.pending[operation] = Pending(message, (request,), (operation,), now + self.patience, due, leader, now)
             ctx.attempt(operation)
             ctx.send(leader, message)
             heappush(self.queue, (due, operation))
@@ -243,8 +223,7 @@ class Client(Node):
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:
         """The operation took effect exactly once, however often it was sent."""
-        if self.silent:
-            self.silent.pop(source, None)
+        self.silent.pop(source, None)
         pending = self.pending.pop(message.operation, None)
         if pending is None:
             return
@@ -253,8 +232,11 @@ class Client(Node):
         if self.took and type(pending.requests[0]) is Read:
             if source == pending.server:
                 self.took[source] = ctx.monotonic() - pending.sent
-        else:
+        elif self.scouting or self.held or self.leader != source:
             self._leads(ctx, source, pending.sent)
+        else:  # nearly always: all that is left of _leads
+            self.heard = ctx.monotonic()
+            self.delivered = pending.sent if pending.sent > self.delivered else self.delivered
         sent = pending.message
         if type(sent) is ClientRequest and sent.session:
             self.idle.append((sent.session, sent.sequence))

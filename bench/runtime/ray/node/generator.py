@@ -160,7 +160,7 @@ class Generator:
         return self.reply(operation, outcome)
 
     def settle(self) -> None:
-        """Do what :meth:`follow` has put off. Called once the requests have left, it overlaps with the servers' work."""
+        """Do what :meth:`follow` has put off; once the requests have left, this overlaps with the servers' work."""
         if self._ahead is not None:
             self._ahead.settle()
 

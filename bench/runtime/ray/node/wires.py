@@ -47,7 +47,7 @@ from .local import (
     TO_SERVERS,
     LocalNode,
 )
-from .routes import Route
+from .routes import Route, Way
 
 LINKS: dict[str, Callable[[Wires, Address], Link]] = {"tcp": Outbound, "ray": RayLink}
 """Kinds of links that a trial may choose."""
@@ -202,12 +202,15 @@ class Wires:
         self._inject = any(not injector.plain for injector in self._injectors.values())
 
     def _set_ways(self) -> None:
+        before: dict[str, Way] = {}
         for name, routes in self._routes.items():
-            self._nodes[name].ways = {
+            ways = {
                 other: (route.number, self._out[route.link].append, route.to_server)
                 for other, route in routes.items()
                 if route.link is not None and route.local is None and not route.cut
             }
+            # Clients share one table where they can: each has one turn per tick, and its own would not be in the cache.
+            self._nodes[name].ways = before = before if ways == before else ways
 
     def _trouble(self, source: str, target: str) -> LinkTrouble | None:
         return self._conditions.links.get(source, {}).get(target)

@@ -328,6 +328,9 @@ def test_a_clock_fault_moves_one_nodes_clocks(tmp_path: Path) -> None:
         after = both.local("n1").engine.monotonic(), both.local("n3").engine.monotonic()
         ratio = (after[0] - before[0]) / (after[1] - before[1])
         assert 1.9 < ratio < 2.1
+        both.stage_of("n1").apply_conditions(Conditions(4, {}, {}))
+        assert both.local("n1").engine.monotonic() >= after[0], "the clock keeps what it has gained"
+        assert both.local("n1").engine.monotonic() <= both.local("n1").clock.monotonic(monotonic_ns())
 
     run(scenario, tmp_path)
 

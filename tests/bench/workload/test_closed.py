@@ -1,0 +1,55 @@
+"""The closed loop that draws ahead and records later makes the requests and the history of the plain load."""
+
+from __future__ import annotations
+
+from random import Random
+
+import pytest
+
+from bench.workload.closed import ClosedLoad, can_draw_ahead
+from bench.workload.generator import Load, Part
+from bench.workload.spec import FUNCTIONS, PRESETS, Workload
+from protocols.node import Fail, Info, Ok, Outcome
+
+MIX = (("read", 0.4), ("write", 0.5), ("delete", 0.1))
+OUTCOMES: tuple[Outcome, ...] = (*3 * (Ok(None), Ok(bytes(7) + b"\x05")), Fail("no"), Info("perhaps"))
+
+
+@pytest.mark.parametrize("distribution", ["uniform", "latest"])
+@pytest.mark.parametrize("part", [None, Part(1, 2, 3, 3)])
+def test_requests_and_rows_are_those_of_the_plain_load(distribution: str, part: Part | None) -> None:
+    workload = Workload(clients=6, threads=2, mix=MIX, distribution=distribution)
+    plain, closed = (made(workload, 7, 10**9, FUNCTIONS, part=part) for made in (Load, ClosedLoad))
+    assert isinstance(closed, ClosedLoad)
+    rng, now, followed = Random(1), 0, 0
+    clients = {}
+    for client in 2 * (3, 4, 5):
+        begun = plain.start(client, now, now)
+        assert begun is not None and begun == closed.start(client, now, now)
+        clients[begun[0]] = client
+    for _ in range(600):
+        now += rng.choice((0, 0, 1, 50))  # a clock may show the same time twice
+        operation, outcome = rng.choice(list(clients)), rng.choice(OUTCOMES)
+        client = clients.pop(operation)
+        plain.finish(operation, outcome, now)
+        begun = closed.follow(operation, outcome.value, now) if type(outcome) is Ok else None
+        followed += begun is not None
+        if begun is None:
+            assert closed.finish(operation, outcome, now) == client
+            begun = closed.start(client, now, now)
+        assert begun is not None and begun == plain.start(client, now, now)
+        assert closed.follow(operation, None, now) is None, "it has ended"
+        clients[begun[0]] = client
+        if rng.random() < 0.1:
+            assert closed.under_way(client) == plain.under_way(client)
+        if rng.random() < 0.2:
+            closed.settle()
+            assert closed.builder.columns == plain.builder.columns
+            assert closed.opened(0)[0].columns == plain.opened(0)[0].columns
+    assert 200 < followed < 500
+
+
+def test_requests_that_depend_on_answers_or_on_times_are_not_drawn_ahead() -> None:
+    assert can_draw_ahead(Workload(mix=PRESETS["write-only"]))
+    assert not can_draw_ahead(Workload(mix=(("write", 0.5), ("cas", 0.5))))
+    assert not can_draw_ahead(Workload(mix=PRESETS["write-only"], rate=10.0))
