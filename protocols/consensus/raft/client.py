@@ -15,34 +15,15 @@ from __future__ import annotations
 from heapq import heappop, heappush
 from typing import Any, ClassVar
 
-import msgspec
-
 from ...node import SECOND, Context, Durable, Fail, Node, Ok, on, on_batch_end, on_disconnect, on_request, on_timer
 from ...requests import APPLICABLE, Applicable, Read
 from .config import ClientConfig
 from .messages import ClientRequest, Deposed, Done, Expired, Opened, OpenSession, Refused
+from .pending import NEVER as NEVER
+from .pending import Pending as Pending
 
-NEVER = 1 << 63
 INITIAL_WINDOW = 8
 """So many of those that waited for a leader are sent to it at once."""
-
-
-class Pending(msgspec.Struct, gc=False):
-    """What is under way as one command: the operations, what they ask, where it was last sent.
-
-    At ``due`` (ns) it is asked again, and from ``deadline`` on no more.
-    """
-
-    message: ClientRequest | OpenSession
-    requests: tuple[Applicable, ...]
-    operations: tuple[int, ...]
-    deadline: int
-    due: int = NEVER
-    server: str = ""
-    sent: int = 0
-    hinted: bool = False
-    """Following a hint; the next one waits, for two servers may name each other."""
-    retries: int = 0
 
 
 class Client(Node):
@@ -82,11 +63,24 @@ class Client(Node):
     @on_request(*APPLICABLE)
     def request(self, ctx: Context, operation: int, request: Applicable) -> None:
         """Ask at once, or together with whatever else we are asked for in this moment."""
-        if self.config.max_batch == 1:
-            self._ask(ctx, (operation,), (request,))
-        else:
+        leader = self.leader
+        if self.config.max_batch > 1:
             self.fresh.append((operation, request))
             ctx.at_batch_end()
+        elif leader and self.idle and leader not in self.silent and type(request) is not Read:
+            # Nearly every write: what _ask does with a session at hand and a leader that answers.
+            session, last = self.idle.pop()
+            message = ClientRequest(operation, session, last + 1, request)
+            now = ctx.monotonic()
+            due = now + (self.retry if self.retry < self.patience else self.patience)
+            self.pending[operation] = Pending(message, (request,), (operation,), now + self.patience, due, leader, now)
+            ctx.attempt(operation)
+            ctx.send(leader, message)
+            heappush(self.queue, (due, operation))
+            if due < self.alarm:
+                self._set_alarm(ctx, due, now)
+        else:
+            self._ask(ctx, (operation,), (request,))
 
     @on_batch_end
     def gathered(self, ctx: Context) -> None:
@@ -218,8 +212,11 @@ class Client(Node):
         pending.due = due
         heappush(self.queue, (due, operation))
         if due < self.alarm:
-            self.alarm = due
-            ctx.set_timer("retry", due - now)
+            self._set_alarm(ctx, due, now)
+
+    def _set_alarm(self, ctx: Context, due: int, now: int) -> None:
+        self.alarm = due
+        ctx.set_timer("retry", due - now)
 
     # --- answers -----------------------------------------------------------------------------------------------------
 
@@ -230,11 +227,16 @@ class Client(Node):
         pending = self.pending.pop(message.operation, None)
         if pending is None:
             return
+        if not self.pending:
+            self.queue.clear()  # cheaper than to find out, one by one, that none of them counts
         if self.took and type(pending.requests[0]) is Read:
             if source == pending.server:
                 self.took[source] = ctx.monotonic() - pending.sent
-        else:
+        elif self.scouting or self.held or self.leader != source:
             self._leads(ctx, source, pending.sent)
+        else:  # nearly always: all that is left of _leads
+            self.heard = ctx.monotonic()
+            self.delivered = pending.sent if pending.sent > self.delivered else self.delivered
         sent = pending.message
         if type(sent) is ClientRequest and sent.session:
             self.idle.append((sent.session, sent.sequence))
@@ -332,8 +334,7 @@ class Client(Node):
                 self._again(ctx, operation, pending, now)
             else:
                 if due < self.alarm:
-                    self.alarm = due
-                    ctx.set_timer("retry", due - now)
+                    self._set_alarm(ctx, due, now)
                 break
 
     def _again(self, ctx: Context, operation: int, pending: Pending, now: int) -> None:
