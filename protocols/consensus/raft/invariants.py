@@ -19,13 +19,13 @@ from .sessions import SessionExpired, state_machine
 
 
 def _summary(node: Core) -> tuple[Any, ...]:
-    """All that the checks read. They compare entries and snapshots by identity first, and keep those named here."""
+    """All that the checks read. Of the log, its length and its last entry show any change."""
     log, sessions = node.log, node.machine.sessions
     entries = log.entries
     ends = node.config.max_sessions and sessions and (next(iter(sessions.items())), next(reversed(sessions.items())))
     return (
-        node.commit, node.applied, len(entries), id(entries[-1] if entries else entries), log.base, node.role,
-        node.term, id(node.snapshot), log.changes[-1][1], node.leased_reads, len(sessions), ends or None,
+        node.commit, node.applied, len(entries), entries[-1] if entries else None, log.base, node.role,
+        node.term, node.snapshot, log.changes[-1][1], node.leased_reads, len(sessions), ends or None,
     )  # fmt: skip
 
 
