@@ -10,6 +10,8 @@ import math
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
+import msgspec
+
 from .node import Context, Drain, Outcome
 
 OPERATOR = "operator"
@@ -24,7 +26,7 @@ Servers = Mapping[str, Any]
 """The node of every server that is up, by name."""
 
 
-class Turn(NamedTuple):
+class Turn(msgspec.Struct, frozen=True, gc=False):
     """What a node was given in one turn, and what it said, whether or not that still waits for the disk.
 
     Attributes:
@@ -33,6 +35,7 @@ class Turn(NamedTuple):
         timer, key: the timer that fired, with a child's path before it (``log/retry``); empty in any other turn.
         sends: (recipient, message), without those that were sent with ``early=True``.
         replies: a client's outcomes, by operation.
+        written: the number of the latest turn that wrote. While it stays the same, so does all that the node can read.
     """
 
     source: str | None
@@ -42,6 +45,7 @@ class Turn(NamedTuple):
     key: Any
     sends: Sequence[tuple[str, Any]]
     replies: Mapping[int, Outcome]
+    written: int
 
 
 NO_STEP: Callable[[Context, Any, Any], str | None] = lambda ctx, node, servers: None  # noqa: E731
@@ -76,6 +80,10 @@ class Audit(NamedTuple):
     make: Make | None = None
 
 
+Steps = Callable[[str, Any, Mapping[str, Any]], tuple[Any, str] | None]
+"""(node, view, views) -> the first invariant that is violated, and how."""
+
+
 class Watch(NamedTuple):
     """As the attribute ``watch`` of all invariants of a run, it saves their steps after turns that change nothing.
 
@@ -83,18 +91,25 @@ class Watch(NamedTuple):
         inspect: the method that makes their views. A server with another one is inspected after every turn.
         summary: node -> a value that changes whenever anything does that a step, or ``Family.lagging``, reads of
             its view.
+        together: (invariants, their steps one after the other) -> a faster function that finds the same.
     """
 
     inspect: Callable[[Any], Any]
     summary: Callable[[Any], Any]
+    together: Callable[[Sequence[Any], Steps], Steps] | None = None
+
+
+def shared_watch(invariants: Sequence[Any]) -> Watch | None:
+    """The watch of these invariants, if all have the same."""
+    watch = getattr(invariants[0], "watch", None) if invariants else None
+    shared = all(getattr(each, "watch", None) is watch for each in invariants)
+    return watch if shared and isinstance(watch, Watch) else None
 
 
 def watch_of(invariants: Sequence[Any], node: Any) -> Callable[[Any], Any] | None:
     """The summary of this node that all these invariants watch; None if they must be stepped after every turn."""
-    watch = getattr(invariants[0], "watch", None) if invariants else None
-    if not isinstance(watch, Watch) or type(node).inspect is not watch.inspect:
-        return None
-    return watch.summary if all(getattr(each, "watch", None) is watch for each in invariants) else None
+    watch = shared_watch(invariants)
+    return watch.summary if watch is not None and type(node).inspect is watch.inspect else None
 
 
 def each_incarnation(name: str, make: Make, *, clients: bool = False, on: Collection[Any] | None = None) -> Audit:

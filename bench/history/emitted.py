@@ -17,6 +17,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+from msgspec.structs import asdict
 
 from protocols.events import EVENTS
 
@@ -70,11 +71,11 @@ def described(event: Any) -> tuple[str, dict[str, Any]]:
     name = kind.__name__
     if _STANDARD.get(name, kind) is not kind:
         name = f"{kind.__module__}.{name}"  # a protocol's own, and not what checkers know by that name
-    if isinstance(event, msgspec.Struct):
-        fields = {field: getattr(event, field) for field in event.__struct_fields__}
-    else:
-        fields = {"value": event}
-    return name, {field: value if type(value) in _PLAIN else _plain(value) for field, value in fields.items()}
+    fields = asdict(event) if isinstance(event, msgspec.Struct) else {"value": event}
+    for field, value in fields.items():
+        if type(value) not in _PLAIN:
+            fields[field] = _plain(value)
+    return name, fields
 
 
 _PLAIN = frozenset({str, int, bool, float, type(None)})

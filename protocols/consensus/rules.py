@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from typing import Any, NamedTuple
 
-from ..audit import OPERATOR, REQUEST, Audit, Servers, Turn
+from ..audit import OPERATOR, REQUEST, Audit, Servers, Turn, each_incarnation
 from ..audit import OTHER as OTHER
 from ..node import Context
 
@@ -33,7 +33,6 @@ def follows_rules(
     state: Callable[[Any], Any], rules: Mapping[Any, Rule], always: Judge, *, clients: bool = False
 ) -> Audit:
     """The audit of a table of rules. ``state`` copies what they need of a node, and ``always`` checks every turn."""
-    states: dict[str, tuple[Any, Any]] = {}
     requests: list[Any] = []
     table = {key: (rule.applies, rule.judge) for key, rule in rules.items()}  # plain tuples unpack faster
 
@@ -41,26 +40,29 @@ def follows_rules(
         if source == OPERATOR:
             requests.append(message)
 
-    def step(ctx: Context, node: Any, turn: Turn) -> str | None:
-        if requests:
-            turn = Turn(OPERATOR, requests.pop(), None, "", None, turn.sends, turn.replies)
-        after = state(node)
-        same, before = states.get(ctx.id, (None, None))
-        states[ctx.id] = node, after
-        if same is not node:  # the boot has no earlier state
-            problem = always(ctx, node, turn, after)
-            return problem and f"{ctx.id} {problem}"
-        message = turn.message
-        key = type(message) if message is not None else REQUEST if turn.request else turn.timer
-        applies, judge = table.get(key, (None, None))
-        if applies is not None and not applies(before, turn):
-            if turn.sends or after != before:
-                return f"{ctx.id} acted on {_cause(turn)}, which it has to ignore in its state"
-            return None
-        problem = (judge(ctx, node, turn, before) if judge else None) or always(ctx, node, turn, before)
-        return problem and f"{ctx.id} {problem}"
+    def make(node: Any) -> Callable[[Context, Turn], str | None]:
+        booted, after = False, None
 
-    return Audit("rules_are_followed", step, clients, None if clients else received, turns=True, of=())
+        def check(ctx: Context, turn: Turn) -> str | None:
+            nonlocal booted, after
+            if requests:
+                turn = Turn(OPERATOR, requests.pop(), None, "", None, turn.sends, turn.replies, turn.written)
+            before, after = after, state(node)
+            if not booted:  # the boot has no earlier state
+                booted = True
+                return always(ctx, node, turn, after)
+            message = turn.message
+            key = type(message) if message is not None else REQUEST if turn.request else turn.timer
+            applies, judge = table.get(key, (None, None))
+            if applies is not None and not applies(before, turn):
+                acted = turn.sends or after != before
+                return f"acted on {_cause(turn)}, which it has to ignore in its state" if acted else None
+            return (judge and judge(ctx, node, turn, before)) or always(ctx, node, turn, before)
+
+        return check
+
+    audit = each_incarnation("rules_are_followed", make, clients=clients)
+    return audit._replace(received=None if clients else received, of=())
 
 
 def _cause(turn: Turn) -> str:

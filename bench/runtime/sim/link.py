@@ -22,7 +22,7 @@ class Link:
         cuts: how many partitions cut this link now.
         lossy: (loss, duplication) of each fault in force; the worst counts.
         plain: nothing but the delay applies (kept up to date by :meth:`settle`).
-        simple: at most cuts, loss, duplication and FIFO order apply besides, which the world's loop handles itself.
+        simple: it has no bandwidth, no measured trace and no watcher, so the world's loop handles its messages itself.
         random: of :attr:`rng`; set only once the link loses or duplicates messages.
         replay: of the measured trace that says the delay, by the time of sending.
         watched: its messages are traced or go through the codec.
@@ -104,8 +104,8 @@ class Link:
         self.loss, self.duplication = loss, duplication
         if loss or duplication:
             self.random = self.rng.random
-        self.simple = not (self.extra or self.bandwidth or self.watched or self.by_message or self.replay is not None)
-        self.plain = self.simple and not (self.cuts or loss or duplication or self.fifo)
+        self.simple = not (self.bandwidth or self.watched or self.replay is not None)
+        self.plain = self.simple and not (self.cuts or loss or duplication or self.fifo or self.extra or self.by_message)
 
     def arrivals(self, leave: int, size: int) -> tuple[int, ...]:
         """When copies of a message of ``size`` bytes that leaves at ``leave`` arrive: none, one or two times, ns."""

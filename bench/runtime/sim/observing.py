@@ -9,20 +9,18 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import OPERATOR, OTHER, Audit, Turn, watch_of
+from protocols.audit import OTHER, Audit, watch_of
 from protocols.audit import REQUEST as REQUESTED
 from protocols.family import Invariant
-from protocols.node import Node, Outcome
+from protocols.node import Node
 
 from ...checkers.verdict import Verdict
 from ...trial.record import TraceEvent, one_line
-from ..root import REPLY
 from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, WORK, Machine
-from .unrolled import BOOT, ORDER, AuditPlans, all_invariants
+from .unrolled import BOOT, ORDER, SYNC, Plans
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
-_new = tuple.__new__  # a named tuple's own constructor took 3% of a torture trial
 
 
 def _cause(kind: int, a: Any) -> str:
@@ -31,17 +29,9 @@ def _cause(kind: int, a: Any) -> str:
         return a if type(a) is str else f"{a[0].rstrip('/')}/{a[1]}" if a[0] else a[1]
     if kind == REQUEST:
         return REQUESTED
+    if kind == SYNCED:
+        return SYNC
     return ORDER if kind == ADMIN else BOOT if kind == WORK and a == "boot" else OTHER
-
-
-def _other_turn(kind: int, a: Any, b: Any, cause: Any, sends: list[Any], replies: dict[int, Outcome]) -> Turn:
-    if kind == TIMER:
-        return _new(Turn, (None, None, None, cause, None if type(a) is str else a[2], sends, replies))
-    return _new(Turn, (None, None, (a, b) if kind == REQUEST else None, "", None, sends, replies))
-
-
-def _replies(outs: list[tuple[int, Any, Any]]) -> dict[int, Outcome]:
-    return {operation: outcome for what, operation, outcome in outs if what == REPLY}
 
 
 class Observer:
@@ -60,10 +50,9 @@ class Observer:
 
     # A world has more attributes than CPython looks up quickly in an object's dictionary.
     __slots__ = (
-        "_audits",
         "_booted",
         "_hash",
-        "_violated",
+        "_plans",
         "findings",
         "invariants",
         "nodes",
@@ -80,13 +69,12 @@ class Observer:
         self.violations: list[Verdict] = []
         self.trace: list[TraceEvent] | None = [] if tracing else None
         self.views: dict[str, Any] = {}
-        self._audits = AuditPlans(self._found)
         self._booted = False
         self.findings: list[Verdict] = []
         self.nodes: dict[str, Any] = {}
         self.stopped = False
         self.invariants = tuple(invariants)
-        self._violated = all_invariants(self.invariants)
+        self._plans = Plans(self.invariants, self.nodes, self.views, self._found, self._violation)
         self.observing = bool(self.invariants) or hashing or tracing
         self._hash = xxhash.xxh3_128() if hashing else None
 
@@ -97,44 +85,25 @@ class Observer:
             self._hash.update(_pack(self.now, machine.index, kind) + what)
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
-        engine = machine.engine
-        if engine is None:
-            return
-        if plans := self._audits.known:
-            if engine.held and engine.held[-1] is not machine.shown:
-                machine.shown = _, sends, outs = engine.held[-1]
-            elif kind == SYNCED:
-                sends, outs = [], []  # what a sync releases was shown with the turn that produced it
-            else:
-                sends = engine.sends[engine.mark_send :] if engine.sends else []
-                outs = engine.outs and engine.outs[engine.mark_out :]
-            replies = _replies(outs) if outs else {}
+        if (engine := machine.engine) is not None:
             cause = type(b) if kind == MESSAGE else _cause(kind, a)
-            plan = plans[1 if machine.is_server else 0][1 if replies else 0].get(cause)  # a bool indexes slowly
-            audits, needs_turn = plan or self._audits.plan(machine.is_server, bool(replies), cause)
-            if kind == MESSAGE:
-                turn = _new(Turn, (a, b, None, "", None, sends, replies)) if needs_turn else None
-                audits(engine, engine.node, self.nodes, machine.checks, turn, a, b)
-            else:
-                turn = _other_turn(kind, a, b, cause, sends, replies) if needs_turn else None
-                audits(engine, engine.node, self.nodes, machine.checks, turn, OPERATOR, a)
-        if machine.is_server and self.invariants:
-            if machine.summary is not None:
-                summary = machine.summary(engine.node)
-                if summary == machine.seen:
-                    return
-                machine.seen = summary
-            view = self.views[machine.name] = engine.node.inspect()
-            if (violated := self._violated(machine.name, view, self.views)) is not None:
-                name, problem = violated[0].name, violated[1]
-                self.violations.append(Verdict(name=name, verdict="invalid", reason=problem, at=self.now))
-                self.note("violation", machine.name, "", name, detail=problem)
-                self.stopped = True  # what follows a violation proves nothing
+            plan = machine.plans.get(cause) or self._plans.plan(machine.is_server, cause)
+            plan(machine, engine, a, b)
+
+    def _only_checks(self) -> bool:
+        """Whether :meth:`after_turn` does nothing but call a machine's plan, so that a loop may do that itself."""
+        return self._hash is None and self.trace is None and type(self).after_turn is Observer.after_turn
+
+    def _violation(self, node: str, invariant: Invariant, problem: str) -> None:
+        self.violations.append(Verdict(name=invariant.name, verdict="invalid", reason=problem, at=self.now))
+        self.note("violation", node, "", invariant.name, detail=problem)
+        self.stopped = True  # what follows a violation proves nothing
 
     def _before_boot(self, machine: Machine, node: Node) -> None:
         """Begin to observe a new incarnation."""
         self._booted = True
         machine.checks = {}
+        machine.plans = self._plans.of_servers if machine.is_server else self._plans.of_clients
         if machine.is_server:
             self.nodes[machine.name] = node
             machine.summary, machine.seen = watch_of(self.invariants, node), object()
@@ -144,7 +113,7 @@ class Observer:
     def add_audits(self, audits: Sequence[Audit]) -> None:
         """Make these audits after each turn from now on."""
         # Those that have missed a boot take the first turn that they see for it, so none is left out for them.
-        self._audits.add([each._replace(on=None, make=None) for each in audits] if self._booted else audits)
+        self._plans.add([each._replace(on=None, make=None) for each in audits] if self._booted else audits)
         self.observing = self.observing or bool(audits)
 
     def _found(self, audit: Audit, node: str, problem: str) -> None:

@@ -362,7 +362,7 @@ def simulate(
 def _rare_collections() -> Iterator[None]:
     """A world's objects live as long as it does and form few cycles: looking for those takes a sixth of a large run."""
     before = gc.get_threshold()
-    gc.set_threshold(100_000, 20, 100)
+    gc.set_threshold(max(100_000, before[0]), 20, 100)
     try:
         yield
     finally:

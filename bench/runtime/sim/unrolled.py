@@ -1,4 +1,4 @@
-"""The audits that a turn concerns, and the invariants, as one function each, written out call by call.
+"""All that is checked after one kind of turn, as one function that is written out call by call.
 
 A turn meets about ten checks, most of which return at once, so a loop over them costs as much as they do. Written out,
 each call also has a place of its own in the code, which CPython then specializes for the function that it finds there.
@@ -6,27 +6,43 @@ each call also has a place of its own in the code, which CPython then specialize
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from functools import lru_cache
 from inspect import isroutine
 from types import CodeType, FunctionType
 from typing import Any
 
-from protocols.audit import NO_STEP, REPLY, Audit, Servers, Turn
+from protocols.audit import NO_STEP, OPERATOR, OTHER, REPLY, REQUEST, Audit, Servers, Steps, Turn, shared_watch
 from protocols.family import Invariant
+from protocols.node import Outcome
+
+from .. import root
+from .machine import Machine
 
 IMPOSSIBLE = (LookupError, AttributeError, TypeError, ValueError, ArithmeticError)
 """What an audit raises when a mistake has left a state that the real protocol cannot have."""
 
-BOOT, ORDER = "(boot)", "(order)"
-"""The causes of the first turn of an incarnation, and of a request of the operator. Every audit sees those turns."""
+BOOT, ORDER, SYNC = "(boot)", "(order)", "(sync)"
+"""The causes of the first turn of an incarnation and of a request of the operator, which every audit sees, and of the
+turn after a sync."""
+_NAMELESS = {BOOT: "", ORDER: "", SYNC: "", REQUEST: ""}
 
-Audits = Callable[[Any, Any, Servers, dict[int, Any], Turn | None, Any, Any], None]
-"""(context, node, servers, this incarnation's checks by the number of their audit, turn, sender, message)."""
-Plan = tuple[Audits, bool]
-"""The function, and whether it needs the turn."""
-Invariants = Callable[[str, Any, Mapping[str, Any]], tuple[Invariant, str] | None]
-"""(node, view, views) -> the first invariant that is violated, and how."""
+Plan = Callable[[Machine, Any, Any, Any], None]
+"""(machine, its engine, a, b), where ``a`` and ``b`` are what its inbox holds of the turn."""
+
+_EFFECTS = """
+    if ctx.held and ctx.held[-1] is not machine.shown:
+        machine.shown = _, sends, outs = ctx.held[-1]
+        replies = replies_in(outs) if outs else NO_REPLIES
+    else:"""
+_NEW_EFFECTS = """
+        sends = ctx.sends[ctx.mark_send :] if ctx.sends else []
+        replies = replies_in(ctx.outs[ctx.mark_out :]) if ctx.outs else NO_REPLIES"""
+# What a sync releases was shown with the turn that produced it.
+_NO_EFFECTS = """
+        sends, replies = [], NO_REPLIES"""
+_TURN = """
+    turn = Turn({given}, sends, replies, ctx.unsynced_turn)"""
 
 _AUDIT = """
     try:
@@ -35,28 +51,52 @@ _AUDIT = """
     except IMPOSSIBLE as error:
         found({number}, ctx, met(ctx, error))"""
 
+_INVARIANTS = """
+    if (summarize := machine.summary) is not None:
+        summary = summarize(node)
+        if summary == machine.seen:
+            return
+        machine.seen = summary
+    view = views[machine.name] = node.inspect()
+    if (violated := steps(machine.name, view, views)) is not None:
+        violation(machine.name, *violated)"""
+
 _INVARIANT = """
     if (problem := step{number}(node, view, views)) is not None:
         return invariants[{number}], problem"""
 
 
-class AuditPlans:
-    """The audits of a run, and for each kind of turn the function that makes those that it concerns.
+class Plans:
+    """The audits and invariants of a run, and for each kind of turn the function that checks what it concerns.
 
     Attributes:
-        known: those functions so far, by whether the node is a server, whether it replied, and the cause of the turn.
-            It is empty if there is no audit.
+        of_servers, of_clients: those functions so far, by the cause of the turn.
     """
 
-    __slots__ = ("_audits", "_found", "_functions", "_names", "known")
+    __slots__ = ("_audits", "_found", "_functions", "_names", "of_clients", "of_servers")
 
-    def __init__(self, found: Callable[[Audit, str, str], None]) -> None:
-        """``found`` gets an audit, the name of a node and its problem. That audit is not made again."""
-        self.known: list[list[dict[Any, Plan]]] = []
+    def __init__(
+        self,
+        invariants: Sequence[Invariant],
+        servers: Servers,
+        views: dict[str, Any],
+        found: Callable[[Audit, str, str], None],
+        violation: Callable[[str, Invariant, str], None],
+    ) -> None:
+        """``found`` and ``violation`` are told of a problem. An audit that has found one is not made again."""
+        self.of_servers: dict[Any, Plan] = {}
+        self.of_clients: dict[Any, Plan] = {}
         self._found = found
         self._audits: list[Audit | None] = []
-        self._functions: dict[str, Audits] = {}  # by their source
-        self._names: dict[str, Any] = {"found": self._drop, "made": _made, "met": _met, "IMPOSSIBLE": IMPOSSIBLE}
+        self._functions: dict[str, Plan] = {}  # by their source
+        self._names: dict[str, Any] = {
+            **_CONSTANTS,
+            "servers": servers,
+            "views": views,
+            "found": self._drop,
+            "violation": violation,
+            "steps": _all_invariants(invariants) if invariants else None,
+        }
 
     def add(self, audits: Sequence[Audit]) -> None:
         """Make these too, after the others."""
@@ -65,20 +105,24 @@ class AuditPlans:
         self._audits += audits
         self._forget()
 
-    def plan(self, server: bool, replied: bool, cause: Any) -> Plan:
-        """Write the function for such turns. ``cause`` is as in ``Audit.on``, or :data:`BOOT` or :data:`ORDER`."""
+    def plan(self, server: bool, cause: Any) -> Plan:
+        """Write the function for such turns. ``cause`` is as in ``Audit.on``, or one of those that are defined here."""
         body, needs_turn = "", False
         for number, audit in enumerate(self._audits):
-            if audit is None or audit.clients == server:
-                continue
-            calls = [f"received{number}(ctx, node, source, message)"] if _receives(audit, cause) else []
-            if _steps(audit, cause, replied):
-                calls.append(_step(audit, number, cause))
-                needs_turn = needs_turn or audit.turns
-            body += _AUDIT.format(calls=" or ".join(calls), number=number) if calls else ""
+            if audit is not None and audit.clients != server and (calls := _calls(audit, number, cause)):
+                body += _AUDIT.format(calls=calls, number=number)
+                needs_turn = needs_turn or "turn" in calls or "replies" in calls
+        effects = _EFFECTS + (_NO_EFFECTS if cause == SYNC else _NEW_EFFECTS)
+        if needs_turn:
+            body = effects + _TURN.format(given=_given(cause)) + body
+        elif any(self._audits):  # or a later turn would be shown the effects of this one
+            body = "\n    if ctx.held:\n        machine.shown = ctx.held[-1]" + body
+        if server and self._names["steps"] is not None:
+            body += _INVARIANTS
         if body not in self._functions:
-            self._functions[body] = _function("ctx, node, servers, checks, turn, source, message", body, self._names)
-        plan = self.known[server][replied][cause] = self._functions[body], needs_turn
+            start = "\n    node, checks = ctx.node, machine.checks"
+            self._functions[body] = _function("machine, ctx, a, b", start + body, self._names)
+        plan = (self.of_servers if server else self.of_clients)[cause] = self._functions[body]
         return plan
 
     def _drop(self, number: int, ctx: Any, problem: str) -> None:
@@ -88,7 +132,30 @@ class AuditPlans:
         self._found(audit, ctx.id, problem)
 
     def _forget(self) -> None:
-        self.known = [[{}, {}], [{}, {}]] if any(self._audits) else []
+        self.of_servers.clear()
+        self.of_clients.clear()
+
+
+def _given(cause: Any) -> str:
+    """The first fields of a :class:`Turn`: source, message, request, timer and key."""
+    if isinstance(cause, type):
+        return "a, b, None, '', None"
+    if timer := _NAMELESS.get(cause, cause):
+        return f"None, None, None, {timer!r}, None if type(a) is str else a[2]"
+    return f"None, None, {'(a, b)' if cause == REQUEST else None}, '', None"
+
+
+def _calls(audit: Audit, number: int, cause: Any) -> str:
+    """The expression for the problem that an audit finds in such a turn; empty if that does not concern it."""
+    calls = []
+    if _receives(audit, cause):
+        calls.append(f"received{number}(ctx, node, {'OPERATOR, a' if cause == ORDER else 'a, b'})")
+    if audit.step is not NO_STEP:
+        if audit.on is None or cause in (BOOT, ORDER) or (OTHER if cause == SYNC else cause) in audit.on:
+            calls.append(_step(audit, number, cause))
+        elif REPLY in audit.on:
+            calls.append(f"(replies and {_step(audit, number, cause)})")
+    return " or ".join(calls)
 
 
 def _step(audit: Audit, number: int, cause: Any) -> str:
@@ -104,10 +171,12 @@ def _receives(audit: Audit, cause: Any) -> bool:
     return cause == ORDER or (isinstance(cause, type) and (audit.of is None or cause in audit.of))
 
 
-def _steps(audit: Audit, cause: Any, replied: bool) -> bool:
-    if audit.step is NO_STEP:
-        return False
-    return audit.on is None or cause in (BOOT, ORDER) or cause in audit.on or (replied and REPLY in audit.on)
+def _replies_in(outs: list[tuple[int, Any, Any]]) -> dict[int, Outcome]:
+    replies = {}
+    for what, operation, outcome in outs:
+        if what == root.REPLY:
+            replies[operation] = outcome
+    return replies
 
 
 def _made(check: Any) -> Any:
@@ -119,12 +188,24 @@ def _met(ctx: Any, error: Exception) -> str:
     return f"the state of {ctx.id} is inconsistent: the audit met {type(error).__name__}: {error}"
 
 
-def all_invariants(invariants: Sequence[Invariant]) -> Invariants:
+_CONSTANTS = {
+    "IMPOSSIBLE": IMPOSSIBLE,
+    "NO_REPLIES": {},
+    "OPERATOR": OPERATOR,
+    "Turn": Turn,
+    "made": _made,
+    "met": _met,
+    "replies_in": _replies_in,
+}
+
+
+def _all_invariants(invariants: Sequence[Invariant]) -> Steps:
     """A function that steps these invariants in order, up to the first that is violated."""
     names = {f"step{number}": each.step for number, each in enumerate(invariants)}
     body = "".join(_INVARIANT.format(number=number) for number in range(len(invariants)))
-    made: Invariants = _function("node, view, views", body, {"invariants": invariants, **names})
-    return made
+    steps: Steps = _function("node, view, views", body, {"invariants": invariants, **names})
+    watch = shared_watch(invariants)
+    return steps if watch is None or watch.together is None else watch.together(invariants, steps)
 
 
 def _function(parameters: str, body: str, names: dict[str, Any]) -> Any:

@@ -103,6 +103,7 @@ class World(Lives):
         heap, pop, after_turn = self._heap, heappop, self.after_turn
         heappush(heap, (until, NEVER, STOP, None, None, None))  # after all else at that time
         tracing, observing = self.trace is not None, self.observing
+        only_checks = observing and self._only_checks()
         per_message, plain_cpu = self._per_message, not self._per_byte
         alone = self._wakeup + per_message
         while not self.stopped:
@@ -127,7 +128,9 @@ class World(Lives):
                 except Exception as error:
                     self._failed(machine, error)
                     continue
-                if observing:
+                if only_checks and (plan := machine.plans.get(type(b))) is not None:
+                    plan(machine, engine, a, b)
+                elif observing:
                     after_turn(machine, MESSAGE, a, b, sequence)
             elif code == EXPIRE:
                 # Timers are put off far more often than they fire, so the heap keeps the old entry, and only here
@@ -298,16 +301,23 @@ class World(Lives):
                 self.weighed += size_of(message)
             if not link.simple:
                 self.send_with_care(link, source, message, leave)
-            elif link.cuts or (link.loss and link.random() < link.loss):  # from here on: Link.arrivals(), unrolled
+                continue
+            at = leave  # from here on: send_with_care(), unrolled
+            if link.by_message and (slower := link.by_message.get(type(message).__name__)) is not None:
+                at += slower()
+            if link.cuts or (link.loss and link.random() < link.loss):
                 self.dropped += 1
-            else:
-                at = leave + (link.constant if link.draw is None else link.draw())
-                if link.fifo:
-                    at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
-                heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
-                if link.duplication and link.random() < link.duplication:
-                    at = link.arrive(leave)
-                    heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
+                continue
+            begin, draw = at, link.draw
+            at += link.constant if draw is None else draw()
+            if link.extra:
+                for extra in link.extra:
+                    at += extra()
+            if link.fifo:
+                at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
+            heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
+            if link.duplication and link.random() < link.duplication:
+                heappush(self._heap, (link.arrive(begin), next(self._sequence), DELIVER, link.target, source, message))
         if engine.outs:
             outs, engine.outs = engine.outs, []
             engine.mark_out = 0

@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import lru_cache
 from operator import attrgetter
 from typing import Any, ClassVar
 
-from ...audit import Watch
+from ...audit import Steps, Watch
 from . import items
 from .items import Item
 from .places import ring_of
 from .replica import View
 from .server import Server
-
-_ring = lru_cache(maxsize=64)(ring_of)
 
 
 def replicas(view: View, key: str) -> tuple[str, ...]:
@@ -24,7 +22,7 @@ def replicas(view: View, key: str) -> tuple[str, ...]:
 
 @lru_cache(maxsize=4096)
 def _preference(servers: tuple[str, ...], vnodes: int, zones: tuple[str, ...], key: str) -> tuple[str, ...]:
-    return _ring(servers, vnodes, zones).preference(key)
+    return ring_of(servers, vnodes, zones).preference(key)
 
 
 def holds(how: str, mine: Item | None, item: Item) -> bool:
@@ -37,7 +35,34 @@ def holds(how: str, mine: Item | None, item: Item) -> bool:
     return items.merge(how, mine, item) == mine
 
 
-EVENTS = Watch(Server.inspect, attrgetter("events"))
+def _together(ledgers: Sequence[Ledgers], one_by_one: Steps) -> Steps:
+    """Read new events once, and hand each only to those who judge its kind."""
+    if any(each.kinds is None or type(each).step not in (Ledgers.step, Disks.step) for each in ledgers):
+        return one_by_one
+    judges: dict[str, list[tuple[int, Any]]] = {}
+    for number, each in enumerate(ledgers):
+        for kind in each.kinds or ():
+            judges.setdefault(kind, []).append((number, each.event))
+    read = ledgers[0].read  # the others need theirs only at a boot, which sets it to 0
+
+    def steps(node: str, view: View, views: Mapping[str, View]) -> tuple[Ledgers, str] | None:
+        if not (before := read.get(node)):
+            return one_by_one(node, view, views)
+        read[node], ledger, due = view.events, view.ledger, []
+        for back in range(-min(view.events - before, len(ledger)), 0):
+            event = ledger[back]
+            for number, judge in judges.get(event[0], ()):
+                due.append((number, back, judge, event))
+        due.sort()  # by invariant, as they are stepped one by one
+        for number, _, judge, event in due:
+            if (problem := judge(node, view, views, event)) is not None:
+                return ledgers[number], problem
+        return None
+
+    return steps
+
+
+EVENTS = Watch(Server.inspect, attrgetter("events"), _together)
 """For invariants that read no more of a view than its ledger, its live store, and what is fixed at the boot."""
 
 

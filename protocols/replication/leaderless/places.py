@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 
 from ...partitioning.ring import Ring
 
@@ -13,6 +14,11 @@ def zone_of(position: int, zones: Sequence[str]) -> str:
 
 
 def ring_of(servers: Sequence[str], vnodes: int, zones: Sequence[str]) -> Ring:
-    """The ring of all servers, which are given in order of their numbers."""
+    """The ring of all servers, which are given in order of their numbers. It is shared, and not to be changed."""
+    return _ring(tuple(servers), vnodes, tuple(zones))
+
+
+@lru_cache(maxsize=64)
+def _ring(servers: tuple[str, ...], vnodes: int, zones: tuple[str, ...]) -> Ring:
     where = {server: zone_of(position, zones) for position, server in enumerate(servers)} if zones else {}
     return Ring(servers, vnodes, zones=where)
