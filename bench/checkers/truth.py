@@ -29,7 +29,10 @@ def apart(value: Any) -> Any:
 
 
 def _holds_truth(value: tuple[Any, ...]) -> bool:
-    return any(type(each) is bool or (type(each) is tuple and _holds_truth(each)) for each in value)
+    for each in value:  # noqa: SIM110 (a generator takes three times as long)
+        if type(each) is bool or (type(each) is tuple and _holds_truth(each)):
+            return True
+    return False
 
 
 def told_apart(operations: Sequence[Operation]) -> Sequence[Operation]:

@@ -49,7 +49,8 @@ def join(one: Vector, other: Vector) -> Vector:
         return one
     merged = dict(one)
     for process, number in other:
-        merged[process] = max(number, merged.get(process, 0))
+        known = merged.get(process, 0)
+        merged[process] = number if number > known else known
     return tuple(sorted(merged.items()))
 
 
@@ -67,8 +68,13 @@ def descends(one: Vector, other: Vector) -> bool:
     >>> descends((("a", 2),), (("a", 1),)), descends((("a", 2),), (("b", 1),))
     (True, False)
     """
+    if one == other:
+        return True
     known = dict(one)
-    return all(known.get(process, 0) >= number for process, number in other)
+    for process, number in other:  # noqa: SIM110 (a generator takes three times as long)
+        if known.get(process, 0) < number:
+            return False
+    return True
 
 
 def order(one: Vector, other: Vector) -> Literal["before", "after", "equal", "concurrent"]:

@@ -32,8 +32,10 @@ class AppliedOnce:
         kept = node.table.kept
         if not len(node.done) == len(kept) <= node.table.bound:
             return f"keeps {len(node.done)} results for {len(kept)} of at most {node.table.bound} sessions"
-        session = next(reversed(kept), None)
-        if session is None or (answer := node.done[session]) is (before := self.answers.get(session)):
+        if not kept:
+            return None
+        session = next(reversed(kept))
+        if (answer := node.done[session]) is (before := self.answers.get(session)):
             return None
         self.answers[session] = answer
         if before is not None and answer.number <= before.number:
@@ -92,26 +94,32 @@ def retries_in_time(needs: Callable[[str], Iterable[str]]) -> Audit:
 
     After that a write may have happened, so its operation must end. After a read it can begin anew.
     """
-    before: dict[str, tuple[dict[str, Task], tuple[str, ...]]] = {}  # the tasks, and the locks of those that write
 
-    def step(ctx: Context, node: Holder, turn: Turn) -> str | None:
-        writing: tuple[str, ...] = ()
-        for lock, task in node.tasks.items():
-            if task.stage == "writing":
-                writing += (lock,)
-        if turn.timer != "answer":
-            before[ctx.id] = node.tasks.copy(), writing
-            return None
-        (tasks, wrote), before[ctx.id] = before.get(ctx.id, ({}, ())), (node.tasks.copy(), writing)
+    def make(node: Holder) -> Callable[[Context, Turn], str | None]:
+        before: dict[str, Task] = {}
+        writing: tuple[str, ...] = ()  # the locks of those tasks that wrote
+
+        def check(ctx: Context, turn: Turn) -> str | None:
+            nonlocal before, writing
+            tasks, wrote = before, writing
+            before, writing = node.tasks.copy(), ()
+            for lock in before:
+                if before[lock].stage == "writing":
+                    writing += (lock,)
+            return judge(ctx, node, turn, tasks, wrote) if turn.timer == "answer" else None
+
+        return check
+
+    def judge(ctx: Context, node: Holder, turn: Turn, tasks: dict[str, Task], wrote: tuple[str, ...]) -> str | None:
         ends = [tasks[lock].until for lock in needs(turn.key) if node.config.recheck]
         due = ctx.monotonic() < min([tasks[turn.key].deadline, *ends])
         if not due and (turn.key in wrote) != (tasks[turn.key].operation in turn.replies):
-            return f"{ctx.id} must end an unanswered write of {turn.key} as unknown, and begin anew after a read"
+            return f"must end an unanswered write of {turn.key} as unknown, and begin anew after a read"
         if due == any(isinstance(sent, Look | Change) for _, sent in turn.sends):
             return None
-        return f"{ctx.id} gave up on {turn.key} too early" if due else f"{ctx.id} retried {turn.key} too late"
+        return f"gave up on {turn.key} too early" if due else f"retried {turn.key} too late"
 
-    return Audit("retries_in_time", step, clients=True, turns=True)
+    return each_incarnation("retries_in_time", make, clients=True)
 
 
 class Endings:
@@ -143,10 +151,13 @@ class Endings:
 
 
 def _leaves_margin(ctx: Context, node: Any, servers: Servers) -> str | None:
+    now = most = None
     for task in node.tasks.values():
         if task.stage == "taking":
             continue
-        if (left := task.until - ctx.monotonic()) > node.lease_term() * (1 - node.config.drift_factor):
+        if now is None or most is None:
+            now, most = ctx.monotonic(), node.lease_term() * (1 - node.config.drift_factor)
+        if (left := task.until - now) > most:
             return f"{ctx.id} counts on {task.lock} for another {left / 1e9:g} s, which leaves no margin for drift"
     return None
 

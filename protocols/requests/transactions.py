@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import lru_cache
 from typing import Literal
 
 import msgspec
@@ -90,7 +91,11 @@ class Balances(Several, frozen=True, tag=True, array_like=True, gc=False):
 
     def execute(self, data: dict[str, bytes]) -> bytes | None:
         """Run it on a state machine's data."""
-        return balances_as([_balance(data, account) for account in self.accounts])
+        held = list(map(data.get, self.accounts))
+        for at, each in enumerate(held):
+            if each is None or len(each) != SIZE:  # any other is stored as it is answered
+                held[at] = _balance(data, self.accounts[at]).to_bytes(SIZE, "big")
+        return b"".join(held)  # type: ignore[arg-type]
 
 
 def balances_as(held: Sequence[int]) -> bytes:
@@ -103,6 +108,7 @@ def balances(answer: bytes) -> tuple[int, ...]:
     return tuple(int.from_bytes(answer[at : at + SIZE], "big") for at in range(0, len(answer), SIZE))
 
 
+@lru_cache(maxsize=4096)
 def opening(account: str) -> int:
     """What an account holds in the beginning.
 

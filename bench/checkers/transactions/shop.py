@@ -11,14 +11,15 @@ That the total is the same in each read, while orders are under way, is not dema
 
 from __future__ import annotations
 
+from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
+from itertools import accumulate
+from operator import attrgetter
 from time import perf_counter
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import msgspec
-import numpy as np
-from numpy.typing import NDArray
 
 from protocols.requests import Order, Supply
 from protocols.requests.transactions import Changes, opening
@@ -31,7 +32,6 @@ from ..verdict import Verdict
 NAME = "shop"
 _SHOWN = 12
 """Orders that are shown with a wrong read, at most."""
-Ints = NDArray[np.int64]
 
 
 class Change(NamedTuple):
@@ -145,24 +145,18 @@ def _changes(row: int, each: Operation) -> Iterator[tuple[str, Change]]:
 
 def _unexplained(begin: int, changes: Sequence[Change], reads: Sequence[_Read]) -> Iterator[tuple[int, int, int]]:
     """The reads that saw too little or too much, each with what it could have seen."""
-    invoked, completed = (np.array([each[at] for each in changes], np.int64) for at in (1, 2))
-    final, least, most = (np.array([each[at] for each in changes], np.int64) for at in (3, 4, 5))
-    begun = np.array([each.invoked for each in reads], np.int64)
-    ended = np.array([each.completed for each in reads], np.int64)
-    seen = np.array([each.balance for each in reads], np.int64)
-
-    def summed(amounts: Ints, times: Ints, until: Ints, side: Any) -> Ints:
-        """Of all changes whose time is before each of these."""
-        order = np.argsort(times, kind="stable")
-        sums = np.concatenate((np.zeros(1, np.int64), np.cumsum(amounts[order])))
-        found: Ints = sums[np.searchsorted(times[order], until, side)]
-        return found
-
-    settled = begin + summed(final, completed, begun, "left")
-    low = settled + summed(least, invoked, ended, "right") - summed(least, completed, begun, "left")
-    high = settled + summed(most, invoked, ended, "right") - summed(most, completed, begun, "left")
-    for at in np.flatnonzero((seen < low) | (seen > high)).tolist():
-        yield at, int(low[at]), int(high[at])
+    by_start, by_end = sorted(changes, key=attrgetter("invoked")), sorted(changes, key=attrgetter("completed"))
+    invoked, completed = [each.invoked for each in by_start], [each.completed for each in by_end]
+    # Sums over the first so many changes. One that has ended counts as it ended, and no longer as it could have.
+    lows = [*accumulate([each.least for each in by_start], initial=begin)]
+    highs = [*accumulate([each.most for each in by_start], initial=begin)]
+    above_low = [*accumulate([each.final - each.least for each in by_end], initial=0)]
+    above_high = [*accumulate([each.final - each.most for each in by_end], initial=0)]
+    for at, read in enumerate(reads):
+        begun, ended = bisect_right(invoked, read.completed), bisect_left(completed, read.invoked)
+        low, high = lows[begun] + above_low[ended], highs[begun] + above_high[ended]
+        if not low <= read.balance <= high:
+            yield at, low, high
 
 
 def _shown(wrong: int, changes: Sequence[Change], reads: Sequence[_Read]) -> tuple[int, ...]:

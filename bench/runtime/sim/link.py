@@ -105,7 +105,9 @@ class Link:
         if loss or duplication:
             self.random = self.rng.random
         self.simple = not (self.bandwidth or self.watched or self.replay is not None)
-        self.plain = self.simple and not (self.cuts or loss or duplication or self.fifo or self.extra or self.by_message)
+        self.plain = self.simple and not (
+            self.cuts or loss or duplication or self.fifo or self.extra or self.by_message
+        )
 
     def arrivals(self, leave: int, size: int) -> tuple[int, ...]:
         """When copies of a message of ``size`` bytes that leaves at ``leave`` arrive: none, one or two times, ns."""

@@ -46,6 +46,7 @@ class Observer:
         views: the last ``inspect`` of each server, as invariants see them; renewed when what they watch has changed.
         stopped: nothing more is handled.
         observing: whether each turn is to be shown to :meth:`after_turn`.
+        only_checks: whether that does nothing but call a machine's plan, so that a loop may call it itself.
     """
 
     # A world has more attributes than CPython looks up quickly in an object's dictionary.
@@ -58,6 +59,7 @@ class Observer:
         "nodes",
         "now",
         "observing",
+        "only_checks",
         "stopped",
         "trace",
         "views",
@@ -76,6 +78,7 @@ class Observer:
         self.invariants = tuple(invariants)
         self._plans = Plans(self.invariants, self.nodes, self.views, self._found, self._violation)
         self.observing = bool(self.invariants) or hashing or tracing
+        self.only_checks = not (hashing or tracing) and type(self).after_turn is Observer.after_turn
         self._hash = xxhash.xxh3_128() if hashing else None
 
     def after_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int = -1) -> None:
@@ -89,10 +92,6 @@ class Observer:
             cause = type(b) if kind == MESSAGE else _cause(kind, a)
             plan = machine.plans.get(cause) or self._plans.plan(machine.is_server, cause)
             plan(machine, engine, a, b)
-
-    def _only_checks(self) -> bool:
-        """Whether :meth:`after_turn` does nothing but call a machine's plan, so that a loop may do that itself."""
-        return self._hash is None and self.trace is None and type(self).after_turn is Observer.after_turn
 
     def _violation(self, node: str, invariant: Invariant, problem: str) -> None:
         self.violations.append(Verdict(name=invariant.name, verdict="invalid", reason=problem, at=self.now))

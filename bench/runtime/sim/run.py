@@ -355,7 +355,11 @@ def simulate(
     """
     with _rare_collections():
         world = partial(World, hashing=hashing)
-        return Simulation(trial, family, server_config, client_config, world, audits=audits).run()
+        simulation = Simulation(trial, family, server_config, client_config, world, audits=audits)
+        record = simulation.run()
+        simulation.world.dismantle()
+        vars(simulation).clear()
+        return record
 
 
 @contextmanager

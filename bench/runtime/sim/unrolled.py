@@ -125,6 +125,11 @@ class Plans:
         plan = (self.of_servers if server else self.of_clients)[cause] = self._functions[body]
         return plan
 
+    def clear(self) -> None:
+        """Let go of all that the audits and invariants remember. No turn can be checked afterwards."""
+        self._audits.clear()
+        self._names.clear()
+
     def _drop(self, number: int, ctx: Any, problem: str) -> None:
         audit, self._audits[number] = self._audits[number], None
         assert audit is not None

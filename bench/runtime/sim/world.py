@@ -22,6 +22,7 @@ from ..engine import Engine
 from ..root import EMIT, FENCE, REPLY
 from ..sizes import size_of
 from ..stamping import restated
+from .disk import SimDisk
 from .lives import Lives
 from .machine import (
     ADMIN,
@@ -103,7 +104,7 @@ class World(Lives):
         heap, pop, after_turn = self._heap, heappop, self.after_turn
         heappush(heap, (until, NEVER, STOP, None, None, None))  # after all else at that time
         tracing, observing = self.trace is not None, self.observing
-        only_checks = observing and self._only_checks()
+        only_checks = observing and self.only_checks
         per_message, plain_cpu = self._per_message, not self._per_byte
         alone = self._wakeup + per_message
         while not self.stopped:
@@ -156,10 +157,12 @@ class World(Lives):
                 except Exception as error:
                     self._failed(machine, error)
                     continue
-                if observing:
+                if only_checks and (plan := machine.plans.get(b)) is not None:  # a timer without a key or a path
+                    plan(machine, engine, b, None)
+                elif observing:
                     after_turn(machine, TIMER, b, None, -1)
-                    if self.stopped:
-                        return
+                if self.stopped:
+                    return
             else:
                 self.events += 1
                 if code == CALL:
@@ -182,6 +185,16 @@ class World(Lives):
                     self._sync(machine, leave)
             else:
                 self._finish(machine, 1)
+
+    def dismantle(self) -> None:
+        """Break the cycles that hold most of a world that is over: that is cheaper than to let the collector find them."""
+        for machine in self.machines.values():
+            machine.engine, machine.checks, machine.shown, machine.disk = None, {}, None, SimDisk()
+            machine.links.clear()
+        for each in (self._heap, self.marks, self.emitted, self.nodes, self.views):
+            each.clear()
+        self.invariants = ()
+        self._plans.clear()
 
     # --- inside ------------------------------------------------------------------------------------------------------
 
@@ -238,10 +251,14 @@ class World(Lives):
                 self._failed(machine, error)
                 return
             handled += 1
-            if self.observing:
+            if not self.observing:
+                continue
+            if kind == MESSAGE and self.only_checks and (plan := machine.plans.get(type(b))) is not None:
+                plan(machine, engine, a, b)
+            else:
                 self.after_turn(machine, kind, a, b, sequence)
-                if self.stopped:
-                    return
+            if self.stopped:
+                return
         self._finish(machine, handled)
 
     def _finish(self, machine: Machine, handled: int) -> None:

@@ -27,13 +27,31 @@ from .messages import (
     Request,
     home_of,
 )
-from .replica import Broker
+from .replica import Broker, Replica
 from .server import Server
 
 _request = msgspec.msgpack.Decoder(Request).decode
 
 Open = tuple[str, int]
 """A transaction: its producer and its epoch."""
+Positions = dict[int, tuple[bool, int]]
+"""By group: whether a server leads it, and the end of its log."""
+_MARKERS = frozenset({Marker, Marked})
+
+
+class _Group:
+    """What an audit remembers of a server's replica of one group, as of the last turn."""
+
+    __slots__ = ("applied", "end", "led", "number", "replica", "transactions")
+
+    def __init__(self, number: int, replica: Replica) -> None:
+        self.number, self.replica = number, replica
+        self.applied, self.end, self.led = -1, 0, False
+        self.transactions: dict[str, Transaction] = {}  # copies
+
+
+def _groups(node: Server) -> list[_Group]:
+    return [_Group(number, replica) for number, replica in node.replicas.items()]
 
 
 class Timeouts:
@@ -43,23 +61,22 @@ class Timeouts:
         self.node = node
         self.appeared: dict[Open, int] = {}
         self.scanned: dict[Open, int] = {}
-        self.ends: dict[int, int] = {}  # of each group's log after the last turn
-        self.applied: dict[int, int] = {}  # likewise; transactions appear only when entries are applied
+        self.groups = _groups(node)
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare what a scan has proposed with the ages of the transactions."""
         scans = turn.timer == "scan"
-        for group, replica in self.node.replicas.items():
-            log = replica.log
-            if not scans and self.applied.get(group) == replica.applied:
-                self.ends[group] = log.base + len(log.entries)
+        for seen in self.groups:
+            replica = seen.replica
+            if seen.applied == replica.applied and not scans:  # transactions appear only when entries are applied
+                seen.end = replica.log.last
                 continue
-            self.applied[group], now = replica.applied, ctx.monotonic()
+            seen.applied, now, log = replica.applied, ctx.monotonic(), replica.log
             transactions = replica.machine.transactions.items()
             ongoing = [(producer, each.epoch) for producer, each in transactions if each.phase == "ongoing"]
             for each in ongoing:
                 self.appeared.setdefault(each, now)
-            end, self.ends[group] = self.ends.get(group, 0), log.base + len(log.entries)
+            end, seen.end = seen.end, log.last
             if not scans:
                 continue
             timeout = round(self.node.config.transaction_timeout_s * SECOND)
@@ -68,7 +85,7 @@ class Timeouts:
             for order in (each for each in proposed if isinstance(each, ExpireProducers)):
                 states = (state for each in replica.machine.partitions.values() for state in each.producers.values())
                 if all(state.stamp is None or state.stamp >= order.before for state in states):
-                    return f"orders group {group} to expire producers, and none is idle"
+                    return f"orders group {seen.number} to expire producers, and none is idle"
             aborted = [(each.producer, each.epoch) for each in proposed if isinstance(each, EndTxn)]
             for each in aborted:
                 if each not in ongoing or now - self.appeared[each] < timeout:
@@ -94,27 +111,27 @@ class Effects:
 
     def __init__(self, node: Server) -> None:
         self.node = node
-        self.applied: dict[int, int] = {}
-        self.transactions: dict[int, dict[str, Transaction]] = {}  # copies, as of that entry of each group
-        self.led: dict[int, bool] = {}
+        self.groups = _groups(node)
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare each group's state with the one before the entries that this turn has applied."""
-        for group, replica in self.node.replicas.items():
-            led, self.led[group] = self.led.get(group, False), replica.role == LEADER and not replica.transferee
-            if (last := self.applied.get(group)) == replica.applied:
+        for seen in self.groups:
+            replica = seen.replica
+            if seen.applied == replica.applied:
+                seen.led = replica.role == LEADER and not replica.transferee
                 continue
-            before, log, broker = self.transactions.get(group, {}), replica.log, replica.machine
-            self.applied[group] = replica.applied
+            last, led, before = seen.applied, seen.led, seen.transactions
+            seen.applied, seen.led = replica.applied, replica.role == LEADER and not replica.transferee
+            log, broker = replica.log, replica.machine
             if before != broker.transactions:
-                self.transactions[group] = {name: replace(each) for name, each in broker.transactions.items()}
-            if last is None or last < log.base:
+                seen.transactions = {name: replace(each) for name, each in broker.transactions.items()}
+            if last < log.base:
                 continue
             entries = log.entries[last - log.base : replica.applied - log.base]
             requests = [_request(write.value) for each in entries if isinstance(write := each.command.request, Write)]
             if not requests:
                 continue
-            leads = led and self.led[group]
+            leads = led and seen.led
             if problem := _stored(broker, requests[-1]) or self._coordinated(broker, requests, before, leads=leads):
                 return problem
             if leads and turn.message is not None:  # a turn of the disk does not show all that it has sent
@@ -188,7 +205,7 @@ class Markers:
     def __init__(self, node: Server) -> None:
         self.node = node
         self.turn = -1
-        self.before: dict[int, tuple[bool, int]] = {}  # by group: whether this server led, and the end of its log
+        self.groups = _groups(node)
         self.told: dict[str, int] = {}  # by producer: the last epoch whose markers were sent
         self.acknowledged: dict[str, tuple[int, set[Address]]] = {}
 
@@ -196,10 +213,21 @@ class Markers:
         """Compare a turn's markers and acknowledgements with the earlier ones."""
         if self.turn == ctx.turn:  # a request of the operator that has no handler
             return None
-        self.turn, before = ctx.turn, self.before
-        now = self.before = {}
-        for group, each in self.node.replicas.items():
-            now[group] = each.role == LEADER and not each.transferee, each.log.last
+        self.turn = ctx.turn
+        concerned = type(turn.message) in _MARKERS
+        for _, sent in turn.sends:
+            concerned = concerned or type(sent) in _MARKERS
+        before = self._positions() if concerned else None
+        for seen in self.groups:
+            replica = seen.replica
+            seen.led = replica.role == LEADER and not replica.transferee
+            seen.end = replica.log.last
+        return None if before is None else self._judged(turn, before, self._positions())
+
+    def _positions(self) -> Positions:
+        return {seen.number: (seen.led, seen.end) for seen in self.groups}
+
+    def _judged(self, turn: Turn, before: Positions, now: Positions) -> str | None:
         groups, message = self.node.config.groups, turn.message
         if type(message) is Marker:
             group = home_of(message.address, groups)
@@ -207,11 +235,9 @@ class Markers:
                 return f"{'ignores' if before[group][0] else 'does not lead and appends'} {message}"
         elif type(message) is Marked and (problem := self._counted(message.marker, appended=now != before)):
             return problem
-        if not turn.sends:
-            return None
         told = {}
         for _, sent in turn.sends:
-            if type(sent) not in (Marker, Marked):
+            if type(sent) not in _MARKERS:
                 continue
             group = home_of(sent.marker.address, groups) if type(sent) is Marked else group_of(sent.producer, groups)
             if not (now[group][0] or before[group][0]):

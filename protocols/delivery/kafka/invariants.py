@@ -3,20 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from operator import attrgetter
 
 from ...audit import Watch
 from ...family import Invariant
 from .server import Server, View
 
-_applied = attrgetter("applied")
+
+def _applied(node: Server) -> list[int]:
+    applied = []
+    for replica in node.replicas.values():
+        applied.append(replica.applied)
+    return applied
 
 
 class NoHangingTransaction:
     """No partition has a transaction open that its coordinator has completed (KIP-890)."""
 
     name = "no_hanging_transaction"
-    watch = Watch(Server.inspect, lambda node: [*map(_applied, node.replicas.values())])
+    watch = Watch(Server.inspect, _applied)
 
     def __init__(self) -> None:
         self.applied: dict[int, int] = {}  # by group: the most that any replica has applied

@@ -71,8 +71,10 @@ class Renewals:
         if not ends:
             return None
         answer = turn.message
-        if isinstance(answer, Extended) and answer.owner in ends:
+        if type(answer) is Extended and answer.owner in ends:
             ends[answer.owner] = self.end_after(ctx, turn, ends[answer.owner])
+        if ends == self.ends:
+            return None
         for owner, end in self.ends.items():
             if off := end - ends.get(owner, end):
                 return f"ends the hold of {owner} {off / 1e9:+g} s from where the answers to its renewals put it"

@@ -68,19 +68,19 @@ class Attempts:
         node, before, names = self.node, self.owners, self.names
         owners = self.owners = {}
         for task in node.tasks.values():
-            if task.number:
-                if task.number not in names:
+            if number := task.number:
+                if number not in names:
                     if len(names) > 2 * len(node.tasks) + 16:
                         names.clear()
-                    names[task.number] = node.owner(task)
-                owners[names[task.number]] = task.stage != "taking"
+                    names[number] = node.owner(task)
+                owners[names[number]] = task.stage != "taking"
         freed = []
         for _, sent in turn.sends:
             if type(sent) is Free:
                 if sent.owner not in before:
                     return f"frees a lock as {sent.owner}, which is no attempt under way"
                 freed.append(sent.owner)
-        for owner, held in before.items():
+        for owner, held in before.items() if before != owners else ():
             if held and not owners.get(owner) and owner not in freed:
                 return f"ended the hold of {owner} without freeing the lock"
         if turn.timer == "renew" and not node.config.renew_s:

@@ -73,15 +73,19 @@ def _when_forgotten(
     def make(node: Server) -> Check | None:
         begun: deque[tuple[int, Any, int, int]] = deque()
         earlier = latest = -1  # the last two moments in which it had a turn
+        newest: Any = None
 
         def check(ctx: Context, turn: Turn) -> str | None:
-            nonlocal earlier, latest
+            nonlocal earlier, latest, newest
             if speculating and (now := ctx.monotonic()) != latest:
                 earlier, latest = latest, now
             rounds = node.rounds
-            newest = rounds.get(node.last_round)
-            if type(newest) is kind and newest is not None and (not begun or begun[-1][1] is not newest):
-                begun.append((node.last_round, newest, ctx.monotonic(), len(newest.asked)))
+            if not rounds and not begun:
+                return None
+            if node.last_round in rounds and rounds[node.last_round] is not newest:
+                newest = rounds[node.last_round]
+                if type(newest) is kind:
+                    begun.append((node.last_round, newest, ctx.monotonic(), len(newest.asked)))
             while begun and begun[0][0] not in rounds:
                 _, work, at, asked = begun.popleft()
                 if problem := judge(ctx, node, work, _Past(ctx.monotonic() - at, earlier - at, asked)):

@@ -13,6 +13,8 @@ from .coordinator import Reading, Writing
 from .messages import Answer, Forwarded, Get, Got, Put, Replicate, Replicated, Short, Stored
 from .server import Server
 
+_BEGINNING, _ANSWERING = frozenset({Get, Put, Forwarded}), frozenset({Answer, Replicated})
+
 
 class _Round:
     """A read or write, and how far it was after its last turn."""
@@ -41,9 +43,9 @@ class Rounds:
             if node.hinted > hinted and not (node.config.hints or node.config.sloppy):
                 return "keeps a hint although hints=false"
             return self._expired(ctx, turn)
-        if kind in (Get, Put, Forwarded):
+        if kind in _BEGINNING:
             return self._begun(ctx, turn, message.put if kind is Forwarded else message)
-        if kind not in (Answer, Replicated) and timer != "speculate":
+        if kind not in _ANSWERING and timer != "speculate":
             return None
         number = turn.key if timer else message.round
         if (known := self.rounds.get(number)) is None:

@@ -19,6 +19,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from hashlib import blake2b
+from operator import attrgetter
 
 import msgspec
 
@@ -92,8 +93,11 @@ def digest(item: Item | None) -> int:
     return int.from_bytes(blake2b(said, digest_size=8).digest(), "big")
 
 
+_version = attrgetter("version")
+
+
 def _ordered(siblings: Iterable[Sibling]) -> tuple[Sibling, ...]:
-    return tuple(sorted({each.version: each for each in siblings}.values(), key=lambda each: each.version))
+    return tuple(sorted({each.version: each for each in siblings}.values(), key=_version))
 
 
 # --- merging two items ----------------------------------------------------------------------------------------------

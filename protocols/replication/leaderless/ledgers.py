@@ -49,7 +49,8 @@ def _together(ledgers: Sequence[Ledgers], one_by_one: Steps) -> Steps:
         if not (before := read.get(node)):
             return one_by_one(node, view, views)
         read[node], ledger, due = view.events, view.ledger, []
-        for back in range(-min(view.events - before, len(ledger)), 0):
+        fresh = view.events - before
+        for back in range(-fresh if fresh < len(ledger) else -len(ledger), 0):
             event = ledger[back]
             for number, judge in judges.get(event[0], ()):
                 due.append((number, back, judge, event))

@@ -50,7 +50,8 @@ class Tree:
         known = self._inner[level].get(index)
         if known is None:
             if level == self.depth:
-                known = sum(_of(key, value) for key, value in self.leaves.get(index, {}).items()) & MASK
+                keys = self.leaves.get(index)
+                known = sum(map(_of, keys, keys.values())) & MASK if keys else 0
             else:
                 children = self.children(level, index)
                 said = _pack(*children)

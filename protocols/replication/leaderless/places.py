@@ -22,3 +22,9 @@ def ring_of(servers: Sequence[str], vnodes: int, zones: Sequence[str]) -> Ring:
 def _ring(servers: tuple[str, ...], vnodes: int, zones: tuple[str, ...]) -> Ring:
     where = {server: zone_of(position, zones) for position, server in enumerate(servers)} if zones else {}
     return Ring(servers, vnodes, zones=where)
+
+
+@lru_cache(maxsize=4096)
+def keepers(ring: Ring, key: str, n: int) -> tuple[str, ...]:
+    """The n servers that keep the key on a ring of :func:`ring_of`."""
+    return ring.replicas(key, n)

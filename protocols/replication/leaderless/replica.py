@@ -14,7 +14,7 @@ from .config import ServerConfig
 from .items import Item
 from .merkle import Tree
 from .messages import Answer, HandedOff, Handoff, Hint, Identity, Query, Replicate, Replicated
-from .places import ring_of, zone_of
+from .places import keepers, ring_of, zone_of
 
 LEDGER = 4096
 """Events that are remembered for invariants; each turn makes far fewer."""
@@ -70,7 +70,7 @@ class Replica:
 
     def replicas(self, key: str) -> tuple[str, ...]:
         """Who keeps the key."""
-        return self.ring.replicas(key, self.n)
+        return keepers(self.ring, key, self.n)
 
     def note(self, *event: Any) -> None:
         """Tell the invariants."""

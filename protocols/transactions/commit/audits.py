@@ -17,10 +17,11 @@ class _Logged:
 
     def __init__(self, node: Server) -> None:
         self.node = node
-        # Decisions pile up while a participant is down. These were found right: copies, with their keys and records.
+        self.lists_members = node.config.lists_members
+        # Decisions pile up while a participant is down. These were found right: copies, and their records by key.
         self.telling: dict[str, Telling] = {}
-        self.keys: dict[str, None] = {}
-        self.records: list[Record] = []
+        self.records: dict[str, Record] = {}
+        self.written = -1  # as of when they were read
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         node, later = self.node, self.node.later
@@ -30,28 +31,37 @@ class _Logged:
                 promise = None if key in later else ctx.read(key)
                 if held.writes != (promise and dict(promise.writes)):
                     return f"has voted yes on {name}, and its writes in memory are not those on disk"
-        if node.telling and not self._unchanged(ctx) and (problem := self._told(ctx)):
+        if node.telling and (problem := self._told(ctx, turn.written)):
             return problem
-        for name in node.running if node.running and node.config.lists_members else ():
+        for name in node.running if self.lists_members else ():
             if (key := "running:" + name) in later or not ctx.read(key):
                 return f"has asked for votes on {name} without a record of its participants"
         return None
 
-    def _unchanged(self, ctx: Context) -> bool:
-        same = self.node.telling == self.telling and self.keys.keys().isdisjoint(self.node.later.keys())
-        return same and [*map(ctx.read, self.keys)] == self.records
-
-    def _told(self, ctx: Context) -> str | None:
-        before, self.telling, self.keys, self.records = self.telling, {}, {}, []
-        for name, telling in self.node.telling.items():
+    def _told(self, ctx: Context, written: int) -> str | None:
+        node, copies, records = self.node, self.telling, self.records
+        same = node.telling == copies
+        for name in () if same else copies.keys() - node.telling.keys():
+            del copies[name], records["running:" + name]
+        doubted = not records.keys().isdisjoint(node.later.keys())
+        if written != self.written:
+            self.written = written
+            for key, known in records.items():
+                if ctx.read(key) is not known:
+                    doubted = True
+        if doubted:
+            copies.clear()
+            records.clear()
+        elif same:
+            return None
+        for name, telling in node.telling.items():
+            if name in copies and copies[name] == telling:
+                continue
             key = "running:" + name
-            record = None if key in self.node.later else ctx.read(key)
+            record = None if key in node.later else ctx.read(key)
             if record is None or record.commit != telling.commit or not {*record.participants}.issuperset(telling.left):
                 return f"waits for acknowledgements of {name}, but a restart would find the record {record}"
-            copy = before.get(name)
-            self.telling[name] = copy if copy and copy == telling else Telling(telling.commit, telling.left.copy())
-            self.keys[key] = None
-            self.records.append(record)
+            copies[name], records[key] = Telling(telling.commit, telling.left.copy()), record
         return None
 
 

@@ -4,9 +4,24 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from itertools import combinations
+from typing import Any
 
+from ...audit import Watch
 from ...family import Invariant
 from .core import View
+from .server import Server
+
+
+def _summary(node: Server) -> list[Any]:
+    """The latest decision, and the steps and written keys of the prepared transactions."""
+    summary: list[Any] = [next(reversed(node.outcomes), None)]
+    for name, held in node.held.items():
+        if held.prepared:
+            summary += name, held.steps, *(held.writes or ())
+    return summary
+
+
+_WATCH = Watch(Server.inspect, _summary)
 
 
 class OneDecision:
@@ -16,6 +31,7 @@ class OneDecision:
     """
 
     name = "one_decision"
+    watch = _WATCH
 
     def __init__(self) -> None:
         self.decided: dict[str, tuple[bool, dict[str, None]]] = {}  # and who knows it
@@ -56,6 +72,7 @@ class LocksExclude:
     """Of the transactions that are prepared on a server, none writes a key that another uses."""
 
     name = "locks_exclude"
+    watch = _WATCH
 
     def restarted(self, node: str) -> None:
         """It keeps no state."""
