@@ -159,7 +159,7 @@ def persisted(expected: Callable[[Context, Any], Mapping[str, Any]]) -> Audit:
     A key that is no longer expected must be gone from the disk: it was not deleted otherwise, or not read at boot.
     Large states are compared less often, so that the cost per turn stays constant.
     """
-    known: dict[str, Collection[str]] = {}
+    known: dict[str, Mapping[str, Any]] = {}
     skip: dict[str, int] = {}
 
     def step(ctx: Context, node: Any, servers: Servers) -> str | None:
@@ -171,7 +171,8 @@ def persisted(expected: Callable[[Context, Any], Mapping[str, Any]]) -> Audit:
         for key, value in values.items():
             if (stored := ctx.read(key)) is not value and stored != value:
                 return f"{name} has {key} = {value!r:.80} in memory and {stored!r:.80} on disk"
-        for key in known.get(name, ()):
+        before = known.get(name, values)
+        for key in () if before.keys() <= values.keys() else before:
             if key not in values and (stored := ctx.read(key)) is not None:
                 return f"{name} has {key} = None in memory and {stored!r:.80} on disk"
         known[name], skip[name] = values, len(values) // 2

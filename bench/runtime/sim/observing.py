@@ -21,17 +21,14 @@ from .unrolled import BOOT, ORDER, SYNC, Plans
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
+_PLAIN_CAUSES = {REQUEST: REQUESTED, SYNCED: SYNC, ADMIN: ORDER}
 
 
 def _cause(kind: int, a: Any) -> str:
-    """Of a turn without a message."""
+    """Of a turn that has no message, and is not of a kind that names its cause."""
     if kind == TIMER:
         return a if type(a) is str else f"{a[0].rstrip('/')}/{a[1]}" if a[0] else a[1]
-    if kind == REQUEST:
-        return REQUESTED
-    if kind == SYNCED:
-        return SYNC
-    return ORDER if kind == ADMIN else BOOT if kind == WORK and a == "boot" else OTHER
+    return BOOT if kind == WORK and a == "boot" else OTHER
 
 
 class Observer:
@@ -89,7 +86,7 @@ class Observer:
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
         if (engine := machine.engine) is not None:
-            cause = type(b) if kind == MESSAGE else _cause(kind, a)
+            cause = type(b) if kind == MESSAGE else _PLAIN_CAUSES.get(kind) or _cause(kind, a)
             plan = machine.plans.get(cause) or self._plans.plan(machine.is_server, cause)
             plan(machine, engine, a, b)
 

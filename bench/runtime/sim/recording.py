@@ -103,10 +103,11 @@ def _emitted(world: World, start: int) -> list[Emitted]:
             lives[node] += 1
         else:
             deaths[node, lives[node]] = at
-    rows = [
-        Emitted(min(at, deaths.get((node, life), NEVER) - 1) - start, node, *described(event))
-        for at, node, life, event in world.emitted
-    ]
+    rows = []
+    for at, node, life, event in world.emitted:
+        name, fields = described(event)
+        died = deaths.get((node, life), NEVER)
+        rows.append(Emitted((at if at < died else died - 1) - start, node, name, fields))
     return sorted(rows, key=attrgetter("at"))
 
 

@@ -177,11 +177,7 @@ def _receives(audit: Audit, cause: Any) -> bool:
 
 
 def _replies_in(outs: list[tuple[int, Any, Any]]) -> dict[int, Outcome]:
-    replies = {}
-    for what, operation, outcome in outs:
-        if what == root.REPLY:
-            replies[operation] = outcome
-    return replies
+    return {operation: outcome for what, operation, outcome in outs if what == root.REPLY}
 
 
 def _made(check: Any) -> Any:

@@ -187,7 +187,7 @@ class World(Lives):
                 self._finish(machine, 1)
 
     def dismantle(self) -> None:
-        """Break the cycles that hold most of a world that is over: that is cheaper than to let the collector find them."""
+        """Break the cycles that hold a world that is over, which is cheaper than to let the collector find them."""
         for machine in self.machines.values():
             machine.engine, machine.checks, machine.shown, machine.disk = None, {}, None, SimDisk()
             machine.links.clear()

@@ -10,10 +10,7 @@ from .server import Server, View
 
 
 def _applied(node: Server) -> list[int]:
-    applied = []
-    for replica in node.replicas.values():
-        applied.append(replica.applied)
-    return applied
+    return [replica.applied for replica in node.replicas.values()]
 
 
 class NoHangingTransaction:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from ...audit import Audit, Servers, Turn, each_incarnation
+from ...audit import Audit, Turn, each_incarnation
+from ...common_audits import Check
 from ...node import Context
 from ..audits import DRIFT_MARGIN
 from ..audits import audits as lock_audits
@@ -42,17 +43,21 @@ ANSWERS_MATCH_KEYS = Audit("answers_match_keys", _answers_match_keys, turns=True
 
 def enters_in_time() -> Audit:
     """A client does not begin to work under a lock that ran out before its grant arrived."""
-    entered: dict[tuple[str, str], int] = {}
 
-    def step(ctx: Context, node: Client, servers: Servers) -> str | None:
-        for lock, task in node.tasks.items():
-            if task.stage != "taking" and entered.get((ctx.id, lock)) != task.number:
-                entered[ctx.id, lock] = task.number
-                if task.until <= ctx.monotonic():
-                    return f"{ctx.id} begins to work under {lock}, which has run out"
-        return None
+    def make(node: Client) -> Check:
+        entered: dict[str, int] = {}
 
-    return Audit("enters_in_time", step, clients=True)
+        def check(ctx: Context, turn: Turn) -> str | None:
+            for lock, task in node.tasks.items():
+                if task.stage != "taking" and entered.get(lock) != task.number:
+                    entered[lock] = task.number
+                    if task.until <= ctx.monotonic():
+                        return f"begins to work under {lock}, which has run out"
+            return None
+
+        return check
+
+    return each_incarnation("enters_in_time", make, clients=True)
 
 
 class Renewals:

@@ -140,3 +140,18 @@ def test_the_first_invariant_that_is_violated_ends_the_run() -> None:
     world = eventful(node=Inspected, invariants=invariants)
     assert [(each.name, each.at) for each in world.violations] == [("first", 1)]
     assert [each.views for each in invariants] == [[0, 1], [0, 1], [0]]
+
+
+def test_a_loop_that_calls_the_checks_itself_shows_them_the_same_turns() -> None:
+    def turns(*, hashing: bool) -> list[tuple[Any, ...]]:
+        seen: list[tuple[Any, ...]] = []
+        world = world_of({"n1": lambda: Alarms(None)}, boot=False, hashing=hashing)
+        world.add_audits([Audit("noting", lambda ctx, node, turn: seen.append((world.now, turn)), turns=True)])
+        world.boot(world.machines["n1"])
+        for at in (1, 1, 1, 1000 * MS):  # at an idle node, and in a batch
+            arrive(world, at, "n1", Ping())
+        world.run(2000 * MS)
+        assert world.only_checks != hashing
+        return seen
+
+    assert turns(hashing=False) == turns(hashing=True)
