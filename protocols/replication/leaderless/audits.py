@@ -85,7 +85,7 @@ def _when_forgotten(
             if node.last_round in rounds and rounds[node.last_round] is not newest:
                 newest = rounds[node.last_round]
                 if type(newest) is kind:
-                    begun.append((node.last_round, newest, ctx.monotonic(), len(newest.asked)))
+                    begun.append((node.last_round, newest, ctx.monotonic(), len(rounds[node.last_round].asked)))
             while begun and begun[0][0] not in rounds:
                 _, work, at, asked = begun.popleft()
                 if problem := judge(ctx, node, work, _Past(ctx.monotonic() - at, earlier - at, asked)):

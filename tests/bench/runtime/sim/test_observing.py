@@ -85,7 +85,7 @@ def test_each_incarnation_has_a_check_of_its_own_or_none() -> None:
 
 def test_an_audit_reports_once_and_keeps_no_other_from_its_turn() -> None:
     world = eventful(
-        Audit("raises", lambda ctx, node, servers: node.seen and {}["gone"]),
+        Audit("raises", lambda ctx, node, servers: node.seen and dict[str, str]()["gone"]),
         each_incarnation("own", lambda node: lambda ctx, turn: turn.message and "got a message"),
         Audit("receives", lambda ctx, node, servers: node.seen and "second", received=lambda *_: "first"),
         Audit("later", lambda ctx, node, servers: node.gone and "is alone"),
