@@ -9,39 +9,26 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import OPERATOR, OTHER, Audit, Turn, watch_of
+from protocols.audit import OTHER, Audit, watch_of
 from protocols.audit import REQUEST as REQUESTED
 from protocols.family import Invariant
-from protocols.node import Node, Outcome
+from protocols.node import Node
 
 from ...checkers.verdict import Verdict
 from ...trial.record import TraceEvent, one_line
-from ..root import REPLY
 from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, WORK, Machine
-from .unrolled import BOOT, ORDER, AuditPlans, all_invariants
+from .unrolled import BOOT, ORDER, SYNC, Plans
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
-_new = tuple.__new__  # a named tuple's own constructor took 3% of a torture trial
+_PLAIN_CAUSES = {REQUEST: REQUESTED, SYNCED: SYNC, ADMIN: ORDER}
 
 
 def _cause(kind: int, a: Any) -> str:
-    """Of a turn without a message."""
+    """Of a turn that has no message, and is not of a kind that names its cause."""
     if kind == TIMER:
         return a if type(a) is str else f"{a[0].rstrip('/')}/{a[1]}" if a[0] else a[1]
-    if kind == REQUEST:
-        return REQUESTED
-    return ORDER if kind == ADMIN else BOOT if kind == WORK and a == "boot" else OTHER
-
-
-def _other_turn(kind: int, a: Any, b: Any, cause: Any, sends: list[Any], replies: dict[int, Outcome]) -> Turn:
-    if kind == TIMER:
-        return _new(Turn, (None, None, None, cause, None if type(a) is str else a[2], sends, replies))
-    return _new(Turn, (None, None, (a, b) if kind == REQUEST else None, "", None, sends, replies))
-
-
-def _replies(outs: list[tuple[int, Any, Any]]) -> dict[int, Outcome]:
-    return {operation: outcome for what, operation, outcome in outs if what == REPLY}
+    return BOOT if kind == WORK and a == "boot" else OTHER
 
 
 class Observer:
@@ -56,19 +43,20 @@ class Observer:
         views: the last ``inspect`` of each server, as invariants see them; renewed when what they watch has changed.
         stopped: nothing more is handled.
         observing: whether each turn is to be shown to :meth:`after_turn`.
+        only_checks: whether that does nothing but call a machine's plan, so that a loop may call it itself.
     """
 
     # A world has more attributes than CPython looks up quickly in an object's dictionary.
     __slots__ = (
-        "_audits",
         "_booted",
         "_hash",
-        "_violated",
+        "_plans",
         "findings",
         "invariants",
         "nodes",
         "now",
         "observing",
+        "only_checks",
         "stopped",
         "trace",
         "views",
@@ -80,14 +68,14 @@ class Observer:
         self.violations: list[Verdict] = []
         self.trace: list[TraceEvent] | None = [] if tracing else None
         self.views: dict[str, Any] = {}
-        self._audits = AuditPlans(self._found)
         self._booted = False
         self.findings: list[Verdict] = []
         self.nodes: dict[str, Any] = {}
         self.stopped = False
         self.invariants = tuple(invariants)
-        self._violated = all_invariants(self.invariants)
+        self._plans = Plans(self.invariants, self.nodes, self.views, self._found, self._violation)
         self.observing = bool(self.invariants) or hashing or tracing
+        self.only_checks = not (hashing or tracing) and type(self).after_turn is Observer.after_turn
         self._hash = xxhash.xxh3_128() if hashing else None
 
     def after_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int = -1) -> None:
@@ -97,44 +85,21 @@ class Observer:
             self._hash.update(_pack(self.now, machine.index, kind) + what)
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
-        engine = machine.engine
-        if engine is None:
-            return
-        if plans := self._audits.known:
-            if engine.held and engine.held[-1] is not machine.shown:
-                machine.shown = _, sends, outs = engine.held[-1]
-            elif kind == SYNCED:
-                sends, outs = [], []  # what a sync releases was shown with the turn that produced it
-            else:
-                sends = engine.sends[engine.mark_send :] if engine.sends else []
-                outs = engine.outs and engine.outs[engine.mark_out :]
-            replies = _replies(outs) if outs else {}
-            cause = type(b) if kind == MESSAGE else _cause(kind, a)
-            plan = plans[1 if machine.is_server else 0][1 if replies else 0].get(cause)  # a bool indexes slowly
-            audits, needs_turn = plan or self._audits.plan(machine.is_server, bool(replies), cause)
-            if kind == MESSAGE:
-                turn = _new(Turn, (a, b, None, "", None, sends, replies)) if needs_turn else None
-                audits(engine, engine.node, self.nodes, machine.checks, turn, a, b)
-            else:
-                turn = _other_turn(kind, a, b, cause, sends, replies) if needs_turn else None
-                audits(engine, engine.node, self.nodes, machine.checks, turn, OPERATOR, a)
-        if machine.is_server and self.invariants:
-            if machine.summary is not None:
-                summary = machine.summary(engine.node)
-                if summary == machine.seen:
-                    return
-                machine.seen = summary
-            view = self.views[machine.name] = engine.node.inspect()
-            if (violated := self._violated(machine.name, view, self.views)) is not None:
-                name, problem = violated[0].name, violated[1]
-                self.violations.append(Verdict(name=name, verdict="invalid", reason=problem, at=self.now))
-                self.note("violation", machine.name, "", name, detail=problem)
-                self.stopped = True  # what follows a violation proves nothing
+        if (engine := machine.engine) is not None:
+            cause = type(b) if kind == MESSAGE else _PLAIN_CAUSES.get(kind) or _cause(kind, a)
+            plan = machine.plans.get(cause) or self._plans.plan(machine.is_server, cause)
+            plan(machine, engine, a, b)
+
+    def _violation(self, node: str, invariant: Invariant, problem: str) -> None:
+        self.violations.append(Verdict(name=invariant.name, verdict="invalid", reason=problem, at=self.now))
+        self.note("violation", node, "", invariant.name, detail=problem)
+        self.stopped = True  # what follows a violation proves nothing
 
     def _before_boot(self, machine: Machine, node: Node) -> None:
         """Begin to observe a new incarnation."""
         self._booted = True
         machine.checks = {}
+        machine.plans = self._plans.of_servers if machine.is_server else self._plans.of_clients
         if machine.is_server:
             self.nodes[machine.name] = node
             machine.summary, machine.seen = watch_of(self.invariants, node), object()
@@ -144,7 +109,7 @@ class Observer:
     def add_audits(self, audits: Sequence[Audit]) -> None:
         """Make these audits after each turn from now on."""
         # Those that have missed a boot take the first turn that they see for it, so none is left out for them.
-        self._audits.add([each._replace(on=None, make=None) for each in audits] if self._booted else audits)
+        self._plans.add([each._replace(on=None, make=None) for each in audits] if self._booted else audits)
         self.observing = self.observing or bool(audits)
 
     def _found(self, audit: Audit, node: str, problem: str) -> None:

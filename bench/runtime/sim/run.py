@@ -355,14 +355,18 @@ def simulate(
     """
     with _rare_collections():
         world = partial(World, hashing=hashing)
-        return Simulation(trial, family, server_config, client_config, world, audits=audits).run()
+        simulation = Simulation(trial, family, server_config, client_config, world, audits=audits)
+        record = simulation.run()
+        simulation.world.dismantle()
+        vars(simulation).clear()
+        return record
 
 
 @contextmanager
 def _rare_collections() -> Iterator[None]:
     """A world's objects live as long as it does and form few cycles: looking for those takes a sixth of a large run."""
     before = gc.get_threshold()
-    gc.set_threshold(100_000, 20, 100)
+    gc.set_threshold(max(100_000, before[0]), 20, 100)
     try:
         yield
     finally:

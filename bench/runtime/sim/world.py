@@ -22,6 +22,7 @@ from ..engine import Engine
 from ..root import EMIT, FENCE, REPLY
 from ..sizes import size_of
 from ..stamping import restated
+from .disk import SimDisk
 from .lives import Lives
 from .machine import (
     ADMIN,
@@ -103,6 +104,7 @@ class World(Lives):
         heap, pop, after_turn = self._heap, heappop, self.after_turn
         heappush(heap, (until, NEVER, STOP, None, None, None))  # after all else at that time
         tracing, observing = self.trace is not None, self.observing
+        only_checks = observing and self.only_checks
         per_message, plain_cpu = self._per_message, not self._per_byte
         alone = self._wakeup + per_message
         while not self.stopped:
@@ -127,7 +129,9 @@ class World(Lives):
                 except Exception as error:
                     self._failed(machine, error)
                     continue
-                if observing:
+                if only_checks and (plan := machine.plans.get(type(b))) is not None:
+                    plan(machine, engine, a, b)
+                elif observing:
                     after_turn(machine, MESSAGE, a, b, sequence)
             elif code == EXPIRE:
                 # Timers are put off far more often than they fire, so the heap keeps the old entry, and only here
@@ -153,10 +157,12 @@ class World(Lives):
                 except Exception as error:
                     self._failed(machine, error)
                     continue
-                if observing:
+                if only_checks and (plan := machine.plans.get(b)) is not None:  # a timer without a key or a path
+                    plan(machine, engine, b, None)
+                elif observing:
                     after_turn(machine, TIMER, b, None, -1)
-                    if self.stopped:
-                        return
+                if self.stopped:
+                    return
             else:
                 self.events += 1
                 if code == CALL:
@@ -179,6 +185,16 @@ class World(Lives):
                     self._sync(machine, leave)
             else:
                 self._finish(machine, 1)
+
+    def dismantle(self) -> None:
+        """Break the cycles that hold a world that is over, which is cheaper than to let the collector find them."""
+        for machine in self.machines.values():
+            machine.engine, machine.checks, machine.shown, machine.disk = None, {}, None, SimDisk()
+            machine.links.clear()
+        for each in (self._heap, self.marks, self.emitted, self.nodes, self.views):
+            each.clear()
+        self.invariants = ()
+        self._plans.clear()
 
     # --- inside ------------------------------------------------------------------------------------------------------
 
@@ -235,10 +251,14 @@ class World(Lives):
                 self._failed(machine, error)
                 return
             handled += 1
-            if self.observing:
+            if not self.observing:
+                continue
+            if kind == MESSAGE and self.only_checks and (plan := machine.plans.get(type(b))) is not None:
+                plan(machine, engine, a, b)
+            else:
                 self.after_turn(machine, kind, a, b, sequence)
-                if self.stopped:
-                    return
+            if self.stopped:
+                return
         self._finish(machine, handled)
 
     def _finish(self, machine: Machine, handled: int) -> None:
@@ -298,16 +318,23 @@ class World(Lives):
                 self.weighed += size_of(message)
             if not link.simple:
                 self.send_with_care(link, source, message, leave)
-            elif link.cuts or (link.loss and link.random() < link.loss):  # from here on: Link.arrivals(), unrolled
+                continue
+            at = leave  # from here on: send_with_care(), unrolled
+            if link.by_message and (slower := link.by_message.get(type(message).__name__)) is not None:
+                at += slower()
+            if link.cuts or (link.loss and link.random() < link.loss):
                 self.dropped += 1
-            else:
-                at = leave + (link.constant if link.draw is None else link.draw())
-                if link.fifo:
-                    at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
-                heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
-                if link.duplication and link.random() < link.duplication:
-                    at = link.arrive(leave)
-                    heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
+                continue
+            begin, draw = at, link.draw
+            at += link.constant if draw is None else draw()
+            if link.extra:
+                for extra in link.extra:
+                    at += extra()
+            if link.fifo:
+                at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
+            heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
+            if link.duplication and link.random() < link.duplication:
+                heappush(self._heap, (link.arrive(begin), next(self._sequence), DELIVER, link.target, source, message))
         if engine.outs:
             outs, engine.outs = engine.outs, []
             engine.mark_out = 0
