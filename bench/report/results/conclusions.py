@@ -18,7 +18,7 @@ from .grid import axis_title, describe, same
 from .harmed import Harmed
 from .result import Conclusion, SweepResult, more_is_better, observed, observed_value
 from .saturation import knees, setting_text
-from .store import Row
+from .store import Row, extra, metrics
 from ...units import plural
 
 if TYPE_CHECKING:
@@ -161,6 +161,8 @@ def order_of_live(result: SweepResult, metric: str) -> Order | None:
     Trials are compared only with those of the same sitting, because each sitting begins with new processes.
     """
     rows = [row for row in result.rows if row.result.runtime == "ray"]
+    if metric not in metrics():  # a script may measure it in some cells only
+        rows = [row for row in rows if metric in extra(row.result)]
     if not rows:
         return None
     values = [observed_value(row.result, metric) for row in rows]

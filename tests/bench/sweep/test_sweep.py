@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 import math
 import os
 import signal
@@ -14,11 +15,13 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import psutil
 import pytest
 
 from bench.errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, HarnessError, UsageError
 from bench.provenance import ROOT
+from bench.report.results.conclusions import order_of_live
 from bench.report.results.store import alone
 from bench.runtime.calibration import keep
 from bench.sweep import Options, Sweep, SweepResult, Threshold, pools, runner
@@ -174,6 +177,18 @@ def test_trials_that_wait_share_the_machine_and_the_others_follow(
     )
     rows = run(waiting, tmp_path / "run", seeds=0, live=2, jobs=2).rows
     assert [(row.result.nodes, row.result.figures["met"]) for row in rows] == [(2, 2), (2, 2), (1, 2), (1, 2)]
+
+
+def test_live_trials_without_the_scripts_metric_do_not_stop_the_conclusion(tmp_path: Path, fake_live: None) -> None:
+    result = run(sweep(), tmp_path / "run", seeds=0, live=2)
+    rows = [
+        msgspec.structs.replace(row, result=fake.result(row.result.spec, figures={"outage_s": 1.0}))
+        if row.result.nodes == 1
+        else row
+        for row in result.rows
+    ]
+    assert order_of_live(dataclasses.replace(result, rows=tuple(rows)), "outage_s") is not None
+    assert order_of_live(result, "outage_s") is None
 
 
 def test_a_failed_trial_is_a_row_with_its_error_and_the_rest_goes_on(tmp_path: Path) -> None:
