@@ -18,8 +18,8 @@ def patient(defaults: Mapping[str, Any], duration_s: float, round_trip_s: float 
     Requests that a dead leader had received are never answered. If clients waited for them until the load ends, they
     would not see the next leader, and a group that serves again would be reported as one that does not.
     """
-    usual = defaults.get(TIMEOUT)
-    if usual is None:
+    default = defaults.get(TIMEOUT)
+    if default is None:
         return {}
-    wanted = min(usual, duration_s / REQUESTS) + ROUND_TRIPS * round_trip_s
-    return {} if wanted == usual else {TIMEOUT: wanted}
+    wanted = min(default, duration_s / REQUESTS) + ROUND_TRIPS * round_trip_s
+    return {} if wanted == default else {TIMEOUT: wanted}
