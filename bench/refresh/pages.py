@@ -18,7 +18,7 @@ from ..errors import UsageError, unknown_name
 from ..literal import from_cell, markdown_row
 
 MARKER = "[[[cog"
-INCLUDES = ("answer", "details", "table", "cells", "incidents")
+INCLUDES = ("result", "answer", "details", "table", "cells", "incidents", "decision")
 SKIPPED = ("runs", "build", "dist", "results", "node_modules", "venv")
 Columns = Sequence[str] | Mapping[str, str]
 
@@ -29,6 +29,27 @@ class Includes:
     def __init__(self, root: Path, page: Path) -> None:
         self.results = root / "results"
         self.page = page
+
+    def result(self, name: str, shows: str, columns: Columns = (), rows: Sequence[str] = ()) -> str:
+        """The sweep's answer, its table and its first plot, which ``shows`` describes for those who cannot see it."""
+        # The table tells the settings apart better than a list of those that did harm.
+        answer = re.sub(r" Affected: .*", "", self.answer(name))
+        table, _, source = self.table(name, columns, rows).rpartition("\n\n")
+        return f"{answer}\n\n{table}\n\n![{shows}]({self._link(self._folder(name) / 'plot-1.png')})\n\n{source}"
+
+    def decision(self, number: str) -> str:
+        """What follows the heading "Decision table" in the ADR with this number, with links that work from here."""
+        records = {path.name[:4]: path for path in (self.results.parent / "docs" / "adr").glob("[0-9]*.md")}
+        if number not in records:
+            raise unknown_name("ADR", number, records)
+        _, heading, text = records[number].read_text(encoding="utf-8").partition("\n## Decision table\n")
+        if not heading:
+            raise UsageError(f"ADR {number} has no section 'Decision table'")
+
+        def moved(link: re.Match[str]) -> str:
+            return f"]({self._link(records[number].parent / link[1] if link[1] else records[number])}"
+
+        return re.sub(r"]\((?!\w+:)([^)#]*)", moved, re.sub(r"<!--.*?-->\n*", "", text)).strip()
 
     def answer(self, name: str) -> str:
         """The sweep's answer."""
@@ -74,19 +95,20 @@ class Includes:
         for name, path in found.items():
             if path.parents[1].name == section:
                 each = incidents.read(path)
-                link = Path(os.path.relpath(path, self.page.parent)).as_posix()
-                rows.append(f"| [`{name}`]({link}) {markdown_row([each.title, each.fix])}")
+                rows.append(f"| [`{name}`]({self._link(path)}) {markdown_row([each.title, each.fix])}")
         if not rows:
             raise unknown_name("section with incidents", section, {path.parents[1].name for path in found.values()})
         return "\n".join(["| `bench incident` | what happened | what survives it |", "| --- | --- | --- |", *rows])
+
+    def _link(self, path: Path) -> str:
+        return Path(os.path.relpath(path, self.page.parent)).as_posix()
 
     def _lines(self, name: str) -> io.StringIO:
         return io.StringIO(self._read(name, "cells.csv"))
 
     def _table(self, name: str, head: Sequence[str], body: Sequence[Sequence[str]]) -> str:
         command = json.loads(self._read(name, "provenance.json"))["command"]
-        link = Path(os.path.relpath(self._folder(name), self.page.parent)).as_posix()
-        source = f"From [`{re.sub(r' --publish.*', '', command)}`]({link})."
+        source = f"From [`{re.sub(r' --publish.*', '', command)}`]({self._link(self._folder(name))})."
         return "\n".join([*map(markdown_row, [head, ["---"] * len(head), *body]), "", source])
 
     def _folder(self, name: str) -> Path:

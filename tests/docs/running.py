@@ -11,40 +11,33 @@ import sys
 import tomllib
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import dataclass
 from pathlib import Path
 
+import pytest
 from click.testing import CliRunner
 
-import bench
 from bench import plugins
 from bench.cli import main
+from bench.errors import EXIT_USAGE
 from protocols.registry import MODULES
+from tests.docs.pages import ROOT, Block, blocks
 
-ROOT = Path(bench.__file__).parent.parent
-_BLOCK = re.compile(r"^```(\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
-_SAVED = re.compile(r"[Ss]ave this as\s+`([^`]+)`:\s*$")
-_CODE = re.compile(r"# exits with (\d+)\s*$")
-
-
-@dataclass(frozen=True)
-class Block:
-    """A fenced block: its language, its text, the file it is to be saved as, and its first line in the page."""
-
-    language: str
-    text: str
-    saved: str
-    line: int
-
-
-def blocks(page: Path) -> list[Block]:
-    """All of a page."""
-    source = page.read_text()
-    found = []
-    for match in _BLOCK.finditer(source):
-        saved = _SAVED.search(source[: match.start()].rstrip() + "\n".rstrip())
-        found.append(Block(match[1], match[2], saved[1] if saved else "", source[: match.start()].count("\n") + 1))
-    return found
+_CODE = re.compile(r"# exits with (\d+)")
+_MISSING = re.compile(
+    r"(\S+ is not installed|cannot be run here|a power loss of a real system|packet-level links need).*"
+)
+FILES = {
+    "gc.log": "[900.000s][info][gc] GC(0) Pause Full (System.gc()) 40M->29M(64M) 2100.000ms\n",
+    "metrics.txt": "# TYPE etcd_disk_wal_fsync_duration_seconds histogram\n"
+    + "".join(
+        f'etcd_disk_wal_fsync_duration_seconds_bucket{{le="{bound}"}} {count}\n'
+        for bound, count in (("0.004", 900), ("0.128", 1000), ("+Inf", 1000))
+    ),
+    "tracking.txt": "System time : 0.0004 seconds fast of NTP time\nRoot delay : 0.002 seconds\n"
+    "Root dispersion : 0.001 seconds\n",
+    "rtt.csv": "from,to,rtt_ms\nparis,london,9\nparis,virginia,80\nlondon,virginia,76\n",
+}
+"""What readers bring."""
 
 
 def install(folder: Path, into: Path) -> None:
@@ -97,36 +90,63 @@ def _invoke(command: str, folder: Path, env: dict[str, str]) -> tuple[int, str]:
     return done.returncode, done.stdout + done.stderr
 
 
+def commands(block: Block) -> list[str]:
+    """The command lines of an ``sh`` block, or the lines of a ``console`` block that begin with a prompt."""
+    lines = re.sub(r"\\\n\s*", "", block.text).splitlines()
+    if block.language == "console":
+        lines = [line[2:] for line in lines if line.startswith("$ ")]
+    elif block.language != "sh" or block.saved:
+        return []
+    return [line.removeprefix(".venv/bin/") for line in lines if line.strip() and not line.startswith("#")]
+
+
+def _shown(block: Block) -> list[str]:
+    """The lines that a block presents as output. A line of three dots stands for what is left out."""
+    if block.language not in ("text", "console") or block.saved:
+        return []
+    return [line for line in block.text.splitlines() if not line.startswith("$ ") and line.strip() != "..."]
+
+
+def _environment(folder: Path) -> dict[str, str]:
+    (folder / ".bin").mkdir()
+    for name, module in (("python", ""), ("bench", " -m bench")):
+        (folder / ".bin" / name).write_text(f'#!/bin/sh\nexec {sys.executable}{module} "$@"\n')
+        (folder / ".bin" / name).chmod(0o755)
+    path = os.pathsep.join(map(str, (folder / ".site", folder, ROOT)))
+    programs = f"{folder / '.bin'}{os.pathsep}{os.environ['PATH']}"
+    return {**os.environ, "PATH": programs, "PYTHONPATH": path, "COLUMNS": "100"}
+
+
 def _run(page: Path, folder: Path) -> str:
-    site = folder / ".site"
-    bin_ = folder / ".bin"
-    bin_.mkdir()
-    for name in ("python", "bench"):
-        module = "" if name == "python" else " -m bench"
-        (bin_ / name).write_text(f'#!/bin/sh\nexec {sys.executable}{module} "$@"\n')
-        (bin_ / name).chmod(0o755)
-    path = os.pathsep.join(map(str, (site, folder, ROOT)))
-    env = {**os.environ, "PATH": f"{bin_}{os.pathsep}{os.environ['PATH']}", "PYTHONPATH": path, "COLUMNS": "100"}
+    env = _environment(folder)
+    for name, text in FILES.items():
+        (folder / name).write_text(text)
     printed = recent = ""
+    missing = []
     for block in blocks(page):
-        where = f"{page.name}:{block.line}"
+        where = f"{page.relative_to(ROOT)}:{block.line}"
+        if block.note.startswith("not run"):
+            continue
         if block.saved:
             (folder / block.saved).parent.mkdir(parents=True, exist_ok=True)
             (folder / block.saved).write_text(block.text)
-        elif block.language == "sh":
+        if lines := commands(block):
             recent = ""
-            for command in re.sub(r"\\\n\s*", "", block.text).splitlines():
-                if not command.strip() or command.startswith("#"):
-                    continue
-                if command.startswith("pip install"):
-                    install(folder, site)  # as pip would, without a build
-                    continue
-                wanted = _CODE.search(command)
-                code, output = _invoke(command, folder, env)
-                recent += output
-                assert code == int(wanted[1] if wanted else 0), f"{where}: {command}\n{recent[-3000:]}"
-            printed += recent
-        elif block.language == "text":
-            for line in block.text.splitlines():
-                assert " ".join(line.split()) in " ".join(recent.split()), f"{where}: {line}\n{recent[-3000:]}"
+        for command in lines:
+            if command.startswith("pip install"):
+                install(folder, folder / ".site")  # as pip would, without a build
+                continue
+            wanted = _CODE.search(command)
+            code, output = _invoke(command, folder, env)
+            recent += output
+            printed += output
+            if code == EXIT_USAGE and (absent := _MISSING.search(output)):
+                missing.append(absent[0])
+                continue
+            assert code == int(wanted[1] if wanted else 0), f"{where}: {command}\n{recent[-3000:]}"
+            assert "Traceback" not in output, f"{where}: {command}\n{output[-3000:]}"
+        for line in [] if _MISSING.search(recent) else _shown(block):
+            assert " ".join(line.split()) in " ".join(recent.split()), f"{where}: {line}\n{recent[-3000:]}"
+    if missing:
+        pytest.skip(f"the other commands passed, but {missing[0]}")
     return printed

@@ -9,7 +9,8 @@ import pytest
 
 from bench import reference
 from bench.cli import VERBS
-from tests.docs.running import ROOT, blocks, run_page
+from tests.docs.pages import ROOT, blocks
+from tests.docs.running import run_page
 
 DOCS = ROOT / "docs"
 
