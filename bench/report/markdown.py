@@ -104,7 +104,7 @@ def _results(result: SweepResult) -> list[str]:
         parts.append(table(model.cell_table(result)))
         parts.append(
             "*Medians over complete trials; in brackets the 95% interval, or the range of fewer than 8 trials. Latency "
-            "counts from the intended start.*"
+            "is measured from the intended start.*"
         )
     return [*parts, f"▲ {plain(bound)}" * bool(bound)]
 

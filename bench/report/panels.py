@@ -82,7 +82,8 @@ def general_panels(result: SweepResult, *, curves: bool = False) -> list[Panel]:
         panels.append(
             Panel(
                 name[:1].upper() + name[1:],
-                f"Median over trials with its 95% interval; of fewer than 8 the mean and the range. Rows: {rows_are}.",
+                "Median over trials with its 95% interval (with fewer than 8 trials, mean and range). Rows: "
+                f"{rows_are}.",
                 lambda: plots.dots(
                     [
                         (labels[cell], _of(complete, cell, "sim", metric), _of(complete, cell, "ray", metric))
@@ -97,21 +98,23 @@ def general_panels(result: SweepResult, *, curves: bool = False) -> list[Panel]:
     if complete[steps].notna().to_numpy().any():
         panels.append(
             Panel(
-                "Where the outage goes",
-                "Mean time to suspect the leader, to elect another, and to its first commit; simulated trials, or live "
-                f"ones where there are no others. Whisker: 95% interval of the mean of the whole. Rows: {rows_are}.",
+                "Phases of the outage",
+                "Mean time to suspect the leader, to elect another, and to commit again. Live trials are used "
+                f"only where there are no simulated ones. Whisker: 95% interval of the mean total. Rows: {rows_are}.",
                 lambda: _recovery(complete, {cell: labels[cell] for cell in _shown(result, complete, steps)}),
             )
         )
     if complete["p99_s"].notna().any():
         beyond = int(np.isinf(observed(complete, "p99_s")).sum())
-        missing = f" Not drawn: {beyond} of {plural(len(complete), 'trial')}, of which it is beyond what was observed."
+        missing = (
+            f" Not drawn: {beyond} of {plural(len(complete), 'trial')}, whose p99 is longer than they could observe."
+        )
         missing = missing if beyond else ""
         panels.append(
             Panel(
                 "Response time, p99",
-                "From the intended start, so that waiting out the outage counts. Median over trials with its 95% "
-                f"interval; of fewer than 8 trials the mean and the range. Rows: {rows_are}.{missing}",
+                "Measured from the intended start, so waiting during an outage is included. Median over trials with "
+                f"its 95% interval (with fewer than 8 trials, mean and range). Rows: {rows_are}.{missing}",
                 lambda: plots.dots(
                     [
                         (labels[cell], _of(complete, cell, "sim", "p99_s"), _of(complete, cell, "ray", "p99_s"))
@@ -143,8 +146,8 @@ def _extremes(result: SweepResult, frame: pd.DataFrame) -> list[Panel]:
     return [
         Panel(
             f"The lowest and highest {axis_title(metric)}",
-            f"{len(cells)} of {len(labels):,} cells. Median with its 95% interval over the trials that observed it; of "
-            f"fewer than 8 the mean and the range. Rows: {label_title(result)}.",
+            f"{len(cells)} of {len(labels):,} cells. Median with its 95% interval over the trials that observed it "
+            f"(with fewer than 8, mean and range). Rows: {label_title(result)}.",
             lambda: plots.dots(rows, x_label=with_unit(metric), names=("simulated", "live")),
         )
     ]

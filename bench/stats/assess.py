@@ -348,7 +348,7 @@ def shortfall(trial: Trial, record: RunRecord, gap: summary.Unavailability | Non
     if answered >= MINIMUM_SHARE * asked - 3 * asked**0.5:
         return None
     return (
-        f"{SHORT}: while nothing was wrong, {answered} operations were answered "
+        f"{SHORT}: while no fault was active, {answered} operations were answered "
         f"where {asked:.0f} were asked for ({answered / asked:.0%})"
     )
 

@@ -35,7 +35,9 @@ def doubts(result: Result) -> list[Doubt]:
     """Everything about a live result's measurement that should make a person look twice; in the order of weight."""
     found = []
     if result.harness_bound:
-        found.append(Doubt("harness_bound", "the floor bounds it: its rate is the harness', not the protocol's"))
+        found.append(
+            Doubt("harness_bound", "the floor bounds it: its rate is that of the harness, not of the protocol")
+        )
     if result.floor is not None and result.floor.disturbed:
         text = f"other programs used {result.floor.load:.0%} of the CPU time while the floor was measured"
         found.append(Doubt("floor", f"{text}, so the true floor is higher"))
@@ -54,16 +56,18 @@ def _of_bias(result: Result, bias: Bias) -> Iterator[Doubt]:
         yield Doubt("generator_cpu", text)
     if p50 is not None and bias.generator_lateness_p99_s > LATE_SHARE * p50:
         share = f"{bias.generator_lateness_p99_s / p50:.0%}" if p50 > 0 else "more than all"
-        text = f"one operation in a hundred was sent late by {share} of the median response time, or more"
+        text = f"1% of the operations were sent late by {share} of the median response time, or more"
         yield Doubt("generator_lateness_p99_s", text)
     if bias.shed:
-        yield Doubt("shed", f"{were(bias.shed, 'operation')} not started, because too many were under way")
+        yield Doubt("shed", f"{were(bias.shed, 'operation')} not started, because too many were in flight")
     if bias.gc_pause_max_s > PAUSE_S:
         yield Doubt("gc_pause_max_s", f"garbage collection stopped a process for {bias.gc_pause_max_s * 1e3:.0f} ms")
     if length > 0 and bias.gc_pause_total_s > PAUSED * length:
         yield Doubt("gc_pause_total_s", f"garbage collection took {bias.gc_pause_total_s / length:.1%} of a process")
     if bias.timer_lateness_p99_s > TIMER_S:
-        yield Doubt("timer_lateness_p99_s", f"one timer in a hundred was {bias.timer_lateness_p99_s * 1e3:.1f} ms late")
+        yield Doubt(
+            "timer_lateness_p99_s", f"1% of the timers were at least {bias.timer_lateness_p99_s * 1e3:.1f} ms late"
+        )
 
 
 def _of_machines(result: Result, bias: Bias) -> Iterator[Doubt]:
@@ -74,8 +78,8 @@ def _of_machines(result: Result, bias: Bias) -> Iterator[Doubt]:
             text = f"a CPU quota stopped {machine.name} {plural(machine.throttled_periods, 'time')}"
             yield Doubt("throttled", f"{text}, for {machine.throttled_s or 0.0:.2f} s")
         if machine.file_system and machine.durable is not True:
-            means = "means nothing there" if machine.durable is False else "means what the layer below makes of it"
-            yield Doubt("durable", f"the logs of {machine.name} lie on {machine.file_system}: a sync {means}")
+            means = "is not durable there" if machine.durable is False else "is only as durable as the layer below"
+            yield Doubt("durable", f"the logs of {machine.name} are on {machine.file_system}: a sync {means}")
     used, cores = cpu_used(result), sum(machine.cores for machine in bias.machines)
     if used is not None and cores and used > SATURATED * cores:
         yield Doubt("cpu", f"nodes and generator together used {used:.2f} of {cores} cores: the machine was the limit")

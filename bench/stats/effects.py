@@ -43,7 +43,7 @@ class Effect:
         """``1.42 times (1.31 to 1.55), a large effect (delta 0.81)``."""
         shown = "no ratio" if math.isnan(self.ratio.estimate) else f"{self.ratio.estimate:.3g} times"
         bounds = f" ({self.ratio.low:.3g} to {self.ratio.high:.3g})" if self.ratio.known else ""
-        size = "too few trials to tell the effect" if self.size == "unknown" else f"a {self.size} effect"
+        size = "too few trials to estimate the effect" if self.size == "unknown" else f"a {self.size} effect"
         delta = "" if math.isnan(self.delta) else f" (delta {self.delta:.2f})"
         return f"{shown}{bounds}, {size}{delta}"
 

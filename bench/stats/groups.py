@@ -53,13 +53,13 @@ class Ranking:
     def sentence(self) -> str:
         """What can be said, in one sentence."""
         if len(self.cells) < 2:
-            return f"There are no two cells to compare by {self.metric}."
+            return f"There are fewer than two cells to compare by {self.metric}."
         trials = [found.n for found in self.cells.values()]
         span = f"{min(trials)}" if min(trials) == max(trials) else f"{min(trials)} to {max(trials)}"
         if self.indistinguishable:
-            few = f", and with fewer than {FEW} nothing is told apart" if min(trials) < FEW else ""
+            few = f", and a comparison needs at least {FEW}" if min(trials) < FEW else ""
             span += " trial" + "s" * (max(trials) != 1)
-            return f"This grid cannot tell these cells apart by {self.metric}: {span} a cell{few}."
+            return f"This grid cannot distinguish these cells by {self.metric}: {span} per cell{few}."
         best = str(self.best)
         if self.clear:
             second = list(self.cells)[1]
@@ -69,9 +69,11 @@ class Ranking:
             return f"{best} is the best by {self.metric}{ahead} ({how.size} effect)."
         others = [label for label in self.tied if label != best]
         if len(others) == len(self.cells) - 1:
-            return f"The cells differ by {self.metric}, but none can be told from {best}, the best: add trials."
+            return (
+                f"The cells differ by {self.metric}, but none can be distinguished from {best}, the best: add trials."
+            )
         named = ", ".join(others) if len(others) <= 3 else f"{len(others)} others"
-        return f"{best} is the best by {self.metric}, and cannot be told from {named}; the rest are worse."
+        return f"{best} is the best by {self.metric}, and cannot be distinguished from {named}; the rest are worse."
 
 
 def rank(
@@ -133,6 +135,6 @@ def warnings_of(cells: Sequence[Interval]) -> list[str]:
         return []
     least = min(found.n for found in few)
     return [
-        f"{len(few)} of {len(cells)} cells have fewer than {FEW} trials (the least: {least}): their intervals are t "
-        "intervals around means, which take it for granted that trials are normally distributed."
+        f"{len(few)} of {len(cells)} cells have fewer than {FEW} trials (the minimum is {least}): their intervals are "
+        "t intervals around means, which assume that trials are normally distributed."
     ]

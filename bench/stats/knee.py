@@ -127,7 +127,7 @@ class Knee:
         bound = f"{what} within {_seconds(self.at_most)}"
         unfit = sum(load.unfit for load in self.loads)
         if not self.loads or all(math.isnan(load.found.estimate) for load in self.loads):
-            return "no trial says anything of the system" if unfit else "nothing was tried"
+            return "no trial gave a usable result" if unfit else "nothing was tried"
         if self.rate is None:
             return f"{bound} holds at no rate tried, the lowest being {self.loads[0].rate:,.0f}/s"
         if self.above is None:
@@ -136,9 +136,9 @@ class Knee:
         doubt = ""
         if (low, high) != (self.rate, self.above):
             below = "at no rate" if low is None else f"up to {low:,.0f}/s"
-            doubt = f"; beyond doubt {below}" + ("" if high is None else f", and not at {high:,.0f}/s")
+            doubt = f"; with statistical confidence {below}" + ("" if high is None else f", and not at {high:,.0f}/s")
         broken = any(load.violated for load in self.loads if load.rate == self.above)
-        why = " (there a property broke)" if broken else ""
+        why = " (a property was violated there)" if broken else ""
         return f"{bound} holds up to {self.rate:,.0f}/s and no longer at {self.above:,.0f}/s{why}{doubt}"
 
 

@@ -43,13 +43,15 @@ class Precision(msgspec.Struct, frozen=True, kw_only=True):
     def validate(self) -> None:
         """Raise :class:`UsageError` for the first field that cannot be."""
         if not 0 < self.width < math.inf:
-            raise UsageError(f"width {self.width:g} is out of range: half the interval over the estimate, above 0")
+            raise UsageError(
+                f"width {self.width:g} is out of range: the interval's half-width as a share of the estimate, above 0"
+            )
         if not 0 < self.q < 1:
             raise UsageError(f"q {self.q:g} is out of range: between 0 and 1")
         if self.first < FIRST_LOOK:
-            raise UsageError(f"first {self.first} is out of range: no look before {FIRST_LOOK} trials")
+            raise UsageError(f"first {self.first} is out of range: no interim analysis before {FIRST_LOOK} trials")
         if self.step < 1:
-            raise UsageError(f"step {self.step} is out of range: at least 1 trial from look to look")
+            raise UsageError(f"step {self.step} is out of range: at least 1 trial between interim analyses")
         if self.most < self.first:
             raise UsageError(f"most {self.most} is out of range: at least first, {self.first}")
         if not 0.5 <= self.level < 1:

@@ -55,7 +55,7 @@ class Order:
             )
         return (
             f"The order of {self.trials} trials shows no effect on {metric} (rank correlation {self.correlation:.2f}, "
-            f"p = {self.p_value:.2g}); one above {self.visible:.2f} would have shown."
+            f"p = {self.p_value:.2g}); a correlation above {self.visible:.2f} would have been detected."
         )
 
 

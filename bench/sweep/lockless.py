@@ -29,7 +29,7 @@ def without_a_lock(trial: Trial, setting: str) -> str:
             f"{way} {result.figures['lock.lost']:.0%}, {1 + len(times(record, 'conflict')) / done.sum():.1f}, "
             f"{seconds(int((history.completed - history.invoked)[last].max())):.2g} s"
         )
-    figures = "updates lost, times the work is done, the last client's slowest update"
+    figures = "updates lost, runs of the work per update, the last client's slowest update"
     return f"Without a lock, {setting} ({figures}; one simulated trial each): {'; '.join(told)}."
 
 

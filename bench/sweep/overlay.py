@@ -82,7 +82,7 @@ class Overlay:
         if len(ordered) == 1:
             return f"{self.model.name}: the measured {axis_title(self.model.metric)} is {near}."
         return (
-            f"{self.model.name}: the measured {axis_title(self.model.metric)} is typically {self.typical:.0%} away, "
+            f"{self.model.name}: the measured {axis_title(self.model.metric)} is typically {self.typical:.0%} off, "
             f"closest at {describe(here.point)}, {near}, and farthest at {describe(there.point)}, {far}."
         )
 
@@ -118,11 +118,11 @@ class Overlay:
             UsageError: there is no such axis.
         """
         if self.cells and x not in self.cells[0].point:
-            raise UsageError(f"{x} is no axis of these cells: {', '.join(self.cells[0].point)}")
+            raise UsageError(f"{x} is not an axis of these cells: {', '.join(self.cells[0].point)}")
         label = y_label or with_unit(self.model.metric)
         return Panel(
             title=f"{axis_title(self.model.metric).capitalize()} against a model: {self.model.name}",
-            caption="Points: medians over trials with their 95% intervals (of fewer than 8, means with t intervals). "
+            caption="Points: medians over trials with their 95% intervals (under 8 trials: means, t intervals). "
             f"Lines: the model. {self.sentence()}",
             draw=lambda: _draw(self.cells, x, label, log),
         )

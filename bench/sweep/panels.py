@@ -172,7 +172,7 @@ def pairs(
         return dots(drawn, x_label=x_label, names=(name, other), log=log)
 
     (name, first), (other, second) = [*values.items(), ("", "")][:2]
-    how = "Medians over trials with their 95% intervals; of fewer than 8 means and ranges."
+    how = "Medians over trials with their 95% intervals (with fewer than 8 trials, means and ranges)."
     return Panel(title=title, caption=f"{caption} {how}".strip(), draw=draw)
 
 
@@ -270,4 +270,4 @@ def named(axis: str, value: Any) -> str:
     return value if isinstance(value, str) else f"{axis.removesuffix('_s')} {show(axis, value)}"
 
 
-CAPTION = "Every trial a dot; the thick line is the middle half, the thin one the middle 90%, the gap the median."
+CAPTION = "Each dot is a trial. The thick line spans the middle 50%, the thin line 90%, and the gap is the median."

@@ -51,7 +51,7 @@ def concluded(
             found = conclude(result)
         except Exception as error:
             name = type(error).__name__
-            problem = f"the script's conclude fails: {name}: {error}; the trials are kept in {result.folder}"
+            problem = f"the script's conclude function failed: {name}: {error}; the trials are kept in {result.folder}"
     if found is None:
         found = Conclusion(answer=answer(result))
     elif not found.answer:
@@ -76,7 +76,7 @@ def answer(result: SweepResult) -> str:
     named = "; ".join(broken) if len(broken) <= 3 else f"{'; '.join(broken[:3])} and {len(broken) - 3} more"
     words = f"{len(broken)} of {plural(len(result.description.points), 'cell')} {VIOLATE} ({named})"
     if len(sound) < 2:
-        return f"{words}; no two others are left to compare."
+        return f"{words}; fewer than two others are left to compare."
     ranked = rank(sound, axis_title(metric), highest=more_is_better(metric))
     return f"{words} and are not ranked. Of the others: {_ranked(result, ranked)}"
 
@@ -135,7 +135,7 @@ def remarks(result: SweepResult) -> list[str]:
     found += warnings_of([_counted(values) for values in by_cell.values() if len(values)])
     order = order_of_live(result, metric)
     if order is not None and order.known:
-        found.append("Live trials share their processes. " + order.sentence(axis_title(metric)))
+        found.append("Live trials reuse the same processes. " + order.sentence(axis_title(metric)))
     return [*found, *_precision(result), *_warm_up(result.rows)]
 
 
@@ -202,14 +202,14 @@ def _precision(result: SweepResult) -> list[str]:
     trials = sorted(seen.trials for _, seen in every)
     head = (
         f"Seeds were added until the {asked.level:.0%} interval of {axis_title(asked.metric)} was within "
-        f"+-{asked.width:.1%}, in at most {len(asked.looks())} looks for which it is corrected: {trials[0]} to "
-        f"{plural(trials[-1], 'seed')} a cell."
+        f"+-{asked.width:.1%}, corrected for up to {len(asked.looks())} interim analyses: {trials[0]} to "
+        f"{plural(trials[-1], 'seed')} per cell."
     )
     if not wide:
         return [head]
     label, seen = max(wide, key=lambda each: _half(each[1]))
-    how = f"+-{_half(seen):.1%}" if math.isfinite(_half(seen)) else "without a bound"
-    return [head, f"{len(wide)} of {plural(len(every), 'cell')} did not get there; the widest, {label}, is at {how}."]
+    how = f"+-{_half(seen):.1%}" if math.isfinite(_half(seen)) else "infinity"
+    return [head, f"{len(wide)} of {plural(len(every), 'cell')} stayed wider; the widest, {label}, is at {how}."]
 
 
 def _half(seen: Look) -> float:
@@ -234,7 +234,7 @@ def _warm_up(rows: Sequence[Row]) -> list[str]:
     steady = [r.result.steady_s for r in rows if describe(r.point) == worst and r.result.steady_s is not None]
     return [
         f"In {len(told)} of {plural(len(late), 'cell')} the warm-up was too short for response times to become steady (MSER-5): "
-        f"most so at {worst}, steady from {float(np.median(steady)):.3g} s."
+        f"the worst is {worst}, which is steady only after {float(np.median(steady)):.3g} s."
     ]
 
 
@@ -245,5 +245,5 @@ def _knees(result: SweepResult) -> list[str]:
     found = [(setting_text(setting), each) for setting, each in knees(result)]
     lines = [f"{label}: {each.sentence(name)}." if label else f"{each.sentence(name)}." for label, each in found]
     counted = Counter(each.violated > 0 for _, each in found)
-    broken = f"{counted[True]} of {plural(len(found), 'setting')} broke a property that must hold: trust none of it yet."
+    broken = f"{counted[True]} of {plural(len(found), 'setting')} violated a property: do not rely on these results."
     return [broken, *lines] if counted[True] else lines

@@ -77,7 +77,7 @@ def knees(result: SweepResult, at_most: float | None = None, metric: str | None 
     asked = result.description.saturation
     if at_most is None:
         if asked is None:
-            raise UsageError("the sweep searched for no knee: give the bound, at_most, in seconds")
+            raise UsageError("the sweep did not search for a knee: give the latency bound, at_most, in seconds")
         at_most = asked.at_most
     metric = metric or (asked.metric if asked is not None else "p99_s")
     found = []
@@ -102,7 +102,7 @@ def curve(rows: dict[float, list[Row]], metrics: Sequence[str] = ("p50_s", "p99_
     """
     kinds = {row.result.spec.workload.rate is None for each in rows.values() for row in each}
     if len(kinds) > 1:
-        raise UsageError("open and closed loops do not belong into one curve")
+        raise UsageError("one curve cannot mix open and closed loops")
     points = []
     for load, each in sorted(rows.items()):
         fit = [row.result for row in each if carried(row)]
@@ -146,13 +146,13 @@ def curve_panel(
         label: of a setting.
         metrics: the latencies: a full line, and a dashed one.
     """
-    model = " Dotted: what the model predicts for the lower one." if predict is not None else ""
+    model = " Dotted: the model's prediction for the solid line." if predict is not None else ""
     asked = result.description.saturation
     bound = f" The horizontal line is the bound, {spaced(asked.at_most)}; triangles are the knees." if asked else ""
     return Panel(
         title=title,
-        caption=f"Medians over trials with their 95% intervals (t intervals around means of fewer than 8): "
-        f"{_name(metrics[0])} as a full line, {_name(metrics[1])} dashed.{model}{bound} Points where the system did "
+        caption=f"Medians over trials with their 95% intervals (with fewer than 8 trials, means with t intervals): "
+        f"{_name(metrics[0])} as a solid line, {_name(metrics[1])} dashed.{model}{bound} Points where the system did "
         "not keep up are not drawn. Latency is logarithmic.",
         draw=lambda: _draw(result, predict, label, metrics),
     )

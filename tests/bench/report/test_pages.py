@@ -72,9 +72,9 @@ def test_of_throughput_more_is_better(tmp_path: Path) -> None:
 
 def test_cells_that_cannot_be_told_apart_are_said_so(tmp_path: Path) -> None:
     told = advice.answer(sweep(tmp_path, [0.1, 0.1001, 0.0999], spread=0.5))
-    assert told.startswith("This grid cannot tell these cells apart by unavailable")
+    assert told.startswith("This grid cannot distinguish these cells by unavailable")
     told = advice.answer(sweep(tmp_path, [0.1, 0.1001, 0.8], spread=0.5))
-    assert "and cannot be told from election timeout 150-300 ms; the rest are worse." in told
+    assert "and cannot be distinguished from election timeout 150-300 ms; the rest are worse." in told
 
 
 def test_a_cell_with_a_violation_is_never_the_best(tmp_path: Path) -> None:

@@ -49,7 +49,7 @@ def test_what_the_machine_does() -> None:
     found = doubts(live(Bias(machines=(machine(throttled_periods=3, throttled_s=0.25),))))
     assert found[0].text == "a CPU quota stopped 10.0.0.1 3 times, for 0.25 s"
     memory = doubts(live(Bias(machines=(machine(file_system="tmpfs", durable=False),))))
-    assert memory[0].text == "the logs of 10.0.0.1 lie on tmpfs: a sync means nothing there"
+    assert memory[0].text == "the logs of 10.0.0.1 are on tmpfs: a sync is not durable there"
     assert subjects(live(Bias(machines=(machine(file_system="overlay", durable=None),)))) == ["durable"]
 
 

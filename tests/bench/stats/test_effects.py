@@ -59,10 +59,10 @@ def test_cells_that_are_alike_are_said_to_be() -> None:
     rng = np.random.default_rng(4)
     alike = rank({name: rng.normal(1, 0.1, 30) for name in "abcd"}, "p99")
     assert alike.indistinguishable
-    assert alike.sentence() == "This grid cannot tell these cells apart by p99: 30 trials a cell."
+    assert alike.sentence() == "This grid cannot distinguish these cells by p99: 30 trials per cell."
     some = rank({"a": rng.normal(1, 0.1, 30), "b": rng.normal(1, 0.1, 30), "c": rng.normal(2, 0.1, 30)}, "p99")
     assert set(some.tied) == {"a", "b"}
-    assert "cannot be told from" in some.sentence() and "the rest are worse" in some.sentence()
+    assert "cannot be distinguished from" in some.sentence() and "the rest are worse" in some.sentence()
 
 
 @pytest.mark.long
@@ -79,15 +79,15 @@ def test_the_sentence_is_rarely_wrong_for_equal_cells_and_for_different_ones() -
 def test_few_trials_tell_nothing_and_warn() -> None:
     few = rank({"a": [1.0, 1.1, 1.2], "b": [9.0, 9.1, 9.2]}, "x")
     assert few.indistinguishable and few.few == ("a", "b")
-    assert "with fewer than 8 nothing is told apart" in few.sentence()
+    assert "a comparison needs at least 8" in few.sentence()
     cells = [interval([1.0, 2.0, 3.0]), interval(list(range(20)))]
-    assert warnings_of(cells)[0].startswith("1 of 2 cells have fewer than 8 trials (the least: 3)")
+    assert warnings_of(cells)[0].startswith("1 of 2 cells have fewer than 8 trials (the minimum is 3)")
     assert warnings_of(cells[1:]) == []
 
 
 def test_trials_that_never_ended_are_the_worst() -> None:
     found = rank({"a": [0.1] * 9 + [math.inf] * 11, "b": np.linspace(1, 2, 20)}, "outage")
     assert found.best == "b"
-    assert rank({}, "x").sentence() == "There are no two cells to compare by x."
+    assert rank({}, "x").sentence() == "There are fewer than two cells to compare by x."
     same = rank({"a": [1.0] * 20, "b": [1.0] * 20}, "x")
     assert same.indistinguishable

@@ -137,7 +137,7 @@ def test_stopping_at_a_narrow_interval_does_not_bias_the_coverage() -> None:
 @pytest.mark.parametrize(
     ("changes", "reason"),
     [
-        ({"first": 10}, "no look before 20 trials"),
+        ({"first": 10}, "no interim analysis before 20 trials"),
         ({"width": 0.0}, "width 0 is out of range"),
         ({"most": 10}, "at least first, 20"),
         ({"step": 0}, "step 0"),

@@ -35,7 +35,7 @@ def test_a_right_model_is_close_and_a_wrong_one_is_told_by_how_much() -> None:
     wrong = overlay(frame(trials, "n", "p50_s"), Model("n / 2", "p50_s", lambda n: n / 2), ["n"])
     assert right.typical < 0.01
     assert wrong.typical == pytest.approx(1.0, abs=0.02)
-    assert "typically 100% away" in wrong.sentence()
+    assert "typically 100% off" in wrong.sentence()
     table = wrong.frame()
     assert list(table["n"]) == [40, 40, 40] or list(table["predicted"]) == [0.5, 1.0, 2.0]
     assert table["ratio"].tolist() == pytest.approx([2.0] * 3, abs=0.02)
@@ -87,7 +87,7 @@ def test_the_figure_has_every_point_and_the_line() -> None:
     assert (axes.get_xscale(), axes.get_yscale()) == ("log", "log")
     model = axes.lines[0]
     assert list(np.asarray(model.get_xdata(), dtype=float)) == [1.0, 5.0, 9.0]
-    with pytest.raises(UsageError, match="rates is no axis of these cells: rate"):
+    with pytest.raises(UsageError, match="rates is not an axis of these cells: rate"):
         found.panel("rates")
 
 

@@ -88,8 +88,8 @@ def test_seeds_are_added_where_the_interval_is_wide(tmp_path: Path, monkeypatch:
     seen = dict(looks(result))
     assert seen["nodes 1"].narrow and not seen["nodes 9"].narrow
     told = " ".join(remarks(result))
-    assert "20 to 50 seeds a cell" in told
-    assert "1 of 2 cells did not get there; the widest, nodes 9, is at +-" in told
+    assert "20 to 50 seeds per cell" in told
+    assert "1 of 2 cells stayed wider; the widest, nodes 9, is at +-" in told
     assert answer(result).startswith("nodes 1 is the best by unavailable; the next, nodes 9, is at")
 
 
@@ -149,7 +149,7 @@ def queueing(trial: Trial, **_: Any) -> tuple[Result, None]:
     rate = trial.workload.rate or 0.0
     left = 10_000 / trial.nodes - rate
     if left <= 0:
-        reason = "the load fell short: while nothing was wrong, 10 operations were answered where 99 were asked for"
+        reason = "the load fell short: while no fault was active, 10 operations were answered where 99 were asked for"
         return fake.result(trial, trial="void", verdict="unknown", void_reason=reason), None
     noise = 1 + trial.seed / 1000
     p99 = math.log(100) / left * noise
@@ -210,13 +210,13 @@ def test_a_violation_ends_what_a_system_carries() -> None:
     assert not broken.passed and broken.sure
     found = knee([judge(50, [0.001] * 5, 0.01), broken], 0.01)
     assert (found.rate, found.above, found.violated) == (50, 100, 1)
-    assert "(there a property broke)" in found.sentence()
+    assert "(a property was violated there)" in found.sentence()
 
 
 def test_what_says_nothing_of_the_system_passes_nothing() -> None:
     unfit = judge(100, [math.nan] * 5, 0.01)
     assert not unfit.passed and not unfit.sure and unfit.unfit == 5
-    assert knee([unfit], 0.01).sentence() == "no trial says anything of the system"
+    assert knee([unfit], 0.01).sentence() == "no trial gave a usable result"
     assert not judge(100, [math.inf] * 3 + [0.001] * 2, 0.01).passed, "most trials did not keep up"
 
 
@@ -287,7 +287,7 @@ def test_a_script_whose_conclusion_fails_keeps_its_trials(tmp_path: Path, capsys
     code = sweep(conclude=conclude, seeds=2).main(["--out", str(tmp_path / "run"), "--jobs", "1", "--plain"])
     captured = capsys.readouterr()
     assert code == 2
-    assert "the script's conclude fails: KeyError: 'p98_s'; the trials are kept in" in captured.err
+    assert "the script's conclude function failed: KeyError: 'p98_s'; the trials are kept in" in captured.err
     assert "report:" in captured.out
     assert len(SweepResult.load(tmp_path / "run").rows) == 4
 
@@ -295,7 +295,7 @@ def test_a_script_whose_conclusion_fails_keeps_its_trials(tmp_path: Path, capsys
 def test_cells_that_are_alike_are_said_to_be(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fake, "run_trial", lambda t, **_: (fake.result(t, 0.1 + (t.seed * 37 % 20) / 1000), None))
     result = sweep(seeds=20).run(options(tmp_path / "run"))
-    assert answer(result) == "This grid cannot tell these cells apart by unavailable: 20 trials a cell."
+    assert answer(result) == "This grid cannot distinguish these cells by unavailable: 20 trials per cell."
     assert answer(result) in remarks(result)
 
 
@@ -312,7 +312,7 @@ def test_the_order_of_live_trials_is_tested(tmp_path: Path, monkeypatch: pytest.
 
     monkeypatch.setattr(live_module, "live_session", session)
     result = sweep(seeds=0, live=8).run(options(tmp_path / "run"))
-    told = [each for each in remarks(result) if "Live trials share" in each]
+    told = [each for each in remarks(result) if "Live trials reuse" in each]
     assert len(told) == 1
     assert "Order matters: unavailable is higher in later trials" in told[0]
 
@@ -325,4 +325,4 @@ def test_a_cell_with_a_violation_is_not_ranked(tmp_path: Path, monkeypatch: pyte
 
     monkeypatch.setattr(fake, "run_trial", run_trial)
     told = answer(sweep(seeds=20).run(options(tmp_path / "run")))
-    assert told == "1 of 2 cells violate what they promise (nodes 1); no two others are left to compare."
+    assert told == "1 of 2 cells violate what they promise (nodes 1); fewer than two others are left to compare."
