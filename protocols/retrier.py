@@ -26,8 +26,8 @@ class RetrierConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields
     Attributes:
         retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, and is
             extended by up to half at random.
-        retry_cap_s: the wait stops doubling at this many seconds.
-        operation_timeout_s: seconds after which the client gives an operation up; its outcome is then unknown.
+        retry_cap_s: the wait between retries stops doubling at this many seconds.
+        operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """
 
     retry_s: Seconds = 0.1

@@ -23,16 +23,17 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a member.
 
     Attributes:
-        order: ``fifo``: each sender's own; ``causal``: also after all that its sender had delivered; or one total
-            order, by a fixed ``sequencer``, by ``timestamps`` that all members agree on, or by ``consensus`` (Raft).
+        order: the delivery order. ``fifo``: each sender's messages in the order sent. ``causal``: also after everything
+            that the sender had delivered. Total order comes from a fixed ``sequencer``, from ``timestamps`` that all
+            members agree on, or from ``consensus`` (Raft).
         stability_s: seconds between a member's acknowledgements of all that it has delivered.
         retransmit_s: seconds after which a message is sent again to a member whose acknowledgement lacks it.
-        max_buffer: messages in a member's buffer at which it refuses to broadcast more.
-        snapshot_entries: (consensus) stable entries of Raft's log after which it is compacted.
-        election_timeout_s: (consensus) range in seconds from which a member draws how long it waits for Raft's leader.
-        repair_window: the most messages of each sender in a first retransmission. Each further one may be twice as long
-            as the one before, while the receiver makes progress.
-        repair_chunk: the most broadcasts in one message of a retransmission.
+        max_buffer: number of buffered messages at which a member refuses to broadcast more.
+        snapshot_entries: with ``order=consensus``, number of stable entries after which Raft's log is compacted.
+        election_timeout_s: with ``order=consensus``, range in seconds from which Raft's election timeout is drawn.
+        repair_window: maximum number of messages of each sender in a first retransmission. Each further one may be
+            twice as long as the one before, while the receiver makes progress.
+        repair_chunk: maximum number of broadcasts in one message of a retransmission.
         recent_requests: how many client requests a member remembers, to drop the network's copies of them. A copy that
             arrives after this many other requests is broadcast again, as a new message.
     """
@@ -78,7 +79,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up, and turns to the next member.
+        operation_timeout_s: seconds after which a client gives up on an operation and moves to the next member.
     """
 
     operation_timeout_s: float = 1.0

@@ -47,9 +47,10 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without an answer after which it asks another server; doubles up to eight times as much.
-        backoff_s: seconds (with jitter) before it retries where no server was known to take commands.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: initial wait in seconds before an unanswered request is sent to another server. Doubles on each retry,
+            up to 8 times this value.
+        backoff_s: seconds (with jitter) before a client retries when it knows of no server that accepts commands.
     """
 
     operation_timeout_s: float = 5.0

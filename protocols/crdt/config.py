@@ -30,8 +30,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
             ``replication=operations``, seconds between acknowledgements and before a retransmission.
         synchronised: all replicas gossip at the same moments of their wall clocks, and answer with the state that they
             had then, as the analysis of gossip in rounds assumes. Requires ``replication=state``.
-        delta_buffer: the most updates whose deltas a replica keeps until all peers have acknowledged them. A peer that
-            lacks an older one gets the full state. Akka falls back at a ``max-delta-size`` of 50.
+        delta_buffer: maximum number of updates whose deltas a replica keeps until all peers have acknowledged them. A
+            peer that lacks an older one gets the full state. Akka falls back at a ``max-delta-size`` of 50.
         push_deltas: also send the delta of each update to all peers at once. A peer that lacks an earlier update
             ignores it. Requires ``replication=delta``.
         max_operations: with ``replication=operations``, the number of operations that some member has not acknowledged
@@ -54,8 +54,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         move_rights: a replica that lacks the rights for a decrement of a ``bounded-counter`` asks its peers for them.
             Otherwise it refuses at once.
         rights_timeout_s: seconds for which a decrement waits for rights before it is refused.
-        max_sessions: the most updates whose answers a replica remembers, to recognise a retry. An older retry is
-            refused, and its outcome is unknown. Also the most decrements that wait for rights.
+        max_sessions: maximum number of updates whose answers a replica remembers, to recognise a retry. An older retry
+            is refused, and its outcome is unknown. Also the most decrements that wait for rights.
     """
 
     counter_type: Literal["g-counter", "pn-counter", "bounded-counter", "counter-map"] = "pn-counter"
@@ -101,5 +101,5 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
         retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, and is
             extended by up to half at random.
         retry_cap_s: the wait between retries stops doubling at this many seconds.
-        operation_timeout_s: seconds after which the client gives an operation up; its outcome is then unknown.
+        operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """

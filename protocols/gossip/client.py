@@ -15,8 +15,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without an answer after which it asks another replica.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: seconds without an answer after which a client tries another replica.
     """
 
     operation_timeout_s: float = 5.0

@@ -13,19 +13,22 @@ class GossipConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        rumors: ``push``, ``pull``, or ``off``: how news are spread while they are hot (rumor mongering, section 1.4).
-        loses_interest: ``feedback``: after contacts that were of no use; ``blind``: after contacts of any kind.
-        by: ``counter``: after k of them (a useful one starts the count again); ``coin``: with probability 1/k each.
-        k: see ``by``.
-        fanout: contacts a round: at most all the others.
-        period_s: seconds a round.
-        synchronised: all rounds begin together, as the analysis assumes, and what was learnt in a round counts from
-            the next one on; else at random phases, and at once.
-        anti_entropy: ``push``, ``pull``, ``push-pull`` or ``off``: exchanges of everything with a random replica
-            (section 1.3), the only part that leaves nobody out.
-        anti_entropy_s: seconds between them.
-        certificate_s: seconds from a deletion after which all forget its death certificate; 0: never. What it kept
-            dead may come back from a replica that has not heard of it by then.
+        rumors: how recent updates are spread by rumor mongering (section 1.4): ``push``, ``pull`` or ``off``.
+        loses_interest: which contacts count towards dropping a rumor. ``feedback``: only those that were unnecessary.
+            ``blind``: all of them.
+        by: how a replica drops a rumor. ``counter``: after ``k`` contacts that count (a useful one resets the count).
+            ``coin``: with probability 1/k after each.
+        k: number of contacts after which a replica drops a rumor, exactly or on average; see ``by``. A larger value
+            reaches more replicas with more messages.
+        fanout: number of replicas contacted per round, at most all the others.
+        period_s: seconds per round.
+        synchronised: whether all rounds begin together and updates count from the next round, as the paper's analysis
+            assumes. Otherwise rounds have random phases and updates count at once.
+        anti_entropy: how a replica exchanges its whole table with a random peer (section 1.3): ``push``, ``pull``,
+            ``push-pull`` or ``off``. Only anti-entropy guarantees that every replica gets every update.
+        anti_entropy_s: seconds between a replica's anti-entropy exchanges.
+        certificate_s: seconds after a deletion until its death certificate (tombstone) is discarded. 0 keeps it
+            forever. A replica that has not heard of the deletion by then can bring the item back.
     """
 
     rumors: Literal["push", "pull", "off"] = "push"

@@ -22,11 +22,11 @@ class HolderConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of any client that works under a lock.
 
     Attributes:
-        work_s: seconds between reading what the lock guards and writing it.
-        recheck: whether it looks at the clock before it writes, and begins anew if the lock has run out.
-        poll_s: seconds (with jitter) before it asks again for a lock that another one has.
-        answer_s: seconds without an answer after which it asks again.
-        operation_timeout_s: seconds after which it gives an operation up.
+        work_s: seconds that the holder works between reading the guarded resource and writing it.
+        recheck: whether the holder checks its clock before it writes, and starts over if the lock has expired.
+        poll_s: seconds (with jitter) before a client retries a lock that another client holds.
+        answer_s: seconds without an answer after which a client retries.
+        operation_timeout_s: seconds after which a client gives up on an operation.
     """
 
     work_s: float = 0.0

@@ -35,8 +35,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives a question up.
-        retry_s: seconds without an answer after which it asks another server.
+        operation_timeout_s: seconds after which a client gives up on a query.
+        retry_s: seconds without an answer after which a client tries another server.
     """
 
     operation_timeout_s: float = 5.0

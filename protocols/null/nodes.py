@@ -25,10 +25,10 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without an answer after which it retries; at most twice as many.
-        exchanges: messages in which an operation is asked for, all at once; it ends when as many answers have come.
-            With one, what is measured is operations; with many, messages.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: seconds without an answer after which a client retries. The actual wait is at most twice this value.
+        exchanges: number of requests that a client sends at once for each operation, which ends when all are answered.
+            Use 1 to measure operations per second, and many to measure messages per second.
     """
 
     operation_timeout_s: float = 5.0

@@ -54,11 +54,12 @@ class AskingConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        coordinator: who is asked: ``first``, the server that has the first key; ``any``, another one each time; or a
-            server by its name.
-        answer_s: seconds without an answer after which nobody knows what came of an attempt.
-        operation_timeout_s: seconds after which a transaction that was aborted is not tried again.
-        backoff_s: seconds (with jitter) before it is; each time twice as long, up to 64 times.
+        coordinator: which server coordinates a transaction. ``first``: the one that has its first key. ``any``: a
+            different one each time. Or the name of a server.
+        answer_s: seconds without an answer after which the outcome of an attempt is unknown.
+        operation_timeout_s: seconds after which an aborted transaction is no longer retried.
+        backoff_s: initial wait in seconds (with jitter) before an aborted transaction is retried. Doubles on each
+            retry, up to 64 times this value.
     """
 
     coordinator: str = "first"

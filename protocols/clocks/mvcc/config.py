@@ -20,17 +20,17 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         clock: where timestamps come from: wall, lamport, hlc (hybrid logical clock) or truetime (with commit wait).
-        max_offset_s: (hlc) how far clocks may be apart, in seconds. Reads restart for versions within it, timestamps
-            beyond it are refused, and a server that is 80% of it away from half of its peers shuts down. 0: no bound is
-            assumed, and none of this is done.
+        max_offset_s: with ``clock=hlc``, the assumed maximum offset between clocks, in seconds. A read restarts if it
+            meets a version within this window, timestamps further ahead are refused, and a server shuts down if its
+            clock is 80% of this away from half of its peers. 0 assumes no bound and turns all three off.
         heartbeat_s: (hlc) seconds between measurements of the peers' clocks.
         epsilon_s: (truetime) how far a clock may be from the true time just after a poll, in seconds.
-        drift_ppm: (truetime) how fast epsilon grows until the next poll.
-        poll_s: (truetime) seconds between polls.
+        drift_ppm: with ``clock=truetime``, how fast the uncertainty grows between polls, in parts per million.
+        poll_s: with ``clock=truetime``, seconds between polls of the time source.
         think_s: seconds between taking a read's timestamp and reading: the earlier statements of its transaction.
-        versions: kept of each key; a read of an older one restarts.
-        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
-            that is older than an evicted session is refused, and its outcome is unknown.
+        versions: number of versions kept per key. A read that needs an older one restarts.
+        max_sessions: maximum number of client sessions for which a server keeps the last result, to recognise retries.
+            A request that is older than an evicted session is refused, and its outcome is unknown.
         max_waiting: (truetime) the most requests that wait for one key's commit wait. Further ones are dropped, and
             their clients retry.
         max_reads: a server forgets an unanswered read after this many later ones have begun, and its client retries.
@@ -67,10 +67,11 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        retry_s: seconds without an answer after which it retries through the next server; doubles each time.
-        operation_timeout_s: seconds after which it gives an operation up.
-        demand: what the run is judged by. promised: all that holds while clocks keep their bound; any-skew: only the
-            order that holds without one, so that stale reads are a figure.
+        retry_s: initial wait in seconds before an unanswered request is sent to the next server. Doubles on each retry.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        demand: the guarantee that the run is checked against. promised: everything that holds while clocks stay within
+            their bound. any-skew: only the order that holds at any skew; stale reads are then measured and are no
+            violation.
     """
 
     retry_s: float = 0.1

@@ -16,16 +16,16 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a replica.
 
     Attributes:
-        recovery_s: seconds after which a replica takes over another's instance that has not been committed; with
-            jitter, and longer each time it fails. What it leads itself, it repeats after half of that.
-        thrifty: pre-accept at a fast quorum only, instead of at all: fewer messages, and a wait where one of them is
-            down.
-        checkpoint_instances: executed instances after which the keys that they changed are written to disk, and what
-            all replicas have executed is forgotten.
-        trailing_instances: how many of each server's instances are kept at most for a replica that lacks them; if it
-            lacks more, it gets the states that came of them.
-        max_sessions: the most client sessions whose last result is kept per key, to recognise retries. A write that
-            may belong to an evicted session is refused, and its outcome is unknown.
+        recovery_s: seconds (with jitter) after which a replica takes over another replica's uncommitted instance. The
+            wait grows after each failed attempt. A replica retransmits its own instances after half of this time.
+        thrifty: whether PreAccept goes only to a fast quorum instead of to all replicas. This saves messages, but a
+            command waits if a member of that quorum is down.
+        checkpoint_instances: number of executed instances between checkpoints. A checkpoint writes the changed keys to
+            disk and discards the instances that all replicas have executed.
+        trailing_instances: maximum number of each server's instances that are kept for a lagging replica. A replica
+            that lacks more gets a state transfer.
+        max_sessions: maximum number of client sessions whose last result is kept per key, to recognise retries. A write
+            that may belong to an evicted session is refused, and its outcome is unknown.
         page_bytes: approximate size at which a bundle of messages or a page of a state transfer is split. 1 to 8388608.
     """
 

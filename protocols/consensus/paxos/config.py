@@ -18,18 +18,21 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     Attributes:
         mode: ``multi``: one server leads, and runs phase 1 once for all slots; ``basic``: every server proposes, and
             runs both phases for each value.
-        phase1_quorum: acceptors whose promises make a leader; 0: as many as meet every phase 2 quorum, or a majority.
-        phase2_quorum: acceptors whose votes choose a value; 0: as many as meet every phase 1 quorum, or a majority.
-        election_timeout_s: range in seconds from which a server draws how long it waits for word of a leader before it
-            proposes itself, and then for answers before it retries.
-        heartbeat_s: seconds between a leader's messages where there is nothing to propose, and after which it repeats
-            what was not answered; 0 takes a third of the minimum election timeout.
-        window: slots proposed and not yet chosen at most; commands that come meanwhile share the next one.
-        snapshot_slots: slots executed since the last snapshot after which the next is taken.
-        snapshot_trailing: slots before a snapshot that are kept for servers that are a little behind.
-        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+        phase1_quorum: number of acceptors whose promises elect a leader. 0 takes the smallest size that intersects
+            every phase 2 quorum, or a majority if both are 0.
+        phase2_quorum: number of acceptors whose votes choose a value. 0 takes the smallest size that intersects every
+            phase 1 quorum, or a majority if both are 0.
+        election_timeout_s: range in seconds from which a server draws its timeout. It waits that long for a message
+            from a leader before it tries to lead, and then for answers before it retries.
+        heartbeat_s: seconds between an idle leader's heartbeats, and before it retransmits an unanswered message. 0
+            takes a third of the minimum election timeout.
+        window: maximum number of slots that are proposed but not yet chosen. Commands that arrive while it is full
+            share the next slot.
+        snapshot_slots: number of executed slots between snapshots.
+        snapshot_trailing: number of slots before a snapshot that are kept for servers that lag slightly.
+        max_sessions: maximum number of client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
-        page_slots: the most chosen slots that one message brings to a server that is behind. At least 1.
+        page_slots: maximum number of chosen slots that one message brings to a server that is behind. At least 1.
     """
 
     mode: Literal["multi", "basic"] = "multi"

@@ -17,19 +17,19 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a replica.
 
     Attributes:
-        view_timeout_s: seconds that a request may wait for its execution before the replica gives its primary up;
-            doubles with each view that brings nothing, up to eight times as much.
-        retransmit_s: seconds without progress after which a replica with unfinished work asks the others; doubles up to
-            eight times as much while that brings nothing.
+        view_timeout_s: seconds that a request may wait for execution before a replica starts a view change. Doubles
+            with each view that makes no progress, up to 8 times this value.
+        retransmit_s: seconds without progress after which a replica with unfinished work asks the others for missing
+            messages. Doubles while that does not help, up to 8 times this value.
         checkpoint_interval: sequence numbers between two checkpoints (K).
-        window: how many numbers above the last stable checkpoint may be under way (L); two intervals at least, or
-            everybody waits for each checkpoint to become stable.
-        max_batch: requests under one sequence number at most.
-        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+        window: how many sequence numbers above the last stable checkpoint may be in use (L). It needs at least two
+            checkpoint intervals, or all replicas wait for each checkpoint to become stable.
+        max_batch: maximum number of requests per sequence number.
+        max_sessions: maximum number of client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
-        max_early: the most messages of later views that are kept per replica, so that a liar takes up nobody else's
-            room. The rest are asked for again.
-        repeat_batches: the most batches that are requested or sent again at a time.
+        max_early: maximum number of messages of later views that are kept per sender, so that a Byzantine replica
+            cannot crowd out the others. The rest are requested again.
+        repeat_batches: maximum number of batches that are requested or sent again at a time.
     """
 
     view_timeout_s: float = 0.5
@@ -61,9 +61,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without enough equal replies after which it asks all replicas; doubles up to eight times as
-            much.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: seconds without enough matching replies after which a client sends its request to all replicas. Doubles
+            on each retry, up to 8 times this value.
     """
 
     operation_timeout_s: float = 5.0

@@ -18,24 +18,29 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
     Attributes:
         election_timeout_s: range in seconds from which each election timeout is drawn uniformly.
         heartbeat_s: seconds between a leader's heartbeats; 0 takes half the minimum election timeout.
-        pre_vote: ask before raising the term whether an election could be won (section 9.6).
-        check_quorum: a leader that hears from no majority for an election timeout steps down (section 6.2).
-        max_entries: entries a message at most.
-        max_in_flight: entries sent to a follower beyond what it has acknowledged, at most.
-        reads: how reads are answered: ``index``: the leader asks a majority whether it still leads (section 6.4);
-            ``lease``: it relies on their promise not to elect another for a while (6.4.1), and on clocks; ``follower``:
-            any server, after asking the leader for an index; ``log``: like a write.
-        drift_bound_ppm: for leases: how far a clock's rate may be off, in millionths.
-        heed_disconnects: a follower whose stream to its leader broke asks at once whether it could be elected, not
-            after an election timeout. Not of the dissertation; see :meth:`.election.Elections.disconnected`.
-        sticky: vote for nobody while a leader is heard from, PreVote or not (section 4.2.3); leases imply it.
-        snapshot_entries: entries applied since the last snapshot after which the next is taken.
-        snapshot_trailing: entries before a snapshot that stay in the log for followers that are a little behind.
-        snapshot_chunk: bytes of a snapshot a message.
-        membership_change: ``single``: one server after the other (section 4.1); ``joint``: all at once (4.3).
-        initial_servers: how many of the servers are members at first, in order of name; 0: all.
-        max_sessions: sessions remembered at most; the one that was not used for longest expires (section 6.3), and its
-            commands are refused. 0: all are remembered for ever, and a session need not be opened.
+        pre_vote: whether a server checks that it could win an election before it raises its term (PreVote, section
+            9.6). This keeps a server that was cut off from deposing the leader.
+        check_quorum: whether a leader steps down when it has not heard from a majority for an election timeout (section
+            6.2).
+        max_entries: maximum number of log entries per message.
+        max_in_flight: maximum number of unacknowledged entries that the leader sends to one follower.
+        reads: how reads are served. ``index``: the leader confirms with a majority that it still leads (section 6.4).
+            ``lease``: the leader relies on a lease, and so on clocks (6.4.1). ``follower``: any server answers after it
+            has asked the leader for a read index. ``log``: a read goes through the log like a write.
+        drift_bound_ppm: with ``reads=lease``, by how many parts per million a clock may run fast or slow. Beyond that,
+            reads may be stale.
+        heed_disconnects: whether a follower whose connection to the leader breaks starts a pre-vote at once, instead of
+            after an election timeout. This is not in the dissertation.
+        sticky: whether a server refuses to vote while it hears from a leader, with or without PreVote (section 4.2.3).
+            Leases turn it on.
+        snapshot_entries: number of applied entries between snapshots.
+        snapshot_trailing: number of entries before a snapshot that stay in the log for followers that lag slightly.
+        snapshot_chunk: bytes of a snapshot per message.
+        membership_change: how servers are added and removed. ``single``: one at a time (section 4.1). ``joint``:
+            several at once, by joint consensus (4.3).
+        initial_servers: number of servers, in order of name, that are members at the start. 0 means all.
+        max_sessions: maximum number of client sessions. The least recently used one expires (section 6.3), and its
+            commands are refused. With 0, sessions never expire and need not be opened.
         max_read_batches: with ``reads=follower``, the most batches of reads that a follower keeps while it waits for
             the leader's index. Older ones are dropped, and their clients retry. At least 2.
         catch_up_timeouts: how many maximum election timeouts a new server has to catch up before the membership change
@@ -129,14 +134,16 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without an answer after which it retries: with the leader, if that has answered what was sent
-            later, else with the next server; after each round of all servers twice as long, up to eight times.
-        backoff_s: seconds (with jitter) before it retries after a server without a leader refused.
-        reads: as the servers'; with ``follower`` a client reads from the server that answers fastest, whoever leads.
-        max_sessions: as the servers'; if there is a bound, a client opens a session before it uses it.
-        max_batch: operations that a client is asked for at once and that travel, and are executed, as one command, at
-            most; 1: each by itself.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: initial wait in seconds before an unanswered request is sent again: to the leader if it has answered a
+            later request, otherwise to the next server. Doubles after each round of all servers, up to 8 times this
+            value.
+        backoff_s: seconds (with jitter) before a client retries after a server that knows no leader has refused its
+            request.
+        reads: same as the server parameter. With ``follower``, a client reads from the server that answers fastest.
+        max_sessions: same as the server parameter. If it is above 0, a client opens a session before it uses it.
+        max_batch: maximum number of concurrent operations of one client that are sent and executed as one command. 1
+            turns batching off.
     """
 
     operation_timeout_s: float = 5.0

@@ -16,17 +16,19 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a replica.
 
     Attributes:
-        view_timeout_s: range in seconds from which it is drawn how long a replica waits for a sign of its primary.
-        heartbeat_s: seconds between a primary's messages where there is no load; 0 takes half the minimum timeout.
-        durable: keep log and view on disk, so that the group survives the loss of power. Without it a replica that
-            crashes gets its state back from its peers (section 4.3), and if a majority is ever down or recovering at
-            the same time, the group stands still for ever.
-        snapshot_entries: requests executed since the last checkpoint after which the next is taken.
-        snapshot_trailing: requests before a checkpoint that stay in the log for replicas that are a little behind.
-        page_bytes: bytes of a log or a checkpoint that travel in one message.
-        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+        view_timeout_s: range in seconds from which a replica draws how long it waits for its primary before it starts a
+            view change.
+        heartbeat_s: seconds between an idle primary's heartbeats. 0 takes half the minimum view timeout.
+        durable: whether log and view are stored on disk, so that the group survives a power loss. Otherwise a crashed
+            replica recovers its state from its peers (section 4.3), and the group stalls permanently if a majority is
+            ever down or recovering at the same time.
+        snapshot_entries: number of executed requests between checkpoints.
+        snapshot_trailing: requests before a checkpoint that stay in the log for replicas that lag slightly.
+        page_bytes: bytes of a log or checkpoint per message.
+        max_sessions: maximum number of client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
-        max_early: the most Prepare messages that are kept because they overtook earlier ones. The rest are sent again.
+        max_early: maximum number of Prepare messages that are kept because they overtook earlier ones. The rest are
+            sent again.
         offer_entries: how many requests from the end of its log a replica sends to a new primary that has not said what
             it has. A primary that lacks more passes the view on.
     """

@@ -14,15 +14,18 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        timeout_s: range in seconds from which it is drawn how long a follower waits for a sign of its leader.
-        ping_s: seconds between a leader's signs of life; 0 takes half the minimum timeout.
-        setup: how many times the maximum timeout a new leader and its followers may take until the epoch has begun.
-        snapshot_entries: transactions delivered since the last snapshot after which the next is taken.
-        snapshot_trailing: transactions before a snapshot that stay, for followers that are a little behind.
-        page_bytes: bytes of a history or a snapshot that travel in one message.
-        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+        timeout_s: range in seconds from which a follower draws how long it waits for its leader before it starts an
+            election.
+        ping_s: seconds between a leader's pings. 0 takes half the minimum of ``timeout_s``.
+        setup: time that a new leader and its followers have to establish an epoch, in multiples of the maximum of
+            ``timeout_s``.
+        snapshot_entries: number of delivered transactions between snapshots.
+        snapshot_trailing: number of transactions before a snapshot that are kept for followers that lag slightly.
+        page_bytes: bytes of a history or snapshot per message.
+        max_sessions: maximum number of client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
-        max_early: the most proposals that are kept because they overtook earlier ones. The rest are sent again.
+        max_early: maximum number of proposals that are kept because they overtook earlier ones. The rest are sent
+            again.
     """
 
     timeout_s: tuple[float, float] = (0.15, 0.3)

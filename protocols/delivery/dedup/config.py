@@ -15,13 +15,14 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a consumer.
 
     Attributes:
-        dedup: what it remembers: nothing, every id, the last (epoch, sequence) of each producer and account, the ids of
-            a time window, or a Bloom filter of ids.
+        dedup: what the consumer remembers to detect duplicates: nothing, every id, the last (epoch, sequence) of each
+            producer and account, the ids of a time window, or a Bloom filter of ids.
         operation: what a message does to its account: add one, set it to the message's id, or write a ledger entry
             under that id.
-        window_s: seconds for which an id stays in the window.
-        bloom_bits: bits of the Bloom filter for each id of its capacity.
-        bloom_capacity: ids for which the filter is sized.
+        window_s: with a time window, seconds for which an id is remembered. A duplicate that arrives later is applied
+            again.
+        bloom_bits: size of the Bloom filter, in bits per id of ``bloom_capacity``.
+        bloom_capacity: number of ids for which the Bloom filter is sized.
     """
 
     dedup: Dedup = "id"
@@ -41,13 +42,14 @@ class ClientConfig(RetryConfig, frozen=True, kw_only=True):
     """Parameters of a producer.
 
     Attributes:
-        acks: whether it waits for an acknowledgement; if not, it sends once and reports success (fire and forget).
-        dedup: the consumer's; with ``sequence`` one message an account is in flight at a time.
-        tries: the most tries of a request, the first included.
-        backoff_s: seconds from the first try to the second; each further wait is twice as long.
-        backoff_max_s: the longest wait, in seconds.
-        jitter: the greatest share by which a wait is shortened at random.
-        demand: what the run is judged by, if not by what these parameters promise.
+        acks: whether the producer waits for an acknowledgement. If not, it sends once and reports success (fire and
+            forget).
+        dedup: same as the consumer's parameter. With ``sequence``, one message per account is in flight at a time.
+        tries: maximum number of attempts per request, including the first.
+        backoff_s: initial wait in seconds before a request is retried. Doubles on each retry, up to ``backoff_max_s``.
+        backoff_max_s: maximum wait between retries, in seconds.
+        jitter: largest share by which the wait before a retry is shortened at random.
+        demand: the guarantee that the run is checked against. By default, the one that the other parameters promise.
     """
 
     acks: bool = True

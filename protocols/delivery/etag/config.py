@@ -20,11 +20,11 @@ class ClientConfig(RetryConfig, frozen=True, kw_only=True):
     Attributes:
         if_match: whether a write is conditional on the version that was read.
         think_s: seconds between the read and the write.
-        tries: the most tries of a request, the first included.
-        backoff_s: seconds from the first try to the second; each further wait is twice as long.
-        backoff_max_s: the longest wait, in seconds.
-        jitter: the greatest share by which a wait is shortened at random.
-        demand: what the run is judged by, if not by what these parameters promise.
+        tries: maximum number of attempts per request, including the first.
+        backoff_s: initial wait in seconds before a request is retried. Doubles on each retry, up to ``backoff_max_s``.
+        backoff_max_s: maximum wait between retries, in seconds.
+        jitter: largest share by which the wait before a retry is shortened at random.
+        demand: the guarantee that the run is checked against. By default, the one that the other parameters promise.
     """
 
     if_match: bool = True

@@ -15,9 +15,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         work_s: seconds that a charge takes.
-        expiry_s: seconds for which a reply is stored.
+        expiry_s: seconds for which the reply to an idempotency key is stored. A later retry is charged again.
         declines: share of the charges that are declined (402).
-        errors: share that end in an internal error (500), half of them after the money has moved.
+        errors: share of the charges that end in an internal error (500), half of them after the money has moved.
         work_lengths_s: measured lengths of charges, in seconds. If there are any, each charge draws one of them.
         reserve: whether a key is reserved when work begins. If not, a retry runs too while the first try still does.
         timeout_s: seconds after which a client closes the connection, so that no later reply reaches it; 0: never.
@@ -47,11 +47,11 @@ class ClientConfig(RetryConfig, frozen=True, kw_only=True):
         key_bits: random bits of a key; with few, different requests get the same key.
         timeout_s: seconds for which a try waits for its reply before the backoff begins. A 409 ends that wait early.
             0: the backoff begins when the try is sent, and late replies count.
-        tries: the most tries of a request, the first included.
-        backoff_s: seconds from the first try to the second; each further wait is twice as long.
-        backoff_max_s: the longest wait, in seconds.
-        jitter: the greatest share by which a wait is shortened at random.
-        demand: what the run is judged by, if not by what these parameters promise.
+        tries: maximum number of attempts per request, including the first.
+        backoff_s: initial wait in seconds before a request is retried. Doubles on each retry, up to ``backoff_max_s``.
+        backoff_max_s: maximum wait between retries, in seconds.
+        jitter: largest share by which the wait before a retry is shortened at random.
+        demand: the guarantee that the run is checked against. By default, the one that the other parameters promise.
     """
 
     key_bits: int = UUID_BITS

@@ -15,11 +15,11 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         visibility_s: seconds for which a job that a worker has received is hidden from all workers.
-        extend_s: seconds between the heartbeats by which a worker restarts that timeout; 0: it sends none.
+        extend_s: seconds between the heartbeats with which a worker restarts the visibility timeout. 0 sends none.
         poll_s: seconds between a worker's requests for jobs.
         eta_s: seconds from the enqueueing of a job until it is due.
         eta_at: who holds a job until it is due: the broker, as in SQS, or a worker, as in Celery.
-        batch: the most jobs that a worker receives per request. After a full batch it asks again at once.
+        batch: maximum number of jobs that a worker receives per request. After a full batch it asks again at once.
         dedup_s: seconds for which the broker remembers a job's id. A producer's retry after that queues the job again.
     """
 
@@ -45,12 +45,13 @@ class ClientConfig(RetryConfig, frozen=True, kw_only=True):
 
     Attributes:
         job_s: mean seconds that a job takes; lengths are exponential, and the same in each run of one job.
-        job_lengths_s: measured lengths of jobs, in seconds. If there are any, each job draws one, whatever ``job_s``.
-        tries: the most tries of a request, the first included.
-        backoff_s: seconds from the first try to the second; each further wait is twice as long.
-        backoff_max_s: the longest wait, in seconds.
-        jitter: the greatest share by which a wait is shortened at random.
-        demand: what the run is judged by, if not by what these parameters promise.
+        job_lengths_s: measured lengths of jobs, in seconds. If there are any, each job draws one, and ``job_s`` is
+            ignored.
+        tries: maximum number of attempts per request, including the first.
+        backoff_s: initial wait in seconds before a request is retried. Doubles on each retry, up to ``backoff_max_s``.
+        backoff_max_s: maximum wait between retries, in seconds.
+        jitter: largest share by which the wait before a retry is shortened at random.
+        demand: the guarantee that the run is checked against. By default, the one that the other parameters promise.
     """
 
     job_s: float = 0.02

@@ -13,12 +13,14 @@ class ServerConfig(StoreServerConfig, frozen=True, kw_only=True, forbid_unknown_
     """Parameters of a broker.
 
     Attributes:
-        groups: Raft groups; partitions are dealt out to them in turns, transactional ids by hash.
-        replicas, settle_s, drift_bound_ppm, max_sessions: as of ``replicated``.
-        election_timeout_s, heartbeat_s, pre_vote, reads, snapshot_entries: of every group, as Raft's.
+        groups: number of Raft groups. Partitions are assigned to them round-robin, and transactional ids by hash.
+        replicas, settle_s, drift_bound_ppm, max_sessions: same as for ``replicated``; see ``bench list replicated``.
+        election_timeout_s, heartbeat_s, pre_vote, reads, snapshot_entries: applies to every Raft group; see ``bench
+            list raft``.
         transaction_timeout_s: age at which an open transaction is aborted (``transaction.timeout.ms``).
-        scan_s: seconds between two scans for those (``transaction.abort.timed.out.transaction.cleanup.interval.ms``).
-        retry_s: seconds between two attempts at a marker.
+        scan_s: seconds between scans for transactions that have timed out
+            (``transaction.abort.timed.out.transaction.cleanup.interval.ms``).
+        retry_s: seconds between attempts to write a transaction marker.
         producer_expiry_s: seconds after its last batch at which a scan removes an idempotent producer's state from a
             partition (``producer.id.expiration.ms``). A record that takes longer to deliver may be refused, and its
             outcome is then unknown.
@@ -42,16 +44,18 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
     """Parameters of a client, which is producer, consumer and stream processor.
 
     Attributes:
-        groups, replicas, reads, max_sessions: as the servers'.
-        max_batch, hash_function: options of ``replicated`` that must keep their defaults here.
-        operation_timeout_s, retry_s: as of Raft's client.
-        backoff_s: seconds before a request that was refused for now is retried.
+        groups, replicas, reads, max_sessions: same as the server parameter of that name.
+        max_batch, hash_function: an option of ``replicated`` that must keep its default here.
+        operation_timeout_s, retry_s: same as for a Raft client; see ``bench list raft``.
+        backoff_s: seconds before a request is retried after a retriable error.
         idempotence: whether records outside transactions carry sequence numbers (``enable.idempotence``).
-        in_flight: batches of a partition under way, from the oldest unacknowledged one on; at most 5.
-        batch_records: records of a batch, at most.
+        in_flight: maximum number of batches in flight per partition, counted from the oldest unacknowledged one. At
+            most 5.
+        batch_records: maximum number of records per batch.
         processing: whether the processor commits output, state and offset in one transaction, or the offset last.
         work_s: seconds that a transaction stays open after its last record is acknowledged.
-        fetch_offsets: the most offsets that one fetch covers, and so the most input of one round of the processor.
+        fetch_offsets: maximum number of offsets that one fetch covers, and so the most input of one round of the
+            processor.
     """
 
     groups: int = 3

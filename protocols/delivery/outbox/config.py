@@ -16,13 +16,14 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         reads: the rows that a poll returns. ``pending``: all that are not published. ``cursor``: those with an id above
             the last one published, which skips late commits. ``watermark``: of those, the ones below every open id.
         poll_s: seconds between two polls.
-        batch: rows of one poll at most.
-        drain: whether the relay polls again at once after a full batch; else its cap is ``batch / poll_s``.
+        batch: maximum number of rows per poll.
+        drain: whether the relay polls again at once after a full batch. If not, it publishes at most ``batch / poll_s``
+            rows per second.
         retry_s: seconds without an answer after which the relay retries a step.
         transaction_s: mean seconds from taking an id to the commit, distributed exponentially.
         inbox: whether the consumer discards events that it has applied.
         transaction_lengths_s: measured seconds from taking an id to the commit. If there are any, each transaction
-            draws one, whatever ``transaction_s``.
+            draws one, and ``transaction_s`` is ignored.
     """
 
     reads: Literal["pending", "cursor", "watermark"] = "pending"

@@ -18,9 +18,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         failover_s: seconds of silence from the primary after which the replica takes over.
         lag_s: seconds that a write waits, at most, before it is sent to the replica.
         quiet_s: seconds after a failover in which the new primary grants no lock.
-        fence: whether resources refuse a token older than one that they have seen.
-        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
-            that is older than an evicted session is refused, and its outcome is unknown.
+        fence: whether the guarded resource rejects a fencing token that is older than one it has seen.
+        max_sessions: maximum number of client sessions for which a server keeps the last result, to recognise retries.
+            A request that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     clock: ClassVar[str] = "wall"

@@ -17,9 +17,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of an API server, which also has some of the resources that leaders write to.
 
     Attributes:
-        fence: whether resources refuse a token older than one that they have seen.
-        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
-            that is older than an evicted session is refused, and its outcome is unknown.
+        fence: whether the guarded resource rejects a fencing token that is older than one it has seen.
+        max_sessions: maximum number of client sessions for which a server keeps the last result, to recognise retries.
+            A request that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     fence: bool = False
@@ -37,11 +37,12 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
         lease_s: ``LeaseDuration``: seconds for which others must see the Lease unchanged before they take over.
         renew_deadline_s: ``RenewDeadline``: seconds for which a leader retries a renewal before it stops.
         poll_s: ``RetryPeriod``: seconds between renewals and (with jitter) between a candidate's attempts.
-        mixed: factor on these three for c2, c4 ..., as in the middle of a rollout of other settings.
+        mixed: factor on ``lease_s``, ``renew_deadline_s`` and ``poll_s`` for every second client (c2, c4 ...), as
+            during a rollout of new settings.
         work_s: seconds that a leader works between its read and its write; then it releases the Lease.
-        recheck: whether it looks at the clock before it writes.
-        answer_s: seconds without an answer after which it retries.
-        operation_timeout_s: seconds after which it gives an operation up.
+        recheck: whether a leader checks its clock before it writes.
+        answer_s: seconds without an answer after which a client retries.
+        operation_timeout_s: seconds after which a client gives up on an operation.
     """
 
     lease_s: float = 0.3

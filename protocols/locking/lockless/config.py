@@ -13,10 +13,11 @@ class Config(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tr
     """Parameters of servers and clients.
 
     Attributes:
-        way: ``cas``: write if nothing has changed since the read, else work again. ``single-writer``: the key's server
-            does all its updates in turn. ``leased-writer``: another server does them in turn while it holds the key's
-            lease, and a successor takes over when the lease expires. ``idempotent``: the update needs no read, and a
-            retry of it has no effect. ``merge``: everybody writes, and the server merges.
+        way: how updates avoid a lock. ``cas``: write if nothing has changed since the read, otherwise redo the work.
+            ``single-writer``: the key's server does all its updates in turn. ``leased-writer``: another server does
+            them in turn while it holds the key's lease, and a successor takes over when the lease expires.
+            ``idempotent``: the update needs no read, and a retry of it has no effect. ``merge``: all clients write, and
+            the server merges.
         lease_s: (leased-writer) seconds for which a writer's lease lasts; it is renewed after a third of that. A dead
             writer blocks its keys for up to this long. Must be well above the round trip between servers.
         fence: (leased-writer) whether the key's server refuses writes of a writer that has a successor. Without the
@@ -25,9 +26,9 @@ class Config(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tr
         backoff_s: seconds (with jitter) before a compare-and-set that failed is retried, or before the next candidate
             for a leased writer is tried.
         answer_s: seconds without an answer after which a client retries.
-        operation_timeout_s: seconds after which it gives an operation up.
-        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
-            that is older than an evicted session is refused, and its outcome is unknown.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        max_sessions: maximum number of client sessions for which a server keeps the last result, to recognise retries.
+            A request that is older than an evicted session is refused, and its outcome is unknown.
     """
 
     way: Literal["cas", "single-writer", "leased-writer", "idempotent", "merge"] = "cas"

@@ -11,20 +11,23 @@ class ClientConfig(OneStoreConfig, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        agree: whether a majority of stores agrees on the token before the lock is held, at the price of a round trip.
-            Else it is the greatest that one of them gave, and the next holder's may be the same or smaller.
-        fence: whether resources refuse a token older than one that they have seen; it implies ``agree``.
-        ttl_s: seconds after which a lock is free although nobody gave it back.
-        renew_s: seconds between renewals; 0: none.
-        fence_reads: whether a fence sees the token of the read too; if not, it can still lose an update.
-        drift_factor: the share of the time to live that a holder does not count on, because clocks differ in speed.
-            Exclusion holds while no clock is slower than another by more than this share. From 0 to 0.5.
-        work_s: seconds between reading what the lock guards and writing it.
-        recheck: whether it looks at the clock before it writes, and begins anew if the lock has run out.
-        poll_s: seconds (with jitter) before it asks again for a lock that another one has. Well above what it takes to
-            ask all stores, or several clients keep each other from a majority.
-        answer_s: seconds without an answer after which it asks again.
-        operation_timeout_s: seconds after which it gives an operation up.
+        agree: whether a majority of stores agrees on the fencing token before the lock is held, which costs a round
+            trip. Otherwise the token is the greatest that any store returned, and the next holder's may be equal or
+            smaller.
+        fence: whether the guarded resource rejects a fencing token that is older than one it has seen; it implies
+            ``agree``.
+        ttl_s: time to live of a lock: seconds after which it expires unless it is renewed or released.
+        renew_s: seconds between the holder's renewals of its lock. 0 turns renewal off.
+        fence_reads: whether the resource checks the fencing token on reads as well as on writes. If not, an update can
+            still be lost.
+        drift_factor: the share of the time to live that a holder subtracts to allow for clock drift. Exclusion holds
+            while no clock is slower than another by more than this share. From 0 to 0.5.
+        work_s: seconds that the holder works between reading the guarded resource and writing it.
+        recheck: whether the holder checks its clock before it writes, and starts over if the lock has expired.
+        poll_s: seconds (with jitter) before a client retries a lock that another client holds. Set it well above the
+            time to ask all stores, or competing clients keep each other from reaching a majority.
+        answer_s: seconds without an answer after which a client retries.
+        operation_timeout_s: seconds after which a client gives up on an operation.
     """
 
     agree: bool = False

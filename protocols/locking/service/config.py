@@ -32,11 +32,11 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        election_timeout_s: range in seconds from which the replicated log draws how long it waits for its leader.
+        election_timeout_s: range in seconds from which the election timeout of the replicated log is drawn.
         snapshot_entries: log entries between two snapshots.
-        fence: whether the guarded resource refuses a token older than one that it has seen.
-        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
-            that is older than an evicted session is refused, and its outcome is unknown.
+        fence: whether the guarded resource rejects a fencing token that is older than one it has seen.
+        max_sessions: maximum number of client sessions for which a server keeps the last result, to recognise retries.
+            A request that is older than an evicted session is refused, and its outcome is unknown.
         history_versions: (etcdlock) a watcher that is this many versions behind is told that they are compacted, and
             reads the key again. From 1 to 128.
     """
@@ -64,7 +64,7 @@ class Timing(NamedTuple):
 
     Attributes:
         renew_at: the share of the session timeout after which a keep-alive is sent.
-        multiplier: how many session timeouts the leader waits for one.
+        multiplier: how many session timeouts the leader waits for a keep-alive.
         gives_up: whether the client ends the session after the grace period; if not, only the service does.
     """
 
@@ -84,8 +84,8 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
         session_s: the session timeout (the TTL of a lease) in seconds; 0: that of the preset, or 1 without one.
         connection_timeout_s: seconds after which a call without a reply ends in ConnectionLoss; 0: two thirds of the
             session timeout.
-        drift_factor: the share of the session timeout that a holder does not count on, because clocks differ in speed.
-            Exclusion holds while no clock is slower than another by more than this share. From 0 to 0.5.
+        drift_factor: the share of the session timeout that a holder subtracts to allow for clock drift. Exclusion holds
+            while no clock is slower than another by more than this share. From 0 to 0.5.
     """
 
     session_s: float = 0.0

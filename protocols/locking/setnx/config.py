@@ -21,13 +21,13 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a store, which also has some of the resources that the locks guard.
 
     Attributes:
-        clock: by which keys expire. ``wall``: as in Redis; it can jump. ``monotonic``: it cannot.
+        clock: the clock by which keys expire. ``wall``: as in Redis; it can jump. ``monotonic``: it cannot jump.
         keeps: what survives a crash of the store. ``nothing``: it restarts empty. ``tokens``: the counter from which
             fencing tokens come. ``all``: the locks too, as with ``appendfsync always``.
-        quiet_s: seconds after a restart in which a store gives no lock to anybody.
-        fence: whether resources refuse a token older than one that they have seen.
-        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
-            that is older than an evicted session is refused, and its outcome is unknown.
+        quiet_s: seconds after a restart during which a store grants no locks.
+        fence: whether the guarded resource rejects a fencing token that is older than one it has seen.
+        max_sessions: maximum number of client sessions for which a server keeps the last result, to recognise retries.
+            A request that is older than an evicted session is refused, and its outcome is unknown.
         reserved_tokens: how many fencing tokens one write to the disk reserves in advance. Those that are unused at a
             crash are skipped. With 0, every grant writes its token.
     """
@@ -60,16 +60,17 @@ class ClientConfig(HolderConfig, frozen=True, kw_only=True, forbid_unknown_field
     """Parameters of a client.
 
     Attributes:
-        ttl_s: seconds after which a lock is free although nobody gave it back.
-        renew_s: seconds between renewals; 0: none.
-        fence_reads: whether a fence sees the token of the read too; if not, it can still lose an update.
-        drift_factor: the share of the time to live that a holder does not count on, because clocks differ in speed.
-            Exclusion holds while no clock is slower than another by more than this share. From 0 to 0.5.
-        work_s: seconds between reading what the lock guards and writing it.
-        recheck: whether it looks at the clock before it writes, and begins anew if the lock has run out.
-        poll_s: seconds (with jitter) before it asks again for a lock that another one has.
-        answer_s: seconds without an answer after which it asks again.
-        operation_timeout_s: seconds after which it gives an operation up.
+        ttl_s: time to live of a lock: seconds after which it expires unless it is renewed or released.
+        renew_s: seconds between the holder's renewals of its lock. 0 turns renewal off.
+        fence_reads: whether the resource checks the fencing token on reads as well as on writes. If not, an update can
+            still be lost.
+        drift_factor: the share of the time to live that a holder subtracts to allow for clock drift. Exclusion holds
+            while no clock is slower than another by more than this share. From 0 to 0.5.
+        work_s: seconds that the holder works between reading the guarded resource and writing it.
+        recheck: whether the holder checks its clock before it writes, and starts over if the lock has expired.
+        poll_s: seconds (with jitter) before a client retries a lock that another client holds.
+        answer_s: seconds without an answer after which a client retries.
+        operation_timeout_s: seconds after which a client gives up on an operation.
     """
 
     ttl_s: float = 0.5

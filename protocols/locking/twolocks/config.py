@@ -11,18 +11,20 @@ class ClientConfig(OneLockConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a client.
 
     Attributes:
-        order: ``sorted``: everybody acquires the two in the same order. ``own-first``: first that of the key to be
-            updated, which can deadlock. ``backoff``: likewise, but the first is released if the second is busy.
+        order: the order in which the two locks are acquired. ``sorted``: the same for all clients. ``own-first``: first
+            the lock of the key to be updated, which can deadlock. ``backoff``: like ``own-first``, but the first lock
+            is released if the second is busy.
         ttl_s: seconds after which a lock expires.
         renew_s: seconds between renewals, also of the first lock while the second is busy; 0: none.
-        fence_reads: whether a fence sees the token of the read too; if not, it can still lose an update.
-        drift_factor: the share of the time to live that a holder does not count on, because clocks differ in speed.
-            Exclusion holds while no clock is slower than another by more than this share. From 0 to 0.5.
+        fence_reads: whether the resource checks the fencing token on reads as well as on writes. If not, an update can
+            still be lost.
+        drift_factor: the share of the time to live that a holder subtracts to allow for clock drift. Exclusion holds
+            while no clock is slower than another by more than this share. From 0 to 0.5.
         work_s: seconds between the read and the write.
-        recheck: whether it looks at the clock before it writes, and begins anew if either lock has expired.
-        poll_s: seconds (with jitter) before it retries a busy lock.
-        answer_s: seconds without an answer after which it retries.
-        operation_timeout_s: seconds after which it gives an operation up.
+        recheck: whether the holder checks its clock before it writes, and starts over if either lock has expired.
+        poll_s: seconds (with jitter) before a client retries a busy lock.
+        answer_s: seconds without an answer after which a client retries.
+        operation_timeout_s: seconds after which a client gives up on an operation.
     """
 
     order: Literal["sorted", "own-first", "backoff"] = "sorted"

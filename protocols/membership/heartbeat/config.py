@@ -16,25 +16,29 @@ class DetectorConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_f
     """Parameters of a server.
 
     Attributes:
-        style: ``push``: everybody sends heartbeats to everybody; ``pull``: everybody pings everybody, and an answer is
-            the sign of life (two messages for one, and no node sends what nobody asked for).
-        detector: how long after the last sign of life a node is suspected: after ``fixed`` seconds; ``chen``: a
-            margin after the next one is expected; ``bertier``: the same with a margin that follows the errors of that
-            expectation; ``phi-...``: when phi reaches the threshold, gaps being normal, exponential (Cassandra) or
-            logistic (Akka).
+        style: ``push``: every node sends heartbeats to all others. ``pull``: every node pings all others, and the
+            answer counts as a heartbeat, which takes twice the messages.
+        detector: when a node is suspected. ``fixed``: ``timeout_s`` after its last heartbeat. ``chen``: a fixed margin
+            after the next heartbeat is expected. ``bertier``: the same, with a margin that adapts to the errors of that
+            estimate. ``phi-...``: when phi reaches ``threshold``, assuming that intervals are normal, exponential
+            (Cassandra) or logistic (Akka).
         period_s: seconds between heartbeats (eta).
-        timeout_s: (fixed) seconds since the last sign of life.
-        alpha_s: (chen) seconds after the expected arrival.
-        threshold: (phi) the level of suspicion from which on a node counts as down. Below 1, jitter can shrink the
-            timeout of ``phi-akka`` to less than the period, so that live nodes are suspected in every period.
-        window: gaps, or arrivals, that an estimate rests on at most.
-        floor_s: (phi) least standard deviation; (bertier) least margin.
-        pause_s: (phi-normal, phi-akka) seconds that a node may stand still on top (Akka's acceptable pause).
-        first_gap_s: (phi) gap assumed before any was measured, with a deviation of a quarter (Akka); 0: the period.
-        cap_s: (phi) longer gaps are pauses or outages rather than samples, and are not counted (Cassandra); 0: ten
-            periods and the pause. ``phi-akka`` counts none that ended a suspicion, either.
-        grace_s: seconds granted to a node that was not heard of since this one booted.
-        signed: signs of life carry their sender's signature, and without a valid one they are none.
+        timeout_s: with ``detector=fixed``, seconds without a heartbeat after which a node is suspected.
+        alpha_s: with ``detector=chen``, seconds after the expected arrival of a heartbeat until the node is suspected.
+        threshold: for the phi detectors, the level of phi at which a node is suspected. A higher value gives fewer
+            false alarms and slower detection. Below 1, jitter can shrink the timeout of ``phi-akka`` to less than the
+            period, so that live nodes are suspected in every period.
+        window: maximum number of recent intervals or arrivals that an estimate uses.
+        floor_s: minimum standard deviation of the phi detectors, or minimum margin of ``bertier``, in seconds.
+        pause_s: with ``phi-normal`` and ``phi-akka``, additional seconds for which a node may pause without being
+            suspected (Akka's ``acceptable-heartbeat-pause``).
+        first_gap_s: for the phi detectors, the interval in seconds that is assumed before any is measured, with a
+            standard deviation of a quarter of it (as in Akka). 0 takes ``period_s``.
+        cap_s: for the phi detectors, intervals longer than this many seconds are taken for outages and left out of the
+            estimate (as in Cassandra). 0 takes ten periods plus ``pause_s``. ``phi-akka`` also leaves out any interval
+            that ended a suspicion.
+        grace_s: seconds after its own start for which a node does not suspect a peer that it has not heard from yet.
+        signed: whether heartbeats carry their sender's signature. Those without a valid one are ignored.
     """
 
     style: Literal["push", "pull"] = "push"

@@ -11,15 +11,15 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        term_s: seconds for which a grant holds.
-        drift_bound: clocks are taken to run at 1 - bound to 1 + bound of true speed. A holder takes its term for that
-            much shorter and a grantor for that much longer; if a clock is worse, two may hold the lease.
+        term_s: length of the lease in seconds.
+        drift_bound: the share by which a clock may run fast or slow. A holder shortens its term by that much, and a
+            grantor lengthens it. If a clock drifts more, two servers may hold the lease.
         renew_s: seconds between a holder's renewals; 0: a third of the term.
-        deadline_s: seconds without a renewal after which a holder stops, as ``RenewDeadline`` of Kubernetes' leader
-            election, where clocks may differ in speed by the ratio of term and deadline (15 to 10); 0: as long as
-            ``drift_bound`` allows.
-        max_tokens: the most answers to changes that a holder keeps, to recognise retries. A change that may be older
-            than those is refused, and its outcome is unknown.
+        deadline_s: seconds without a renewal after which a holder stops, like ``RenewDeadline`` in Kubernetes' leader
+            election. Clock rates may then differ by the ratio of term to deadline (15 to 10 there). 0 takes the longest
+            that ``drift_bound`` allows.
+        max_tokens: maximum number of answers to changes that a holder keeps, to recognise retries. A change that may be
+            older than those is refused, and its outcome is unknown.
     """
 
     term_s: float = 0.5
@@ -77,9 +77,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without an answer after which it looks for the holder again.
-        backoff_s: seconds (with jitter) before it asks the next server who holds the lease.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: seconds without an answer after which a client looks for the holder again.
+        backoff_s: seconds (with jitter) before a client asks the next server who holds the lease.
     """
 
     operation_timeout_s: float = 5.0

@@ -13,18 +13,20 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        strategy: which side survives; see :mod:`protocols.membership.splitbrain.strategy`.
-        quorum: (static-quorum) servers that a side needs; 0: a majority of the initial ones.
-        referee: (keep-referee) number of the referee among the initial servers, sorted; from 1.
-        fence: whoever takes over first kills those whose consent it cannot get. False: it waits ``takeover_s`` instead
-            and hopes that they have stopped by themselves, so nothing is promised.
+        strategy: the rule that decides which side of a partition survives;
+            ``protocols/membership/splitbrain/strategy.py`` describes each.
+        quorum: with ``static-quorum``, number of servers that a side needs to survive. 0 takes a majority of the
+            initial servers.
+        referee: with ``keep-referee``, position of the referee among the sorted initial servers, counted from 1.
+        fence: whether a server that takes over first kills the servers whose consent it cannot get (STONITH). Otherwise
+            it waits ``takeover_s`` and assumes that they have stopped, so nothing is guaranteed.
         period_s: seconds between heartbeats.
         timeout_s: seconds without a heartbeat after which a server is suspected.
-        stable_s: seconds without a change of who is suspected, after which the strategy decides.
+        stable_s: seconds for which the set of suspected servers must stay the same before the strategy decides.
         takeover_s: (without fence) seconds from the decision until the survivors take over.
-        act_s: seconds between two acts of the server that has the duty.
-        term_s: (lease-majority) seconds for which a grant holds.
-        drift_bound: (lease-majority) clocks are taken to run at 1 - bound to 1 + bound of true speed.
+        act_s: seconds between two actions of the active server.
+        term_s: with ``lease-majority``, length of the lease in seconds.
+        drift_bound: with ``lease-majority``, the share by which a clock may run fast or slow.
     """
 
     strategy: Strategy = "keep-majority"
@@ -82,9 +84,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without an answer after which it asks another server.
-        backoff_s: seconds before it asks another one after a server said that it has not got the duty.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: seconds without an answer after which a client tries another server.
+        backoff_s: seconds before a client tries another server after one has answered that it is not the active one.
     """
 
     operation_timeout_s: float = 5.0

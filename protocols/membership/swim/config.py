@@ -20,32 +20,38 @@ class SwimConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
 
     Attributes:
         probe_interval_s: seconds between two probes of a member, the protocol period T'.
-        probe_timeout_s: seconds to wait for an answer before others are asked to ping too.
-        indirect_checks: how many others (k), at most all but the two concerned, of whom fewer than five servers have
-            less than the usual three; 0: none.
+        probe_timeout_s: seconds to wait for the answer to a ping before other members are asked to probe indirectly.
+        indirect_checks: number of members that are asked to probe indirectly (k). At most the number of servers minus
+            2; the default of 3 is lowered to that in a small cluster. 0 turns indirect probes off.
         probe_order: ``round-robin`` through all members, in a new order each round (section 4.3), or ``random``.
-        synchronised: all members begin their periods together, as the analysis assumes; else at random phases.
-        suspicion: whether a missed probe makes a suspect first (section 4.2); else the target is declared dead.
-        suspicion_mult: multiplier of the suspicion timeout.
+        synchronised: whether all members begin their periods together, as the paper's analysis assumes. Otherwise their
+            phases are random.
+        suspicion: whether a member that misses a probe is first suspected (section 4.2). Otherwise it is declared dead
+            at once.
+        suspicion_mult: multiplier of the suspicion timeout. A larger value gives a suspect more time to refute, and
+            slows the detection of a real failure.
         suspicion_max_mult: (lifeguard_suspicion) the longest timeout in multiples of the shortest.
-        retransmit_mult: multiplier of how often a member passes on an update.
-        piggyback_max: the most updates in one message. A ping to a suspect carries its suspicion on top of these.
-        gossip_interval_s: seconds between messages that carry news alone, while there are any (memberlist).
-        gossip_nodes: to how many, at most all others, of whom fewer than four servers have less than the usual three;
-            0: news only ride on probes (the paper).
-        push_pull_s: seconds between exchanges of all that is known with a random member; 0: never, where
-            everybody is known from the start.
+        retransmit_mult: multiplier of the number of times that a member passes on an update.
+        piggyback_max: maximum number of updates in one message. A ping to a suspect carries its suspicion on top of
+            these.
+        gossip_interval_s: seconds between dedicated gossip messages, sent while there are updates to spread (as in
+            memberlist).
+        gossip_nodes: number of members that get each dedicated gossip message. At most all others; the default of 3 is
+            lowered to that in a small cluster. With 0, updates only piggyback on probes, as in the paper.
+        push_pull_s: seconds between full state exchanges with a random member. 0 turns them off, if all members are
+            known from the start.
         reconnect_s: seconds between attempts to reach a member that was declared dead (serf); 0: never, so that a
             partition in which both sides declared each other dead never heals.
-        lifeguard_probe: slow down by how well this member itself does (Lifeguard, IV-A).
-        lifeguard_suspicion: begin with a long suspicion timeout, which confirmations shorten (IV-B).
-        lifeguard_buddy: a suspect is told so by whoever pings it (IV-C).
-        awareness_max: how many times as long a member's periods and timeouts become at most, by its local health.
-        seeds: 0: everybody of the initial servers is known from the start; else only the first so many, and the
-            others join through them.
+        lifeguard_probe: whether a member probes more slowly when its own health is poor (Lifeguard, IV-A).
+        lifeguard_suspicion: whether a suspicion begins with a long timeout that confirmations shorten (Lifeguard,
+            IV-B).
+        lifeguard_buddy: whether every ping to a suspect tells it that it is suspected (Lifeguard, IV-C).
+        awareness_max: maximum factor by which poor local health lengthens a member's probe interval and timeout.
+        seeds: number of servers, from the first, that are known at the start; the others join through them. With 0, all
+            initial servers know each other.
         leave_s: seconds after which a member that left, and still runs, joins again.
-        max_relays: the most unanswered pings that a member keeps for others. It forgets the oldest, and does not pass
-            on a later answer to that one. From 1 to 1,000,000.
+        max_relays: maximum number of unanswered pings that a member keeps for others. It forgets the oldest, and does
+            not pass on a later answer to that one. From 1 to 1,000,000.
         join_retry_s: seconds without an answer after which a member that has booted asks another for the member list.
     """
 

@@ -19,19 +19,21 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        delivery: ``safe``: a message is delivered once every member has it, so whoever was answered is never
-            contradicted. ``agreed``: as soon as its place is known; then a member that is thrown out may have delivered
-            what the others never will, and nothing is promised to clients.
-        period_s: seconds between heartbeats, and between repetitions of what was not acknowledged.
+        delivery: when a message is delivered. ``safe``: once every member has it, so an answer to a client is never
+            contradicted. ``agreed``: as soon as its position is known. An expelled member may then have delivered
+            messages that the others never will, and clients get no guarantee.
+        period_s: seconds between heartbeats, and between retransmissions of unacknowledged messages.
         timeout_s: seconds without a heartbeat after which a server is suspected.
-        flush_s: seconds that whoever changes the view waits for servers beyond a majority that are not suspected.
-        rejoin_s: seconds between two changes that only take somebody in.
-        least: members that a view has at least; 0: a majority of all servers. So many disks, less one, may be lost.
+        flush_s: seconds that the coordinator of a view change waits for the remaining unsuspected servers once it has a
+            majority.
+        rejoin_s: seconds between two view changes that only add members.
+        least: minimum number of members in a view. 0 takes a majority of all servers. Data survives the loss of one
+            disk fewer than this number.
         snapshot_entries: messages that a member has delivered before it replaces them by a snapshot.
-        max_sessions: the most client sessions whose last result is kept, to recognise retries. A write that
+        max_sessions: maximum number of client sessions whose last result is kept, to recognise retries. A write that
             may belong to an evicted session is refused, and its outcome is unknown.
-        resend_entries: the most messages that are sent again at once to a member whose acknowledgements have stalled
-            for a period. It limits how fast that member catches up. At least 1.
+        resend_entries: maximum number of messages that are sent again at once to a member whose acknowledgements have
+            stalled for a period. It limits how fast that member catches up. At least 1.
     """
 
     delivery: Literal["safe", "agreed"] = "safe"
@@ -77,9 +79,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without an answer after which it asks another server.
-        backoff_s: seconds before it asks another one after a server said that it does not order messages.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: seconds without an answer after which a client tries another server.
+        backoff_s: seconds before a client tries another server after one has answered that it does not order messages.
     """
 
     operation_timeout_s: float = 5.0

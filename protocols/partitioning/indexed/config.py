@@ -17,19 +17,22 @@ class TableConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a server.
 
     Attributes:
-        index: where the entries of the secondary index are. ``local``: with their records, so that whoever looks
-            something up has to ask everybody. ``sync``: with all entries of the same attribute, written before the
-            record is. ``async``: there too, but after the write was acknowledged.
-        attributes: values that the indexed attribute may have; a record's is the number in its value, mod that.
-        partitions: of the table and of a global index; dealt out to the servers in turns, for ever.
-        placement: of records: ``hash`` of the key mod P, or ``range``: keys k0, k1 ... ``span`` - 1 in P equal parts.
-        span: how many keys a ranged table is cut for.
-        flush_s: (async) seconds for which changes gather before they are sent to the index.
-        batch: changes of the index a message.
-        retry_s: seconds without an answer after which they are sent again.
-        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
-            that is older than an evicted session is refused, and its outcome is unknown.
-        max_waiting: (sync) the most changes of one record that wait while another is under way. Further ones are
+        index: where the entries of the secondary index are stored. ``local``: with their records, so a lookup asks
+            every partition. ``sync``: partitioned by attribute, and written before the record. ``async``: partitioned
+            by attribute, and written after the write is acknowledged.
+        attributes: number of distinct values of the indexed attribute. A record's attribute is the number in its value
+            modulo this.
+        partitions: number of partitions of the table and of a global index. They are assigned to servers round-robin
+            and never move.
+        placement: how records are partitioned. ``hash``: by the hash of the key modulo ``partitions``. ``range``: the
+            first ``span`` keys (k0, k1 ...) in equal ranges.
+        span: with ``placement=range``, number of keys that the ranges divide.
+        flush_s: with ``index=async``, seconds for which changes are collected before they are sent to the index.
+        batch: number of index changes per message.
+        retry_s: seconds after which unacknowledged index changes are sent again.
+        max_sessions: maximum number of client sessions for which a server keeps the last result, to recognise retries.
+            A request that is older than an evicted session is refused, and its outcome is unknown.
+        max_waiting: (sync) the most changes of one record that wait while another is in progress. Further ones are
             dropped, and their clients retry.
     """
 
@@ -68,19 +71,19 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        reads: what the read of a key is. ``primary``: of the record. ``index``: the record is read, then looked up by
-            its attribute, until the index has it; what was found there is the answer. ``query``: all records that
-            have the attribute of the key's number, mod the attributes; the answer is how many there are. ``scan``: all
-            records whose keys are among the next ``width``; likewise.
-        index, attributes, partitions, placement, span: as the servers'.
-        width: keys of a scan.
-        salts: pieces that a key is cut into; a write goes to one of them, a read asks all of them and takes what
-            was written last by its writer's clock.
-        hot: only the keys k0 to k(hot - 1) are cut; 0: all.
-        cache_ttl_s: seconds for which what was read of a record is remembered and believed; 0: not at all.
-        operation_timeout_s: seconds after which a client gives an operation up.
-        ask_again_s: seconds without an answer after which it retries with every server that has not answered.
-        backoff_s: seconds (with jitter) before it looks again for what the index does not have yet.
+        reads: what a read does. ``primary``: reads the record by key. ``index``: reads the record, then looks it up by
+            its attribute until the index has it, and returns what the index found. ``query``: counts the records whose
+            attribute is the key's number modulo ``attributes``. ``scan``: counts the records among the next ``width``
+            keys.
+        index, attributes, partitions, placement, span: same as the server parameter of that name.
+        width: number of keys that a scan covers.
+        salts: number of subkeys that a key is split into (salting). A write goes to one of them. A read asks all and
+            returns the latest by the writers' clocks.
+        hot: number of keys, from k0, that are salted. 0 means all.
+        cache_ttl_s: seconds for which a client serves a record from its cache. 0 turns the cache off.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        ask_again_s: seconds after which a client retries with every server that has not answered.
+        backoff_s: seconds (with jitter) before a client repeats a lookup that the index could not answer yet.
     """
 
     reads: Literal["primary", "index", "query", "scan"] = "index"

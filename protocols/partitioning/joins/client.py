@@ -18,9 +18,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        strategy: of joins that do not name one.
-        attempt_s: seconds after which it retries, since something was lost; each time twice as long.
-        attempts: it gives up after so many times ``attempt_s``.
+        strategy: the strategy for joins that do not name one.
+        attempt_s: seconds without an answer after which a client retries. Doubles on each retry.
+        attempts: a client gives up after this many times ``attempt_s``.
     """
 
     strategy: Strategy = "repartition"

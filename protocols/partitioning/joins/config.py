@@ -16,18 +16,18 @@ class TablesConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a worker.
 
     Attributes:
-        strategy: how matching rows come together. ``repartition``: every row goes to where the hash of its attribute
-            says. ``broadcast``: the left table goes to everybody. ``colocated``: they are together from the beginning.
-            ``denormalised``: each row of the right table has a copy of its match.
-        rows: of the left table.
-        ratio: rows of the right table for each of the left.
-        skew: of the attribute in the right table: the exponent of Zipf's law; 0: uniform.
-        width: bytes of a row beside the attribute.
-        chunk: rows a message.
-        max_sessions: the most client sessions for which a server keeps the last result, to recognise retries. A request
-            that is older than an evicted session is refused, and its outcome is unknown.
-        max_open: the most joins that one client may have under way. A worker drops what it has of older ones, and their
-            client retries.
+        strategy: how matching rows are brought together. ``repartition``: every row is sent to the worker that the hash
+            of its join attribute selects. ``broadcast``: the left table is sent to all workers. ``colocated``: matching
+            rows are stored together. ``denormalised``: each row of the right table holds a copy of its match.
+        rows: number of rows in the left table.
+        ratio: number of rows in the right table per row of the left table.
+        skew: Zipf exponent of the join attribute in the right table. 0 is uniform.
+        width: size of a row in bytes, without the join attribute.
+        chunk: rows per message.
+        max_sessions: maximum number of client sessions for which a server keeps the last result, to recognise retries.
+            A request that is older than an evicted session is refused, and its outcome is unknown.
+        max_open: maximum number of joins that one client may have in progress. A worker drops what it has of older
+            ones, and their client retries.
     """
 
     strategy: Strategy = "repartition"
@@ -56,9 +56,9 @@ class AskingConfig(ClientConfig, frozen=True, kw_only=True, forbid_unknown_field
     """Parameters of a client.
 
     Attributes:
-        strategy: as the workers'.
-        attempt_s: seconds after which it retries, since something was lost; each time twice as long.
-        attempts: it gives up after so many times ``attempt_s``.
+        strategy: same as the workers' parameter.
+        attempt_s: seconds without an answer after which a client retries. Doubles on each retry.
+        attempts: a client gives up after this many times ``attempt_s``.
     """
 
     attempt_s: float = 0.1

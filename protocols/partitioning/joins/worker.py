@@ -31,10 +31,10 @@ class WorkerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     Attributes:
         left, right: its rows of both tables.
         copies: its rows of the right table with their matches in the left one, if tables are denormalised.
-        chunk: rows a message.
-        max_sessions: the most client sessions for which it keeps the last change.
-        max_open: the most joins that one client may have under way. A worker drops what it has of older ones, and their
-            client retries.
+        chunk: rows per message.
+        max_sessions: maximum number of client sessions for which it keeps the last change.
+        max_open: maximum number of joins that one client may have in progress. A worker drops what it has of older
+            ones, and their client retries.
     """
 
     left: tuple[Row, ...] = ()

@@ -20,14 +20,17 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        groups: partitions, each a Raft group of its own; a key never changes its own (hash mod ``groups``).
-        replicas: servers a group: at most as many as there are, and 9; of one or two servers the usual three are all.
-        settle_s: seconds between two looks at whether a group that is led here has another first server, which is then
-            handed the lead, so that leads are spread as evenly as groups; 0: leads stay where elections leave them.
-        election_timeout_s, heartbeat_s, pre_vote, reads, snapshot_entries: of every group, as Raft's.
+        groups: number of partitions, each with its own Raft group. A key belongs to the group of its hash modulo
+            ``groups``.
+        replicas: number of servers per group, at most 9 and at most the number of servers. The default of 3 is lowered
+            in a smaller cluster.
+        settle_s: seconds between checks of whether a group is led by its preferred server. If not, leadership is
+            transferred, which spreads leaders evenly. With 0, leaders stay where they were elected.
+        election_timeout_s, heartbeat_s, pre_vote, reads, snapshot_entries: applies to every Raft group; see ``bench
+            list raft``.
         drift_bound_ppm: with ``reads=lease``, by how many parts per million a clock may run fast or slow.
-        max_sessions: the most client sessions that each group remembers. The least recently used one expires, and its
-            commands are refused. 0 remembers all of them.
+        max_sessions: maximum number of client sessions that each group remembers. The least recently used one expires,
+            and its commands are refused. 0 remembers all of them.
     """
 
     groups: int = 8
@@ -70,8 +73,8 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        groups, replicas, reads, max_sessions: as the servers'.
-        operation_timeout_s, retry_s, backoff_s, max_batch: as of Raft's client.
+        groups, replicas, reads, max_sessions: same as the server parameter of that name.
+        operation_timeout_s, retry_s, backoff_s, max_batch: same as for a Raft client; see ``bench list raft``.
         hash_function: the hash of a key that selects its group.
     """
 

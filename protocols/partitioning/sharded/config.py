@@ -49,13 +49,14 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         request_weight: how many of your requests one simulated operation stands for, so that a run reaches real rates.
         report_s: seconds between the servers' reports of size and load. The coordinator decides once per report.
         move_every_s: seconds between moves of a random partition, which make routing tables stale; 0 is none.
-        moves: the most moves that are under way at once.
-        chunk: the most keys in one message of a move.
+        moves: maximum number of moves that are in progress at once.
+        chunk: maximum number of keys in one message of a move.
         pause_s: seconds that a source waits after each message of a move. It throttles the move.
         move_retry_s: seconds after which an unanswered message of a move or a split is sent again.
-        max_sessions: the most client sessions that a partition keeps to recognise retries. A write that may belong to
-            an evicted session is refused, and its outcome is unknown.
-        max_pending: the most requests that a router keeps open. Beyond that it drops the oldest, whose client retries.
+        max_sessions: maximum number of client sessions that a partition keeps to recognise retries. A write that may
+            belong to an evicted session is refused, and its outcome is unknown.
+        max_pending: maximum number of requests that a router keeps open. Beyond that it drops the oldest, whose client
+            retries.
         max_forwards: how often a router sends one try of a request to a server before it drops that try.
         backoff_s: seconds that a router waits before it asks again for a partition that is between two owners.
     """
@@ -109,11 +110,12 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a client.
 
     Attributes:
-        preset, routing, proxies, placement, partitions, initial, max_pending, max_forwards, backoff_s: as the servers'.
+        preset, routing, proxies, placement, partitions, initial, max_pending, max_forwards, backoff_s: same as the
+            server parameter of that name.
         retry_s: initial wait in seconds before an unanswered request is sent again, through the next router. Doubles on
             each retry, and is extended by up to half at random.
-        retry_cap_s: the wait stops doubling at this many seconds.
-        operation_timeout_s: seconds after which the client gives an operation up; its outcome is then unknown.
+        retry_cap_s: the wait between retries stops doubling at this many seconds.
+        operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """
 
     preset: PresetName = "plain"

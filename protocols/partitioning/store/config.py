@@ -17,28 +17,35 @@ class StoreConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a server.
 
     Attributes:
-        placement: ``modulo``: a key never changes its partition, the hash mod P. ``hash``: partitions are ranges of
-            hashes, equal at first. ``range``: of keys, and there is one at first.
-        partitions: how many there are at first (``range``: no matter).
-        initial: servers that take part from the start, in order of name; 0: all. Others are idle until they join.
-        move_every_s: seconds between moves that serve no purpose but to move; 0: none.
-        join_at_s: seconds after which the idle servers join, and get their due; 0: never, unless the operator says so.
-        moves: that are under way at once, at most.
-        chunk: pairs a message of a move.
-        pause_s: seconds a source waits after a chunk that is acknowledged: the throttle.
-        catch_up: pairs changed meanwhile that may be left when the partition is fenced; more if it never gets so far.
+        placement: how keys map to partitions. ``modulo``: by hash modulo ``partitions``, which never changes. ``hash``:
+            by ranges of hashes, initially equal. ``range``: by ranges of keys, initially one.
+        partitions: initial number of partitions. Ignored with ``placement=range``.
+        initial: number of servers, in order of name, that hold data from the start. 0 means all. The others are idle
+            until they join.
+        move_every_s: seconds between artificial partition moves, which exercise the move protocol. 0 turns them off.
+        join_at_s: seconds after which the idle servers join and get their share of the partitions. With 0 they join
+            only when the operator adds them.
+        moves: maximum number of moves in progress at once.
+        chunk: number of key-value pairs per message of a move.
+        pause_s: seconds that the source of a move waits after each acknowledged chunk. It throttles the move.
+        catch_up: number of changed pairs that may remain to be copied when the partition is fenced for the handover.
+            More remain if the move never catches up that far.
         retry_s: seconds without an answer after which a message of a move is sent again.
-        report_s: seconds between the servers' reports, after each of which the coordinator decides; 0: none, and so
-            nothing of what follows. Partitions of ``modulo`` are neither split nor merged.
-        split_keys: a partition with more keys is split in their middle; 0: none is for its size.
-        split_rate: one with more operations a second is split in the middle of these; 0: none is for its load.
-        merge_keys, merge_rate: neighbours that together have at most as many keys, and, with ``split_rate``, operations
-            a second, are merged; 0 keys: none are. At most half of what is split.
-        even: what all servers should have as much of: ``keys`` or ``rate``; empty: no matter.
-        per_node: partitions that a server should have: one with fewer gets halves of others' (0: no matter).
-        reshape_every_s: seconds between splits and merges that serve no purpose but to split and merge; 0: none.
-        max_sessions: the most client sessions whose last result is kept per partition, to recognise retries. A write
-            that may belong to an evicted session is refused, and its outcome is unknown.
+        report_s: seconds between the servers' reports of size and load. The coordinator decides after each. 0 turns off
+            reports, and with them splitting, merging and balancing by size or load. ``modulo`` partitions are never
+            split or merged.
+        split_keys: a partition with more keys than this is split at its middle key. 0 is no limit.
+        split_rate: a partition with more operations per second than this is split so that the load is halved. 0 is no
+            limit.
+        merge_keys, merge_rate: two neighbouring partitions are merged if together they have at most ``merge_keys`` keys
+            and, with ``split_rate``, at most ``merge_rate`` operations per second. ``merge_keys=0`` turns merging off.
+            Each is at most half of its limit for a split.
+        even: what is balanced across servers: ``keys`` or ``rate``. Empty turns balancing off.
+        per_node: number of partitions that each server should have. A server with fewer gets halves of other servers'
+            partitions. 0 turns this off.
+        reshape_every_s: seconds between artificial splits and merges, which exercise those protocols. 0 turns them off.
+        max_sessions: maximum number of client sessions whose last result is kept per partition, to recognise retries. A
+            write that may belong to an evicted session is refused, and its outcome is unknown.
     """
 
     placement: Placement = "modulo"
@@ -125,12 +132,13 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        routing: whom it asks. ``client``: whoever has the partition by its own table. ``any``: any server, which passes
-            the operation on. ``proxy``: always the same one, which does.
-        placement, partitions, initial: as the servers', for the table that it begins with.
-        operation_timeout_s: seconds after which a client gives an operation up.
-        ask_again_s: seconds without an answer after which it retries.
-        backoff_s: seconds (with jitter) before it retries for a partition that is between two owners.
+        routing: where a client sends an operation. ``client``: to the partition's owner, according to its own routing
+            table. ``any``: to any server, which forwards it. ``proxy``: always to the same server, which forwards it.
+        placement, partitions, initial: same as the server parameter of that name; it gives the client its initial
+            routing table.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        ask_again_s: seconds without an answer after which a client retries.
+        backoff_s: seconds (with jitter) before a client retries a partition that is between two owners.
     """
 
     routing: Literal["client", "any", "proxy"] = "client"

@@ -9,8 +9,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server; it only needs them to say what is promised.
 
     Attributes:
-        read_quorum, write_quorum: servers whose answers end the first, and the second, phase of an operation; 0: a
-            majority.
+        read_quorum, write_quorum: number of servers that must answer in the first phase (``read_quorum``) or the second
+            phase (``write_quorum``) of an operation. 0 takes a majority.
     """
 
     read_quorum: int = 0
@@ -29,12 +29,13 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        read_quorum, write_quorum: as the servers'.
-        write_back: a read makes sure that a write quorum has what it returns, before it does. Without it registers are
-            regular only: a read may return a value, and a later one its predecessor.
-        fast_reads: skip the write-back where a write quorum among those that answered has the newest version already.
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds after which it asks those again that have not answered.
+        read_quorum, write_quorum: same as the server parameter of that name.
+        write_back: whether a read writes its value to a write quorum before it returns. Without this the register is
+            only regular: a later read may return an older value than an earlier read.
+        fast_reads: whether a read skips the write-back when a write quorum of its answers already has the newest
+            version.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: seconds after which a client asks again the servers that have not answered.
     """
 
     read_quorum: int = 0

@@ -17,7 +17,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
 
     Attributes:
         reads: which servers answer reads. ``tail``: only the tail. ``craq``: every member, after asking the tail if a
-            write of the key is under way. ``any``: every member at once and without a lease, so reads may be stale.
+            write of the key is in progress. ``any``: every member at once and without a lease, so reads may be stale.
         length: number of servers in the chain, or all if there are fewer. The first servers form it, and the others are
             spares.
         min_length: a chain with fewer members commits no write until another server has joined. With 1, a single lost
@@ -32,15 +32,15 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
             election outlasts the leases.
         retransmit_s: seconds after which unacknowledged updates, or a request for a chunk, are sent again. With
             ``reads=tail``, the tail collects its acknowledgements for a quarter of this time.
-        max_sent: the most uncommitted updates at the head, which drops further requests. Also the most updates that the
-            tail commits while a joiner copies its state.
-        max_batch: the most updates in one message.
+        max_sent: maximum number of uncommitted updates at the head, which drops further requests. Also the most updates
+            that the tail commits while a joiner copies its state.
+        max_batch: maximum number of updates in one message.
         max_outcomes: number of latest updates that each server keeps to recognise retries. A retry that may be older is
             refused, and its outcome is unknown.
-        max_waiting: the most reads that wait for a lease, the most that wait for the tail, and the most messages that
-            wait for work. The excess is dropped and retried.
-        max_watchers: the most clients that a server notifies of a new chain. Others find it when they retry.
-        chunk_bytes: the most bytes of state in one message to a joiner.
+        max_waiting: maximum number of reads that wait for a lease, the most that wait for the tail, and the most
+            messages that wait for work. The excess is dropped and retried.
+        max_watchers: maximum number of clients that a server notifies of a new chain. Others find it when they retry.
+        chunk_bytes: maximum number of bytes of state in one message to a joiner.
         snapshot_entries: number of entries after which the master's Raft group compacts its log.
         query_work_s: seconds that a server works on a read. All work of a server goes through one queue.
         update_work_s: seconds that the head works on a write or a compare-and-set.
@@ -92,11 +92,11 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a client.
 
     Attributes:
-        reads, length: as the servers'.
+        reads, length: same as the server parameter of that name.
         retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, and is
             extended by up to half at random.
         retry_cap_s: the wait before a retry stops doubling at this many seconds.
-        operation_timeout_s: seconds after which the client gives an operation up; its outcome is then unknown.
+        operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """
 
     reads: ReadMode = "tail"

@@ -61,11 +61,12 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         failure_timeout_s: seconds of silence after which a member is suspected.
         expel_period_s: seconds between two checks of whether a suspicion has outlasted the expel timeout.
         election_timeout_s: range in seconds of the election timeout of the Raft log that orders transactions.
-        max_certified_rows: the most rows whose last writer the certification table holds. The oldest are dropped, and
-            a transaction whose snapshot is older than a dropped writer may abort without a conflict.
-        max_decisions: the most transactions whose commit or abort the group remembers, so that a retry is not run
-            twice. The retry of an older one ends with an unknown outcome.
-        max_connections: the most transactions under way at one member. It ignores further ones, and clients retry.
+        max_certified_rows: maximum number of rows whose last writer the certification table holds. The oldest are
+            dropped, and a transaction whose snapshot is older than a dropped writer may abort without a conflict.
+        max_decisions: maximum number of transactions whose commit or abort the group remembers, so that a retry is not
+            run twice. The retry of an older one ends with an unknown outcome.
+        max_connections: maximum number of transactions in progress at one member. It ignores further ones, and clients
+            retry.
         snapshot_entries: log entries after which a member takes a snapshot. It keeps up to as many before that; a
             member that is further behind gets the snapshot.
     """
@@ -142,14 +143,14 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a client.
 
     Attributes:
-        group_replication_single_primary_mode: as the servers'.
+        group_replication_single_primary_mode: same as the server parameter of that name.
         read_from: where read-only transactions go in single-primary mode: to the ``primary``, or to the client's own
             ``member`` (c1 has n1, c2 has n2, and so on). In multi-primary mode all go to its own member.
         retry_s: initial wait in seconds before an unanswered transaction is sent to the next member. Doubles on each
             retry, and is extended by up to half at random. An aborted transaction is not retried.
-        retry_cap_s: the wait stops doubling at this many seconds. A client also avoids its own member for so long
-            after that has not answered.
-        operation_timeout_s: seconds after which the client gives a transaction up; its outcome is then unknown.
+        retry_cap_s: the wait between retries stops doubling at this many seconds. A client also avoids its own member
+            for so long after that has not answered.
+        operation_timeout_s: seconds after which the client gives up on a transaction; its outcome is then unknown.
     """
 
     group_replication_single_primary_mode: bool = True

@@ -100,7 +100,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         brokers: how many of the servers, from the first, are brokers. None: all.
         controllers: how many of the servers, from the last, are controllers; all if there are fewer. A server can be
             both, as in KRaft's combined mode.
-        fetch_records: the most records in the answer to one fetch of a follower or a consumer.
+        fetch_records: maximum number of records in the answer to one fetch of a follower or a consumer.
         snapshot_entries: changes of metadata after which a controller compacts its Raft log.
     """
 
@@ -188,19 +188,20 @@ class ClientConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
     """Parameters of a client.
 
     Attributes:
-        preset: as the servers'.
-        num_partitions: as the servers'.
+        preset: same as the server parameter of that name.
+        num_partitions: same as the server parameter of that name.
         acks: when a record counts as written: ``0`` once it is sent, ``1`` once the leader has it, ``all`` once every
             in-sync replica has it.
         enable_idempotence: whether a leader recognises a record that is sent again, and stores it once. As in Kafka,
             it applies only with ``acks=all``.
         retry_backoff_s: initial wait in seconds before a refused request is sent again, and before a client that has
             no answer asks who leads. Doubles on each retry.
-        retry_backoff_cap_s: the wait stops doubling at this many seconds (Kafka's ``retry.backoff.max.ms``).
+        retry_backoff_cap_s: the wait between retries stops doubling at this many seconds (Kafka's
+            ``retry.backoff.max.ms``).
         request_timeout_s: seconds after which an unanswered request is sent to the same leader again. With ``acks=0``,
             seconds after which the client checks that its leader is still there. None: 0.2 (fast) or 30 (kafka).
-        operation_timeout_s: seconds after which the client gives an operation up; its outcome is then unknown (Kafka's
-            ``delivery.timeout.ms``). None: 5 (fast) or 120 (kafka).
+        operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown
+            (Kafka's ``delivery.timeout.ms``). None: 5 (fast) or 120 (kafka).
     """
 
     preset: Preset = "fast"

@@ -23,34 +23,44 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        replicas: N, copies of a key: at most as many as there are servers; one or two servers keep as many of the usual
-            three as they are.
-        vnodes: virtual nodes a server on the ring.
-        zones: zone of each server in order of their numbers, going round, each with a server; empty: no zones.
+        replicas: N, the number of copies of a key, at most the number of servers. The default of 3 is lowered in a
+            smaller cluster.
+        vnodes: number of virtual nodes per server on the ring.
+        zones: zone of each server in the order of their numbers; the list repeats if it is shorter. Every zone needs a
+            server. Empty means no zones.
         conflict: how conflicting writes are resolved: lww (last write wins), vv or dvv (both are kept as siblings).
-        read_repair: what a read does about replicas that it found stale: none; background (tells them, waits for
-            nobody); blocking (waits until as many as the level asks for have it: what a read returned, a later one
-            finds if 2R > N).
-        read_from: a read asks all replicas, or only as many as it needs (quorum).
-        digests: the first replica sends its item, the others a digest of theirs.
-        speculate_s: seconds after which a read that asked a quorum asks another replica; 0: never.
-        request_timeout_s: seconds after which a coordinator gives up, keeps hints, and suspects who did not answer.
-        hints: keep writes for replicas that did not acknowledge them, and hand them over later.
+        read_repair: what a read does about stale replicas. none: nothing. background: it updates them without waiting.
+            blocking: it waits until as many replicas as its level requires have the value, so a later read finds it too
+            if 2R > N.
+        read_from: whether a read asks all replicas, or only as many as it needs (quorum).
+        digests: whether only the first replica sends the item, and the others a digest of theirs.
+        speculate_s: seconds after which a read that asked only a quorum also asks another replica (speculative retry).
+            0 turns this off.
+        request_timeout_s: seconds after which a coordinator gives up on a request, stores hints, and suspects the
+            replicas that did not answer.
+        hints: whether writes are stored for replicas that did not acknowledge them, and delivered later (hinted
+            handoff).
         hint_window_s: seconds after which a hint is dropped; no hint outlives grace_s either.
-        max_hints: that a server keeps; further ones are dropped.
+        max_hints: maximum number of hints per server. Further ones are dropped.
         hint_interval_s: seconds between attempts to hand hints over.
-        sloppy: servers beyond the replicas stand in for suspected ones, and count (Dynamo, section 4.6).
-        anti_entropy_s: seconds between comparisons with a random peer; 0: never.
-        tree_depth: of the Merkle trees, which have 16 ** depth leaves.
+        sloppy: whether other servers stand in for suspected replicas and count towards the quorum (sloppy quorum;
+            Dynamo, section 4.6).
+        anti_entropy_s: seconds between Merkle tree comparisons with a random peer. 0 turns anti-entropy off.
+        tree_depth: depth of the Merkle trees, which have 16 ** depth leaves.
         grace_s: seconds after which a tombstone is removed (lww); 0: never. Deleted keys come back from a server that
             was away, unless its repair has finished by then.
         read_level: R, the replicas that a read waits for: a number, ONE, TWO, THREE, QUORUM, ALL, LOCAL_ONE,
             LOCAL_QUORUM or EACH_QUORUM.
-        write_level: W, the replicas that a write waits for, likewise; or ANY: a hint will do.
-        sessions: what clients ask for; a server only needs it, as the levels, to say what it promises.
-        clock: the clients'.
-        repair_batch: the most Merkle tree nodes in one message, and the most hints handed to one replica per attempt.
-        page_items: the most items in one message of anti-entropy, or of the refill of a lost disk.
+        write_level: W, the replicas that a write waits for: any value of ``read_level``, or ANY, for which a hint is
+            enough.
+        sessions: whether clients carry session tokens, so that each reads its own writes and never an older version
+            than it has read.
+        clock: where the clients' timestamps come from, with lww. wall: the wall clock. lamport: a counter that
+            continues from what the client has read. hlc: the later of the wall clock and what it has read. truetime:
+            the latest possible time, and the write is sent once that has surely passed.
+        repair_batch: maximum number of Merkle tree nodes in one message, and the most hints handed to one replica per
+            attempt.
+        page_items: maximum number of items in one message of anti-entropy, or of the refill of a lost disk.
     """
 
     replicas: int = REPLICAS
@@ -120,23 +130,25 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        replicas, vnodes, zones, conflict: as the servers'.
-        read_level, write_level: a number of replicas, or ANY (writes; a hint will do), ONE, TWO, THREE, QUORUM, ALL,
-            LOCAL_ONE, LOCAL_QUORUM, EACH_QUORUM.
-        sessions: carry tokens, so that this client reads its own writes and never less than it has read.
-        routing: whom it asks first: random (any server), token (a replica of the key), outside (a server that is none),
-            near (server number i for client number i, going round).
-        grain_s: resolution of its timestamps, in seconds (lww by the wall clock).
-        deletes: share of its writes that are deletes, whatever the workload asks for.
-        cart: a key holds a set; a write adds its value to what the client has read (Dynamo's shopping cart, 4.4), and
-            a read merges siblings by union.
-        operation_timeout_s: seconds after which a client gives an operation up.
-        retry_s: seconds without an answer after which it asks another server; doubles up to four times as much.
-        clock: what its timestamps come from (lww): its wall clock; lamport, a counter that goes on from what it has
-            read; hlc, its wall clock or what it has read, whichever is later; truetime, the latest time that it can be,
-            and the write is sent when that is past for sure.
-        max_offset_s: how far ahead of its wall clock a write may be that it has read, for hlc to go on from there, in
-            seconds.
+        replicas, vnodes, zones, conflict: same as the server parameter of that name.
+        read_level, write_level: number of replicas that an operation waits for, or ONE, TWO, THREE, QUORUM, ALL,
+            LOCAL_ONE, LOCAL_QUORUM or EACH_QUORUM. Writes also accept ANY, for which a hint is enough.
+        sessions: whether a client carries session tokens, so that it reads its own writes and never an older version
+            than it has read.
+        routing: which server a client asks first: random (any server), token (a replica of the key), outside (a server
+            that is not a replica), or near (server i for client i, wrapping around).
+        grain_s: resolution of a client's wall-clock timestamps, in seconds (with lww).
+        deletes: share of a client's writes that are turned into deletes, in any workload.
+        cart: whether a key holds a set, as in Dynamo's shopping cart (section 4.4). A write adds its value to the set
+            that the client has read, and a read merges siblings by union.
+        operation_timeout_s: seconds after which a client gives up on an operation.
+        retry_s: initial wait in seconds before an unanswered request is sent to another server. Doubles on each retry,
+            up to 4 times this value.
+        clock: where timestamps come from, with lww. wall: the wall clock. lamport: a counter that continues from what
+            the client has read. hlc: the later of the wall clock and what it has read. truetime: the latest possible
+            time, and the write is sent once that has surely passed.
+        max_offset_s: with ``clock=hlc``, seconds by which a timestamp that a client reads may be ahead of its wall
+            clock and still advance its hybrid clock.
     """
 
     replicas: int = REPLICAS

@@ -39,10 +39,10 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     Attributes:
         retry_s: initial wait in seconds before an unanswered request is sent to the same replica again. Doubles on each
             retry, and is extended by up to half at random.
-        retry_cap_s: the wait stops doubling at this many seconds.
-        operation_timeout_s: seconds after which the client gives an operation up; its outcome is then unknown.
-        failover: whether a client moves to the next replica when it has given an operation up. If not, it waits for its
-            own replica to return.
+        retry_cap_s: the wait between retries stops doubling at this many seconds.
+        operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
+        failover: whether a client moves to the next replica when it has given up on an operation. If not, it waits for
+            its own replica to return.
         move_share: probability that a client moves to a random replica before an operation, as behind a load balancer.
             The operation waits until that replica has all that the client has written and read.
     """

@@ -92,7 +92,7 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
         retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, and is
             extended by up to half at random.
         retry_cap_s: the client's wait stops doubling at this many seconds.
-        operation_timeout_s: seconds after which the client gives an operation up; its outcome is then unknown.
+        operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """
 
     writes_at: Literal["local", "home", "first"] = "local"

@@ -38,8 +38,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         metadata_servers: how many of the first servers form the Raft group that orders ring changes, whether or not
             they are on the ring. Reads and writes go on without a majority of them; changes do not.
         election_timeout_s: range of seconds after which a metadata server that hears no leader stands for election.
-        max_operations: the most reads and writes that a coordinator tracks. Beyond it the oldest is dropped, and its
-            client retries.
+        max_operations: maximum number of reads and writes that a coordinator tracks. Beyond it the oldest is dropped,
+            and its client retries.
         preload_keys: number of keys that the ring holds from the start and no client touches, to give changes data to
             move.
         preload_bytes: size in bytes of each preloaded value.

@@ -22,8 +22,8 @@ class ServerConfig(ReplicaConfig, frozen=True, kw_only=True, forbid_unknown_fiel
             for Raft's leader. Should be well above the round trip between replicas.
         snapshot_entries: with ``order=consensus``, entries of Raft's log that all replicas have applied after which the
             log is compacted.
-        failover: whether a client moves to the next replica when it has given an operation up. If not, it waits for its
-            own replica to return.
+        failover: whether a client moves to the next replica when it has given up on an operation. If not, it waits for
+            its own replica to return.
         stability_s: seconds between a replica's acknowledgements of the writes that it has applied. Lost messages are
             detected from them.
         retransmit_s: seconds after which a write is sent again to a replica that has not acknowledged it. Should exceed

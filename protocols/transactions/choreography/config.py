@@ -10,8 +10,8 @@ class ServerConfig(ServiceConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a server.
 
     Attributes:
-        work_s, commutative, reread, semantic_lock, refusals, more, retry_s, retry_cap_s: as of services with an
-            orchestrator.
+        work_s, commutative, reread, semantic_lock, refusals, more, retry_s, retry_cap_s: same as for the services of an
+            orchestrated saga; see ``bench list saga``.
     """
 
 
@@ -19,9 +19,10 @@ class ClientConfig(SagaClientConfig, frozen=True, kw_only=True, forbid_unknown_f
     """Parameters of a client.
 
     Attributes:
-        more: as the servers'.
-        cancel_s: 0: nobody could be told that an order is cancelled.
-        worry_s, operation_timeout_s, ask_again_s: as of a client with an orchestrator.
+        more: same as the server parameter of that name.
+        cancel_s: must be 0, because there is no orchestrator that could cancel an order.
+        worry_s, operation_timeout_s, ask_again_s: same as for the client of an orchestrated saga; see ``bench list
+            saga``.
     """
 
     more: int = 0

@@ -15,16 +15,19 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server, which coordinates some transactions and takes part in others.
 
     Attributes:
-        presume: what a coordinator says of a transaction that it has no record of. ``abort``: aborts are neither logged
-            nor acknowledged. ``commit``: commits are not acknowledged; a record is made before anybody is asked.
-        work: ``at-once``: participants do their steps and vote in one go. ``first``: they vote when all have done
-            theirs; one more round trip, in which nothing is logged.
-        readers: ``leave``: who has only read is not told the decision, and logs nothing; only with ``work=first``,
-            for locks that are given up while others are still asked for isolate nobody. ``stay``: it is as the others.
-        cooperative: who is in doubt asks the other participants too, not only the coordinator.
+        presume: what a coordinator answers about a transaction that it has no record of. ``abort``: aborts are neither
+            logged nor acknowledged. ``commit``: commits are not acknowledged, and the coordinator logs a record before
+            it asks for votes.
+        work: when participants vote. ``at-once``: together with doing their steps. ``first``: after all have done their
+            steps, which adds a round trip without logging.
+        readers: what happens to a read-only participant. ``leave``: it logs nothing and is not told the decision. This
+            requires ``work=first``, because releasing locks while others are still being acquired breaks isolation.
+            ``stay``: it is treated like any other participant.
+        cooperative: whether a participant in doubt also asks the other participants for the decision, not only the
+            coordinator (cooperative termination).
         vote_s: seconds without all votes after which a coordinator aborts.
-        idle_s: seconds after which a participant that has not been asked for its vote gives its locks up.
-        retry_s: seconds between repetitions of a decision that was not acknowledged, and of a question about one.
+        idle_s: seconds after which a participant that has not been asked for its vote releases its locks.
+        retry_s: seconds after which an unacknowledged decision, or an unanswered query for one, is sent again.
         max_outcomes: number of recent decisions from which a server answers a participant in doubt. For an older
             one the participant has to ask the coordinator, which has a record or a presumption. At least 1.
         dedup_window: number of recent message numbers that a server remembers per sender to detect duplicates. An

@@ -15,12 +15,15 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        faults: F, the acceptors that may be down; there are 2F + 1, the first servers (fewer where there are fewer).
-        spread: participants tell all acceptors, not only F + 1 of them: more messages, and no wait while one is down.
-        faster: acceptors tell the participants, not only the coordinator: one delay less, and more messages.
-        vote_s: seconds without a decision after which a coordinator has one found in another ballot.
-        patience_s: seconds after its yes that a participant waits before it asks an acceptor for that.
-        retry_s: seconds (with jitter) until the next ballot; each time twice as long.
+        faults: F, the number of acceptors that may be down. The first 2F + 1 servers are acceptors, or fewer in a
+            smaller cluster.
+        spread: whether participants send their votes to all acceptors instead of F + 1. This takes more messages, but
+            avoids a wait while one is down.
+        faster: whether acceptors notify the participants as well as the coordinator. This saves one message delay and
+            takes more messages.
+        vote_s: seconds without a decision after which a coordinator asks for a new ballot.
+        patience_s: seconds that a participant waits after voting yes before it asks an acceptor for a new ballot.
+        retry_s: initial wait in seconds (with jitter) before the next ballot. Doubles on each retry.
         max_outcomes: number of recent decisions from which a server answers a participant in doubt. For an older
             one the participant has to ask for another ballot. At least 1.
         dedup_window: number of recent message numbers that a server remembers per sender to detect duplicates. An

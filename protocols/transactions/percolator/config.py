@@ -17,8 +17,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        lock_s: seconds that a lock may stand before its transaction is taken for abandoned.
-        retry_s: seconds between questions to a primary that does not answer.
+        lock_s: age of a lock in seconds at which its transaction is considered abandoned.
+        retry_s: seconds between queries to a primary that does not answer.
         max_versions: number of versions that are kept of each key. A transaction that needs an older one starts
             again with a new timestamp. At least 1.
         timestamp_batch: number of timestamps that the oracle reserves with one write to its disk. A restart skips the
@@ -41,9 +41,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         ask_again_s: seconds without an answer after which a server is asked again.
-        operation_timeout_s: seconds after which a client gives a transaction up.
-        backoff_s: seconds (with jitter) before a transaction that met another one is tried again; each time twice as
-            long, up to 64 times.
+        operation_timeout_s: seconds after which a client gives up on a transaction.
+        backoff_s: initial wait in seconds (with jitter) before a transaction is retried after a conflict. Doubles on
+            each retry, up to 64 times this value.
     """
 
     ask_again_s: float = 0.1

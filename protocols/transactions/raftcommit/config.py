@@ -11,14 +11,15 @@ class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_
     """Parameters of a client, which coordinates its own transactions.
 
     Attributes:
-        groups, replicas, reads, max_sessions: as the servers'.
-        max_batch, hash_function: options of ``replicated`` that must keep their defaults here.
-        operation_timeout_s, retry_s, backoff_s: as of Raft's client.
-        again_s: seconds (with jitter) before a transaction that met another one is tried again; each time twice as
-            long, up to 64 times.
-        abandoned_s: seconds that a client meets the same transaction before it ends that one.
-        max_blockers: number of transactions in its way for which a client remembers since when they have been. One
-            that is forgotten gets ``abandoned_s`` anew. At least 1.
+        groups, replicas, reads, max_sessions: same as the server parameter of that name.
+        max_batch, hash_function: an option of ``replicated`` that must keep its default here.
+        operation_timeout_s, retry_s, backoff_s: same as for a Raft client; see ``bench list raft``.
+        again_s: initial wait in seconds (with jitter) before a transaction is retried after a conflict. Doubles on each
+            retry, up to 64 times this value.
+        abandoned_s: seconds for which a client is blocked by the same transaction before it considers that one
+            abandoned and resolves it.
+        max_blockers: number of blocking transactions for which a client remembers when it first met them. For a
+            forgotten one, ``abandoned_s`` starts again. At least 1.
     """
 
     again_s: float = 0.002

@@ -25,14 +25,16 @@ class ServiceConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fi
 
     Attributes:
         work_s: seconds that a service works on a step between reading an account and writing it.
-        commutative: balances are added to or subtracted from, so that what others did meanwhile remains. Else they are
-            written as what was read, more or less the change.
-        reread: (not commutative) a balance that is not as it was read is read again, and the work done again.
-        semantic_lock: an account is marked as an order's from its step to the end of the saga; others wait.
-        refusals: share of the steps that are refused for a reason of their own, until the buyer has the parcel.
-        more: further compensable steps, each of a service of its own, which change nothing but may be refused.
-        retry_s: seconds without an answer after which is asked again; each time twice as long.
-        retry_cap_s: the longest of these pauses.
+        commutative: whether a step adds to or subtracts from the current balance, which preserves concurrent updates.
+            Otherwise it overwrites the balance with the value that it read plus the change.
+        reread: without ``commutative``, whether a step checks that the balance is unchanged before it writes, and
+            redoes its work if not.
+        semantic_lock: whether an order locks an account from its step until the saga ends. Other orders wait.
+        refusals: share of the steps that a service refuses for its own reasons, up to the delivery of the parcel.
+        more: number of additional compensable steps, each in its own service. They change nothing, but may be refused.
+        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, up to
+            ``retry_cap_s``.
+        retry_cap_s: maximum wait between retries, in seconds.
     """
 
     work_s: float = 0.0
@@ -65,13 +67,23 @@ class ServerConfig(ServiceConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a server, which has services, and orchestrates some of the sagas.
 
     Attributes:
-        work_s, commutative, reread, semantic_lock, refusals, more, retry_s, retry_cap_s: of the services.
-        patience_s: seconds after which a compensable step that is not answered is undone, and the saga with it; 0: it
-            is asked for until it is done.
-        recovery: what an orchestrator does, once it is back, with sagas that can still be undone. ``forward``: it goes
-            on. ``backward``: it undoes them.
-        max_ended: the most ended sagas that an orchestrator keeps, and with them their lines in the services' journals.
-            An order that may be one of the forgotten ones is not run, and its outcome is unknown.
+        work_s: seconds that a service works on a step between reading an account and writing it.
+        commutative: whether a step adds to or subtracts from the current balance, which preserves concurrent updates.
+            Otherwise it overwrites the balance with the value that it read plus the change.
+        reread: without ``commutative``, whether a step checks that the balance is unchanged before it writes, and
+            redoes its work if not.
+        semantic_lock: whether an order locks an account from its step until the saga ends. Other orders wait.
+        refusals: share of the steps that a service refuses for its own reasons, up to the delivery of the parcel.
+        more: number of additional compensable steps, each in its own service. They change nothing, but may be refused.
+        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, up to
+            ``retry_cap_s``.
+        retry_cap_s: maximum wait between retries, in seconds.
+        patience_s: seconds after which an unanswered compensable step is compensated, and the saga with it. With 0 it
+            is retried until it succeeds.
+        recovery: what a restarted orchestrator does with sagas that can still be compensated. ``forward``: it continues
+            them. ``backward``: it compensates them.
+        max_ended: maximum number of ended sagas that an orchestrator keeps, and with them their lines in the services'
+            journals. An order that may be one of the forgotten ones is not run, and its outcome is unknown.
     """
 
     patience_s: float = 1.0
@@ -94,9 +106,9 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
 
     Attributes:
         cancel_s: seconds after which a buyer who has heard nothing cancels the order; 0: never.
-        worry_s: seconds after which it is asked where the order hangs; 0: never.
-        operation_timeout_s: seconds after which a client gives an operation up; a saga goes on all the same.
-        ask_again_s: seconds without an answer after which it retries.
+        worry_s: seconds after which a client asks at which step its order is stuck. 0 never asks.
+        operation_timeout_s: seconds after which a client gives up on an operation. The saga continues regardless.
+        ask_again_s: seconds without an answer after which a client retries.
     """
 
     cancel_s: float = 2.0

@@ -11,12 +11,14 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server, which has services, and coordinates some of the orders.
 
     Attributes:
-        expiry_s: seconds after which a service asks what becomes of a reservation; if nothing is decided, it is over.
-        basket: buyers are asked whether they want what is reserved; else it is bought at once.
-        refusals: share of the reservations that a service refuses after it has reserved what is outside of it.
-        patience_s: seconds that a coordinator waits for all to be reserved.
-        retry_s: seconds without an answer after which is asked again; each time twice as long.
-        retry_cap_s: the longest of these pauses.
+        expiry_s: seconds after which a service asks for the decision on a reservation. If there is none yet, the
+            reservation expires.
+        basket: whether buyers are asked to confirm what is reserved. Otherwise it is bought at once.
+        refusals: share of the reservations that a service refuses after it has already reserved the external resource.
+        patience_s: seconds that a coordinator waits for all services to reserve.
+        retry_s: initial wait in seconds before an unanswered request is sent again. Doubles on each retry, up to
+            ``retry_cap_s``.
+        retry_cap_s: maximum wait between retries, in seconds.
     """
 
     expiry_s: float = 5.0
@@ -41,10 +43,10 @@ class ClientConfig(SagaClientConfig, frozen=True, kw_only=True, forbid_unknown_f
     """Parameters of a client.
 
     Attributes:
-        think_s: seconds, on average, that a buyer thinks about what is reserved (exponential).
-        abandons: share of the buyers who then leave without a word.
-        cancel_s, worry_s: 0: a reservation that nobody wants expires.
-        operation_timeout_s, ask_again_s: as of a client of sagas.
+        think_s: mean seconds (exponentially distributed) that a buyer takes to decide on a reservation.
+        abandons: share of the buyers who abandon their reservation without cancelling it.
+        cancel_s, worry_s: must be 0, because an unwanted reservation expires by itself.
+        operation_timeout_s, ask_again_s: same as for the client of a saga; see ``bench list saga``.
     """
 
     think_s: float = 0.0

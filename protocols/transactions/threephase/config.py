@@ -15,12 +15,12 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a server.
 
     Attributes:
-        synchronous: it is claimed that a timeout means a crash: no message is ever later, no server ever slower. Then
-            the protocol promises one decision, and is judged by that; else it promises nothing, for it cannot.
-        vote_s: seconds without all votes after which a coordinator aborts; and without all acknowledgements of the
-            second phase, after which it commits, for whoever did not answer is down.
-        patience_s: seconds without a word from the coordinator after which a participant decides alone.
-        retry_s: seconds between repetitions of a decision that was not acknowledged, and of a question about one.
+        synchronous: whether to assume that a timeout always means a crash, and never a late message or a slow server.
+            Only then does the protocol promise a single decision, and the run is checked for it.
+        vote_s: seconds without all votes after which a coordinator aborts. Also the seconds without all
+            acknowledgements of the second phase after which it commits, assuming that silent participants are down.
+        patience_s: seconds without a message from the coordinator after which a participant decides alone.
+        retry_s: seconds after which an unacknowledged decision, or an unanswered query for one, is sent again.
         dedup_window: number of recent message numbers that a server remembers per sender to detect duplicates. An
             older message is dropped, and its transaction times out. At least 1.
         max_sessions: number of client sessions (one per incarnation of a client) that a coordinator remembers to

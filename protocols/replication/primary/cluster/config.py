@@ -57,7 +57,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
             Default: six times failover_timeout_s.
         promote_delay_s: seconds from an election until the new primary serves. Default: 0.
         silent_delay_s: further seconds that a new primary waits if the old one neither answers nor has closed its
-            connections. With preset=mongodb it waits only for the rest of a heartbeat that is under way. Default: 0.
+            connections. With preset=mongodb it waits only for the rest of a heartbeat that is in progress. Default: 0.
         fetch_timeout_s: seconds after a primary fell silent until a replica stops waiting for its entries, and takes
             those of its successor. Default: 0.
         fetch_retry_s: further seconds for which the replica waits if it knew of no successor by then. Default: 0.
@@ -67,11 +67,11 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         fencing: what stops a primary that is cut off. lease (default): it demotes itself before a successor can be
             elected. majority: it steps down after failover_timeout_s, which may be too late. none: nothing does.
         successor: which replica may be promoted. synchronous (default): only one that provably has every acknowledged
-            write. advanced: the most advanced one that is reachable.
+            write. advanced: maximum number of advanced one that is reachable.
         max_promotion_lag: number of writes by which a replica may be behind the primary's last heartbeat and still be
             promoted. Default: any number.
-        zones: zone of each server in order of their numbers, going round. If it is given, only a replica in the zone of
-            the failed primary is promoted.
+        zones: zone of each server in the order of their numbers; the list repeats if it is shorter. If it is given,
+            only a replica in the zone of the failed primary is promoted.
         retransmit_s: seconds without progress after which the primary sends entries again. It doubles up to 16 times.
         max_batch: largest number of entries in one message. Up to 64 times as many are in flight to one replica.
         retained_entries: number of applied entries that a log keeps at least; it is compacted at twice as many. A
@@ -228,7 +228,7 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
     """Parameters of a client.
 
     Attributes:
-        data_nodes: as the servers'.
+        data_nodes: same as the server parameter of that name.
         read_from: where reads go; MongoDB's read preference. primary. secondary: a random replica each time. any: a
             random server with data. sticky: one replica, until it fails to answer. nearest: the server with data that
             answered first. A read that is not answered is retried at the primary and elsewhere in turn.
@@ -236,8 +236,8 @@ class ClientConfig(RetrierConfig, frozen=True, kw_only=True, forbid_unknown_fiel
             for both.
         retry_s: initial wait in seconds before an unanswered request is sent again and the primary is looked up.
             Doubles on each retry, and is extended by up to half at random.
-        retry_cap_s: the wait stops doubling at this many seconds.
-        operation_timeout_s: seconds after which the client gives an operation up; its outcome is then unknown.
+        retry_cap_s: the wait between retries stops doubling at this many seconds.
+        operation_timeout_s: seconds after which the client gives up on an operation; its outcome is then unknown.
     """
 
     data_nodes: Number = 0
