@@ -71,13 +71,13 @@ _TUNING = (
         "--for",
         "system",
         metavar="SYSTEM",
-        help="Answer in this system's keys, within its limits.  [default: the protocol's own]",
+        help="Answer with this system's configuration keys, within its limits.  [default: the protocol's own]",
     ),
     option(
         "What",
         "--want",
-        metavar="WISH",
-        help="What counts: bounds, then what is to be best, as in 'needless_elections <= 1/month, then outage'.  "
+        metavar="GOAL",
+        help="Constraints, then the objective, as in 'needless_elections <= 1/month, then outage'.  "
         "[default: the study's compromise]",
     ),
     option("Size", "--candidates", type=int, help="Candidates to try.  [default: the study's]"),
@@ -85,7 +85,7 @@ _TUNING = (
         "Size",
         "--seeds",
         type=int,
-        help="Trials of each candidate, exactly.  [default: few for the worse, up to the study's]",
+        help="Exact number of trials per candidate.  [default: up to the study's; fewer for poor candidates]",
     ),
     option("Size", "--confirm", type=int, help="Fresh seeds for the best and the defaults.  [default: the study's]"),
     option(
@@ -95,23 +95,23 @@ _TUNING = (
         default=0,
         help="Live trials for each of the best and the defaults, at the end.  [default: 0]",
     ),
-    option("Search", "--sampler", metavar="tpe|nsga2|random", help="Who proposes candidates.  [default: the study's]"),
-    option("Search", "--seed", type=int, help="Of the search.  [default: the study's]"),
-    option("Where", "--jobs", type=int, help="Trials at once.  [default: every core]"),
+    option("Search", "--sampler", metavar="tpe|nsga2|random", help="Search algorithm.  [default: the study's]"),
+    option("Search", "--seed", type=int, help="Seed of the search.  [default: the study's]"),
+    option("Where", "--jobs", type=int, help="Trials that run in parallel.  [default: every core]"),
     option(
         "Where",
         "--address",
         metavar="HOST:PORT",
-        help="Of a running Ray cluster, or auto.  [default: this machine alone]",
+        help="Address of a running Ray cluster, or auto.  [default: this machine alone]",
     ),
     option(
         "Where",
         "--out",
         type=click.Path(path_type=Path),
-        help="Folder of the study; a begun one is resumed.  [default: a new one in runs/]",
+        help="Output folder. If it holds a study, that is resumed.  [default: a new one in runs/]",
     ),
     option("Output", "--dry-run", is_flag=True, help="Print what would be tried, run nothing."),
-    option("Output", "--plain", is_flag=True, help="Plain lines instead of one that changes in place."),
+    option("Output", "--plain", is_flag=True, help="Print plain lines instead of a live status line."),
 )
 
 

@@ -99,7 +99,7 @@ def register_protocol(name: str) -> bool:
     where = f"protocol {name!r} of {_origin(point)}"
     family = found if isinstance(found, Family) else getattr(found, "family", None)
     if not isinstance(family, Family):
-        raise UsageError(f"{where} is no protocol: {point.value} has no 'family' that is a protocols.family.Family")
+        raise UsageError(f"{where} is not a protocol: {point.value} has no 'family' that is a protocols.family.Family")
     if family.name != name:
         raise UsageError(f"{where} calls itself {family.name!r}: entry point and Family.name must be the same")
     if getattr(importlib.import_module(point.module), "family", None) is not family:
@@ -146,7 +146,7 @@ def unknown_product(what: str, name: str, known: Iterable[str]) -> UsageError:
 
 
 def protocol_names() -> tuple[str, ...]:
-    """Of all protocols, ours and others', broken ones too."""
+    """The names of all protocols, built in and from plug-ins, including broken ones."""
     return tuple(sorted({*MODULES, *names("protocols")}))
 
 
@@ -160,13 +160,13 @@ def checker(name: str) -> Callable[..., Any] | None:
         return None
     found = _load("checkers", name)
     if not callable(found):
-        raise UsageError(f"checker {name!r} of {origin('checkers', name)} is no function of a history and a budget")
+        raise UsageError(f"checker {name!r} of {origin('checkers', name)} is not a function of a history and a budget")
     function: Callable[..., Any] = found
     return function
 
 
 def kinds() -> tuple[str, ...]:
-    """The kinds of workload that there are: the modules of :mod:`bench.workload` that hold a ``KIND``."""
+    """All kinds of workload: the modules of :mod:`bench.workload` that hold a ``KIND``."""
     package = importlib.import_module("bench.workload")
     names = sorted(module.name for module in pkgutil.iter_modules(package.__path__))
     return tuple(name for name in names if hasattr(importlib.import_module(f"bench.workload.{name}"), "KIND"))
@@ -201,7 +201,7 @@ def workload(name: str) -> Workload | None:
         except Exception as error:
             raise UsageError(f"{where} cannot be made: {type(error).__name__}: {error}") from None
     if not isinstance(found, importlib.import_module("bench.workload.spec").Workload):
-        raise UsageError(f"{where} is no bench.workload.spec.Workload")
+        raise UsageError(f"{where} is not a bench.workload.spec.Workload")
     made: Workload = found
     return made
 
@@ -225,13 +225,13 @@ def system(name: str) -> System | None:
         except Exception as error:
             raise UsageError(f"{where} cannot be made: {type(error).__name__}: {error}") from None
     if not isinstance(found, importlib.import_module("bench.runtime.systems.interface").System):
-        raise UsageError(f"{where} is no bench.runtime.systems.System")
+        raise UsageError(f"{where} is not a bench.runtime.systems.System")
     made: System = found
     return made
 
 
 def real_names() -> tuple[str, ...]:
-    """Of all real systems, ours and others'."""
+    """The names of all real systems, built in and from plug-ins."""
     found: tuple[str, ...] = importlib.import_module("bench.runtime.systems").system_names()
     return found
 

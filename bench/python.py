@@ -38,7 +38,7 @@ class Run:
     Attributes:
         result: everything about it; see :class:`bench.trial.Result`.
         operations: what its clients did, in columns.
-        folder: where it is kept; None if it is not.
+        folder: where it is stored; None if it is not.
     """
 
     result: Result
@@ -46,11 +46,11 @@ class Run:
     folder: Path | None = None
 
     def history(self) -> pd.DataFrame:
-        """What its clients did, one row an operation; see :func:`history_frame`."""
+        """What its clients did, one row per operation; see :func:`history_frame`."""
         return history_frame(self.operations)
 
     def row(self) -> dict[str, Any]:
-        """Its figures, as :func:`load` has them in a row; times in seconds."""
+        """Its metrics, as :func:`load` has them in a row; times in seconds."""
         from .report.results.store import flat
 
         return flat(self.result)
@@ -129,7 +129,7 @@ def run_trial(
     Args:
         protocol: its name, with options as in :func:`make_trial`; or a trial, without options.
         keep: store it under ``runs/`` here, where ``bench report`` and ``bench replay`` find it.
-        address: (live) of a running Ray cluster; None starts an embedded local one.
+        address: (live) address of a running Ray cluster; None starts an embedded local one.
         session: (live) of :func:`bench.run.open_session`: keeps processes between trials.
         progress: called with a few words whenever the run enters another phase.
         connect: the URL of an etcd, PostgreSQL or Redis that you already run, to be loaded in place of a new one.
@@ -137,7 +137,7 @@ def run_trial(
         credentials: a file with that server's variables, which is read in place of the environment.
 
     Raises:
-        UsageError: the trial cannot be.
+        UsageError: the trial is invalid.
         HarnessError: the harness failed.
     """
     from .run import run_trial as run
@@ -203,14 +203,14 @@ def run_sweep(
     Args:
         sweep: declared with :class:`bench.sweep.Sweep`; or a script's path or its name in ``experiments/``.
         grid: axis -> values, instead of the sweep's own.
-        seeds, live: simulated and live trials a cell; None: as the sweep says.
-        jobs: simulated trials at once; None: one a core.
+        seeds, live: simulated and live trials per cell; None: as the sweep says.
+        jobs: simulated trials at once; None: one per core.
         out: folder of the run; one that holds trials is resumed.
-        address: of a running Ray cluster.
+        address: address of a running Ray cluster.
         precision: instead of seeds: add them until each cell's interval is within +- this share of its median.
 
     Raises:
-        UsageError: the sweep or the grid cannot be.
+        UsageError: the sweep or the grid is invalid.
     """
     from dataclasses import replace
 
@@ -284,7 +284,7 @@ def find_knee(
         protocol: its name.
         rates: operations/s to begin with; the search goes on between them, or up to 64 times beyond.
         p99_s: the bound, in seconds.
-        seeds: trials a rate.
+        seeds: trials per rate.
         resolution: it ends when a rate that fails is above one that passes by no more than this share.
         out, jobs, address: as in :func:`run_sweep`.
         options: of each trial, as in :func:`make_trial`, but for the rate. ``runtime="ray"`` searches live.
@@ -293,7 +293,7 @@ def find_knee(
         Where it saturates, and all trials: :func:`bench.sweep.curve_panel` draws them.
 
     Raises:
-        UsageError: the trial or the search cannot be.
+        UsageError: the trial or the search is invalid.
     """
     from .sweep import Options, Saturation, Sweep, knees
 
@@ -323,7 +323,7 @@ def find_knee(
 
 
 def load(path: str | Path = "runs") -> pd.DataFrame:
-    """Results as a data frame, one row a trial, times in seconds.
+    """Results as a data frame, one row per trial, times in seconds.
 
     Args:
         path: a sweep's folder, a run's folder or its ``result.json``, or a folder that holds runs.
@@ -369,12 +369,13 @@ def load_history(path: str | Path) -> History:
 
 
 def history_frame(history: History) -> pd.DataFrame:
-    """A history as a data frame, one row an operation.
+    """A history as a data frame, one row per operation.
 
     Columns: ``process``, ``client``, ``function`` and ``outcome`` (words), ``key``, ``argument``, ``expected`` and
     ``result`` (missing where they do not apply; a key that was never written holds -1), ``intended_s``, ``invoked_s``
     and ``completed_s`` (seconds from the start of the load; missing where nobody answered), ``latency_s`` (from the
-    intended start). Of operations that are not on registers, ``argument`` and ``result`` are what was asked and told.
+    intended start). Of operations that are not on registers, ``argument`` and ``result`` are the request and its
+    answer.
     """
     import pandas as pd
 
@@ -419,12 +420,12 @@ def check_history(
 
     Args:
         history: in columns, or where it is.
-        model: what it must look like; see ``bench check --help``. ``"auto"`` detects it from the content, and judges a
-            stored run by what its protocol promises.
+        model: the consistency model to check against; see ``bench check --help``. ``"auto"`` detects it from the
+            content, and judges a stored run by what its protocol promises.
         budget_s: seconds for each checker, past which it says ``unknown``.
-        format: of the file; None: detected from its content.
-        encoding: of its text; None: UTF-8, or what its first bytes say.
-        time_unit: of its times: ns, us, ms or s.
+        format: the file's format; None: detected from its content.
+        encoding: the file's text encoding; None: detected from its first bytes, else UTF-8.
+        time_unit: unit of its timestamps: ns, us, ms or s.
         options: of the model, named as for ``bench check``: ``lease=30``, ``reentrant=True``, ``initial=0``.
 
     Raises:

@@ -64,7 +64,7 @@ def check_seconds(name: str, text: str, usual_s: float) -> None:
     if bare and usual_s > 0 and min(map(float, bare)) >= max(10.0, MUCH * usual_s):
         each = ("..".join(f"{part}{unit}" if part in bare else part for part in parts) for unit in ("s", "ms"))
         usual = format_duration(usual_s * 1e9)
-        raise UnitMissing(f"{name} {text}: {' or '.join(each)}? Write the unit; usual is {usual}")
+        raise UnitMissing(f"{name} {text}: {' or '.join(each)}? Write the unit; a typical value is {usual}")
 
 
 def format_duration(ns: float) -> str:

@@ -79,7 +79,7 @@ class Context(Protocol):
         ...
 
     def at_batch_end(self) -> None:
-        """Have the :func:`on_batch_end` handler called when the batch of arrivals under way is done."""
+        """Have the :func:`on_batch_end` handler called when the batch of arrivals in progress is done."""
         ...
 
     # timers
@@ -165,6 +165,6 @@ class Context(Protocol):
 
 
 class Fenced(msgspec.Struct, frozen=True, tag=True):
-    """The node was killed by our :meth:`Context.fence`: from here on no effect of its old life leaves it."""
+    """The node was killed by our :meth:`Context.fence`: from here on no effect of its old incarnation leaves it."""
 
     node: str

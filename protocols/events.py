@@ -4,8 +4,8 @@ The record adds who said it, and when it left the node: like every effect, once 
 disk. Names (of messages, transactions, locks, requests) are the protocol's own; one name is one thing in the whole run.
 
 A crash may keep what a turn wrote and lose its effects, events too. So a node that boots says once more what it finds
-on disk, as which view it is in; what it repeats in another life counts once. Whatever else a protocol emits is kept
-with the run too, and judged by nobody.
+on disk, as which view it is in; what it repeats in another incarnation counts once. Whatever else a protocol emits is
+kept with the run too, and judged by nobody.
 """
 
 from __future__ import annotations
@@ -68,7 +68,7 @@ class Decided(msgspec.Struct, frozen=True):
 
 
 class TimedOut(msgspec.Struct, frozen=True):
-    """This node waited in vain for somebody in a transaction, which may be a reason to abort it."""
+    """This node timed out waiting for another in a transaction, which may be a reason to abort it."""
 
     transaction: str
 
@@ -83,7 +83,7 @@ class Granted(msgspec.Struct, frozen=True):
         lock: its name.
         token: the fencing token; greater than that of every hold before.
         waited: ns since the node asked for it.
-        lasts: ns from now until the hold ends by itself, as the node reckons; None if it does not.
+        lasts: ns from now until the hold ends by itself, as the node estimates; None if it does not.
         term: the whole length of the lease in ns, of which ``lasts`` is the remainder. It tells whether a suspension
             of the node, which its clock missed, fell within the lease. None: the lease began after the node asked.
 
@@ -220,8 +220,8 @@ class Applied(msgspec.Struct, frozen=True):
 
     Attributes:
         request: its name.
-        effect: what tells this effect from another one of the request, such as its line in a ledger: said twice, it
-            counts once. Empty: whenever this is said, it is another effect.
+        effect: what distinguishes this effect from another one of the request, such as its line in a ledger: said
+            twice, it counts once. Empty: whenever this is said, it is another effect.
         wall: the time of the effect by this node's wall clock, in ns, if that clock times a window of deduplication.
     """
 
@@ -237,4 +237,4 @@ EVENTS: tuple[type[msgspec.Struct], ...] = (
 )  # fmt: skip
 """All of them; in a log each goes by the name of its class."""
 UNDER_WAY = (Arrived, Attempted, Applied, Delivered)
-"""Events that show that requests or messages are still under way, such as a late retry. A run waits until they stop."""
+"""Events that show that requests or messages are still in flight, such as a late retry. A run waits until they stop."""

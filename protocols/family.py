@@ -1,4 +1,4 @@
-"""What a protocol offers to whoever measures it: its roles, parameters, invariants, and classic mistakes."""
+"""What a protocol offers to the bench: its roles, parameters, invariants, and classic mistakes."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ class Liar:
     Attributes:
         node: the correct server within; what it knows, the adversary knows.
         name: its own; rng: seeded.
-        sign: its own signature of a payload; of nobody else's has it the key.
+        sign: its own signature of a payload; it has no other node's key.
         memory: the adversary's own, for as long as it lies.
     """
 
@@ -100,7 +100,7 @@ class Lie:
 
     Attributes:
         name: in kebab case, as in ``byzantine n2 as slander``.
-        about: one sentence: what it says, and what that does to whoever believes it.
+        about: one sentence: what it says, and what that does to the nodes that believe it.
         says: (the liar, to whom, the message that the correct server would send) -> (in whose name, to whom, what) of
             each message that leaves instead; nothing, for silence.
         in_anothers_name: whether it sends messages that claim to come from somebody else, which only a network lets
@@ -122,7 +122,7 @@ class Glance(msgspec.Struct, frozen=True, array_like=True):
     Attributes:
         role: a word; servers of the same role have the same colour.
         term: what is written beside it (a term, ballot, view, epoch), a few characters.
-        log: the last entries as (index, what tells them apart by colour: their term); empty without a log.
+        log: the last entries as (index, what colours them: their term); empty without a log.
         commit: entries up to this index are final.
         facts: further (name, value) pairs, for people.
     """

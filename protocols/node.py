@@ -1,7 +1,7 @@
 """The node API: a protocol is a state machine, and a handler call is one atomic step (a *turn*).
 
 A role is a subclass of :class:`Node`. It declares the messages it receives, the state it keeps on disk, and one
-handler a message, timer, request or event. It never does I/O: everything it wants done goes through the
+handler per message, timer, request or event. It never does I/O: everything it wants done goes through the
 :class:`Context` that a runtime (the simulator, or Ray) hands to each handler.
 
 Two guarantees of every runtime carry all safety arguments in this repository:

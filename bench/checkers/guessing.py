@@ -49,7 +49,7 @@ def model_of(history: Read | Events, path: Path | str = "history", *, test: str 
         advice = f"give --model ({', '.join(having)})" if having else "no model has it, see bench check --help"
         refuse(path, strange.line, f"unknown function {shown(strange.function)!r}; {advice}")
     what = ", ".join(sorted(content.names)) or "none at all"
-    raise UsageError(f"{path}: the model cannot be told from its functions ({what}): give --model")
+    raise UsageError(f"{path}: the model cannot be detected from its functions ({what}): give --model")
 
 
 _REGISTERS = ("register", "cas-register")
@@ -71,5 +71,5 @@ def _refuse_lists(content: Content, path: Path | str) -> None:
     seen = [each for each in history if each.function == "read" and each.outcome == OK and each.result is not None]
     written = [each.argument for each in history if each.function == "write"]
     if seen and written and all(type(each.result) is tuple for each in seen) and tuple not in map(type, written):
-        words = f"this read saw a list, {shown(seen[0].result)}, and single values are written: that is no register"
+        words = f"this read saw a list, {shown(seen[0].result)}, and single values are written: that is not a register"
         refuse(path, seen[0].line, f"{words}; if reads see all that was written, call the writes add")

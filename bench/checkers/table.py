@@ -183,7 +183,7 @@ _MODELS = (
     Model("bank", "transfers keep the total; no balance below 0", "workload", "either", ("total",),
           functions={"read": (ANY, BALANCES), "transfer": (ANY, ANY), "txn": (MICRO, MICRO)} | shapes.SHOP,
           check=_check("transactions.bank:check"), signs=(Sign(signs.accounts),), keyed=False),
-    Model("shop", "orders took effect wholly or not at all, once, as soon as nothing is under way", "workload",
+    Model("shop", "orders took effect wholly or not at all, once, as soon as none is in progress", "workload",
           "operations", functions={"read": (ANY, BALANCES)} | shapes.SHOP, check=_check("transactions.shop:check"),
           signs=(only("order", "supply", "read"),)),
     Model("no-lost-updates", "every acknowledged update under a lock, or transfer, is in the final value", "workload",
@@ -220,11 +220,11 @@ _MODELS = (
             ("consistent-prefix", "sessions: reads see states of one order"),
             ("read-atomic", "sessions: all of a transaction's writes are seen, or none"),
             ("read-committed", "sessions: only committed writes, and none older after newer in a transaction"),
-            ("read-your-writes", "sessions: what a session wrote, it sees"),
-            ("monotonic-reads", "sessions: what a session saw, it does not lose sight of"),
+            ("read-your-writes", "sessions: a session sees its own writes"),
+            ("monotonic-reads", "sessions: a session never sees an older state than before"),
             ("monotonic-writes", "sessions: the writes of a session are seen in order"),
             ("writes-follow-reads", "sessions: a write is seen after what its session had seen"),
-            ("read-consistency", "sessions: no read of what nobody wrote"),
+            ("read-consistency", "sessions: every value that is read was written"),
         )
     ),
     Model("bounded-staleness", "sessions: how stale reads are, and no staler than asked", "session", "either",
@@ -251,7 +251,7 @@ _MODELS = (
              emits("Attempted", "Applied")),
         )
     ),
-    Model("none", "nothing is asked", "", "either"),
+    Model("none", "checks nothing", "", "either"),
 )  # fmt: skip
 
 MODELS: Final[dict[str, Model]] = {model.name: model for model in _MODELS}
@@ -274,4 +274,4 @@ def model_named(name: str) -> Model:
             return meant
         raise unknown_name("model", name, (*MODELS, *plugins.names("checkers")))
     about = (check.__doc__ or "").strip().partition("\n")[0]
-    return Model(name, about or "a checker that says nothing of itself", "plug-in", "operations")
+    return Model(name, about or "a checker without a description", "plug-in", "operations")

@@ -16,7 +16,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     """One checker's answer.
 
     Attributes:
-        name: of the check (``linearizable``, ``election_safety``, ``liveness`` ...).
+        name: name of the check (``linearizable``, ``election_safety``, ``liveness`` ...).
         verdict: valid, invalid (a violation), or unknown (out of time or memory; never a guess).
         reason: one sentence for people.
         rows: rows of ``log`` that show a violation, as few as possible.
@@ -28,7 +28,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
         explanations: what shows each of them, in words.
         satisfied: the strongest models that the history satisfies, where the check decides several.
         violated: the weakest models that it violates, where the check decides several.
-        figures: what was measured beside the verdict (staleness, blocking time ...): name -> number.
+        figures: metrics measured beside the verdict (staleness, blocking time ...): name -> number.
     """
 
     name: str
@@ -51,7 +51,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def operations(self) -> tuple[int, ...]:
-        """The rows, where they are of the clients' history; opinions that were kept without ``log`` are none of it."""
+        """The rows, if they belong to the clients' history; opinions that were kept without ``log`` are none of it."""
         return self.rows if self.log == "operations" and self.name != "opinions" else ()
 
 

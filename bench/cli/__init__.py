@@ -22,21 +22,21 @@ from ..version import __version__
 EXIT_INTERRUPTED = 130
 
 VERBS: dict[str, tuple[str, str]] = {
-    "ask": ("ask", "Your situation in, a decision out: which setting to choose."),
-    "list": ("listing", "Protocols, parameters, mutants, faults, workloads, sweeps."),
-    "systems": ("available", "Real servers: what runs here, what is missing."),
-    "run": ("run", "Run one trial and judge it."),
-    "incident": ("incident", "Replay a public incident, and what survives it."),
+    "ask": ("ask", "Recommend a setting for your own system."),
+    "list": ("listing", "List protocols, parameters, faults and more."),
+    "systems": ("available", "List the real servers, installed or missing."),
+    "run": ("run", "Run one trial and check it."),
+    "incident": ("incident", "Replay a public incident, with or without its fix."),
     "sweep": ("sweep", "List the experiments, or run one over its grid."),
     "tune": ("tune", "Search for the best parameters under constraints."),
-    "compare": ("compare", "Compare two runs: did anything change beyond luck?"),
-    "check": ("check", "Judge a recorded history."),
+    "compare": ("compare", "Test two runs for a significant difference."),
+    "check": ("check", "Check a recorded history."),
     "report": ("report", "Write the HTML report of a run or sweep."),
     "serve": ("serve", "Show all runs and their reports in a browser."),
     "replay": ("replay", "Run a recorded simulated trial again and compare."),
-    "shrink": ("shrink", "Make a failing run small, as a script."),
-    "explore": ("explore", "Every behaviour of a small cluster, up to bounds."),
-    "coverage": ("coverage", "Branch coverage and mutation testing of a protocol."),
+    "shrink": ("shrink", "Reduce a failing run to a minimal script."),
+    "explore": ("explore", "Model-check a small cluster, within bounds."),
+    "coverage": ("coverage", "Measure branch coverage and run mutation tests."),
     "measure": ("measure", "Measure your own network, stalls and disks."),
     "floor": ("floor", "Measure what this machine does without a protocol."),
 }
@@ -126,7 +126,7 @@ class Bench(click.Group):
         except Interrupted as error:
             code = _say(f"interrupted: {error}", EXIT_INTERRUPTED)
         except (KeyboardInterrupt, click.Abort):
-            code = _say("interrupted: nothing was kept", EXIT_INTERRUPTED)
+            code = _say("interrupted: nothing was stored", EXIT_INTERRUPTED)
         except MemoryError:
             code = _say("out of memory: this input is within the limits, but too large for this machine", EXIT_HARNESS)
         except Exception as error:

@@ -34,16 +34,20 @@ UNITS = ("us", "ms", "s", "sec", "seconds", "min", "minutes", "h", "hours", "d",
 @verb("ask", HELP)
 @click.argument("words", nargs=-1, metavar="[QUESTION] [INPUT=VALUE]...")
 @option(
-    "Options", "--budget", type=NUMBER, metavar="SECONDS", help="More time gives narrower intervals.  [default: 60]"
+    "Options",
+    "--budget",
+    type=NUMBER,
+    metavar="SECONDS",
+    help="Time limit in seconds. More time gives narrower intervals.  [default: 60]",
 )
 @option("Options", "--live", is_flag=True, help="Also try the answer on the real server; takes minutes.")
 @option("Options", "--json", "as_json", is_flag=True, help="Print the answer as JSON.")
-@option("Options", "--jobs", type=int, help="Trials at once.  [default: every core]")
+@option("Options", "--jobs", type=int, help="Number of trials that run in parallel.  [default: every core]")
 @option(
     "Options",
     "--out",
     type=click.Path(path_type=Path),
-    help="Folder of the answer; one with trials is resumed.  [default: a new one in runs/]",
+    help="Output folder. If it holds trials, they are resumed.  [default: a new one in runs/]",
 )
 @option("Options", "--quiet", is_flag=True, help="Do not show progress.")
 @option("Options", "-h", "--help", "explain", is_flag=True, help="Show this message, or the inputs of QUESTION.")
@@ -79,7 +83,7 @@ def command(
         click.echo(f"{describe.help_of(catalog.load(path))}\n{options.getvalue()}", nl=False)
         return 0
     if len(names) > 1:
-        raise UsageError(f"{names[1]!r} is no INPUT=VALUE: put a value with blanks in quotes")
+        raise UsageError(f"{names[1]!r} is not INPUT=VALUE: put a value with spaces in quotes")
     try:
         found = asking.answer(
             names[0], typed, budget_s=budget, live=live, jobs=jobs, out=out, began=process_start(), quiet=quiet

@@ -16,7 +16,7 @@ HELP = """List the real servers: which run on this machine, and what to install 
 \b
 Examples:
   bench systems              what is installed here, and what is not
-  bench systems etcd         its settings, what it promises, which faults it takes
+  bench systems etcd         its settings, its guarantees and the faults that it supports
   bench systems --install    the commands that install all of them
   bench run etcd --rate 500 --fault "crash leader at 2s for 2s"
 """
@@ -124,7 +124,7 @@ def _system(name: str) -> None:
         *_offers(system),
         ("beyond ours", system.does_more),
     ]
-    table("What it is judged by, and takes", [row for row in rows if row[1]])
+    table("Checks and supported faults", [row for row in rows if row[1]])
     choices = {name: f"One of {', '.join(known)}. " for name, known in system.choices.items()}
     settings = [(f"{each.name}={each.default}", choices.get(each.name, "") + each.doc) for each in describe(family)]
     table("Settings (--param NAME=VALUE)", settings)

@@ -46,7 +46,7 @@ def run_beside(names: Sequence[str], given: dict[str, Any], output: Output) -> i
     if len(set(names)) < len(names):
         raise UsageError(f"{', '.join(names)}: one of them is named twice")
     if output.json_to is not None or output.baseline is not None or output.shrink:
-        raise UsageError("--json, --baseline and --shrink are of a run of one protocol or system")
+        raise UsageError("--json, --baseline and --shrink apply only to a run of one protocol or system")
     wanted = trials(names, given)
     if output.store:
         check_runs()

@@ -180,7 +180,7 @@ def _workload(options: RunOptions, family: Family) -> Workload:
     if options.zipf is not None and (options.distribution is not None or options.skew is not None):
         raise UsageError("--zipf SKEW stands for --distribution zipfian --skew SKEW: give one or the other")
     if options.arrival is not None and options.rate is None:
-        raise UsageError("--arrival belongs to an open loop: give --rate too")
+        raise UsageError("--arrival applies only to an open loop: give --rate too")
     usual = Workload()
     if options.workload is not None:
         usual = _named(options.workload, family)
@@ -213,7 +213,7 @@ def _workload(options: RunOptions, family: Family) -> Workload:
     workload.validate()
     if options.skew is not None and workload.distribution not in SKEWED:
         raise UsageError(
-            f"--skew {options.skew:g} says nothing of keys that are {workload.distribution}: "
+            f"--skew {options.skew:g} does not apply to keys that are {workload.distribution}: "
             "give --distribution zipfian or latest too"
         )
     return workload
@@ -232,10 +232,12 @@ def _network(options: RunOptions) -> Network:
     if options.network is not None:
         named = network_of(options.network)
     if options.network is not None and options.latency is not None:
-        raise UsageError("--network says what the latency is: give it or --latency, not both")
+        raise UsageError("--network already sets the latency: give it or --latency, not both")
     given = (options.latency, options.client_latency)
     if options.trace_order is not None and not any(text is not None and is_file(text) for text in given):
-        raise UsageError("--trace-order is of a measured trace: give --latency FILE or --client-latency FILE too")
+        raise UsageError(
+            "--trace-order applies only to a measured trace: give --latency FILE or --client-latency FILE too"
+        )
     network = msgspec.structs.replace(
         named,
         **_given(
@@ -380,7 +382,7 @@ def _link(options: RunOptions) -> Literal["tcp", "ray", "packets"] | None:
     if options.link not in LINKS:
         raise unknown_name("link", options.link, LINKS)
     if options.runtime != "ray":
-        raise UsageError("--link is of live trials: give --runtime ray too")
+        raise UsageError("--link applies only to live trials: give --runtime ray too")
     return next(link for link in LINKS if link == options.link)
 
 
@@ -390,7 +392,7 @@ def _restart(options: RunOptions) -> Literal["supervisor", "ray"] | None:
     if options.restart not in RESTARTS:
         raise unknown_name("restart", options.restart, RESTARTS)
     if options.runtime != "ray":
-        raise UsageError("--restart is of live trials: give --runtime ray too")
+        raise UsageError("--restart applies only to live trials: give --runtime ray too")
     return "ray" if options.restart == "ray" else "supervisor"
 
 
@@ -399,7 +401,7 @@ def _service(options: RunOptions) -> ServiceTimes | None:
         return None
     check_service(options.service)
     if options.runtime != "sim":
-        raise UsageError(f"--service is of simulated trials: leave it out, or --runtime {options.runtime}")
+        raise UsageError(f"--service applies only to simulated trials: leave it out, or --runtime {options.runtime}")
     return kept().apply(ServiceTimes()) if options.service == "calibrated" else None
 
 
@@ -442,8 +444,10 @@ def _check_world(options: RunOptions) -> None:
         if field.name in others and getattr(options, field.name) != field.default:
             name = field.name.replace("_", "-")
             if options.runtime == "sim":
-                raise UsageError(f"--{name} is of live trials: give --runtime ray too")
-            raise UsageError(f"--{'no-' if name == 'invariants' else ''}{name} is of simulated trials: leave it out")
+                raise UsageError(f"--{name} applies only to live trials: give --runtime ray too")
+            raise UsageError(
+                f"--{'no-' if name == 'invariants' else ''}{name} applies only to simulated trials: leave it out"
+            )
 
 
 def _check_reach(trial: Trial, family: Family, params: dict[str, Any]) -> None:
@@ -454,7 +458,7 @@ def _check_reach(trial: Trial, family: Family, params: dict[str, Any]) -> None:
     if 0 < trial.liveness <= trip and not (raised and trial.derives_liveness):
         raise UsageError(
             f"round trips take {format_duration(trip)}, and clients have to be served within --liveness "
-            f"({format_duration(trial.liveness)}): are they ms, not s? Else raise --liveness"
+            f"({format_duration(trial.liveness)}): did you mean ms, not s? Otherwise raise --liveness"
         )
 
 

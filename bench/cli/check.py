@@ -9,12 +9,12 @@ import click
 
 from ..options import NUMBER, SectionedCommand, option
 
-HELP = """Judge the recorded history in HISTORY: a file, the folder of a run, or part of its name in runs/.
+HELP = """Check the recorded history in HISTORY: a file, the folder of a run, or part of its name in runs/.
 
 A folder may also be a run in the store of Jepsen or Maelstrom, or a report of etcd's robustness tests. Several
-histories are judged one by one, and printed as a table.
+histories are checked one by one, and printed as a table.
 
-A run is judged as it was when it ran: by what its protocol promises, from its history and its events, and with its
+A run is checked as it was when it ran: its history and events against the guarantees of its protocol, and for
 harm. Its invariants and liveness cannot be checked again, and are printed as recorded. With --model, only that model
 is checked.
 
@@ -22,7 +22,7 @@ is checked.
 Examples:
   bench check runs/20250101T120000-raft-1a2b3c4d
   bench check 1a2b3c4d --model sequential --budget 60
-  bench check etcd_001.log                          the format and the model are told by the content
+  bench check etcd_001.log                          format and model are detected from the content
   bench check store/latest                          the last run of Jepsen or Maelstrom
   bench check store/lin-kv/2*/                      a table of all runs
   bench check history.jsonl --model list-append --level snapshot-isolation
@@ -31,7 +31,7 @@ Examples:
 
 \b
 Exit codes: 0 valid, 1 violation, 2 wrong input, 3 unknown, 4 harm (with --fail-on-harm).
-Of several histories: the first of 1, 2, 3 and 4 that any has.
+With several histories: the first of 1, 2, 3 and 4 that applies to any.
 """
 
 
@@ -55,39 +55,59 @@ class CheckCommand(SectionedCommand):
 @click.command("check", cls=CheckCommand, help=HELP)
 @click.argument("history")
 @click.argument("more", nargs=-1, metavar="[HISTORY]...")
-@option("Options", "--model", metavar="NAME", help="What it must look like.  [default: told by its content]")
 @option(
-    "Options", "--format", "format_", metavar="NAME", help="How it is written down.  [default: told by its content]"
+    "Options",
+    "--model",
+    metavar="NAME",
+    help="Consistency model to check against.  [default: detected from the content]",
 )
-@option("Options", "--encoding", metavar="NAME", help="Of its text.  [default: utf-8, or as its first bytes say]")
-@option("Options", "--time-unit", metavar="UNIT", help="Of its times: ns, us, ms or s.  [default: ns]")
-@option("Options", "--budget", type=NUMBER, default=20.0, help="Seconds for each checker.  [default: 20]")
+@option(
+    "Options",
+    "--format",
+    "format_",
+    metavar="NAME",
+    help="File format of the history.  [default: detected from the content]",
+)
+@option(
+    "Options",
+    "--encoding",
+    metavar="NAME",
+    help="Text encoding of the file.  [default: detected from its first bytes, else utf-8]",
+)
+@option("Options", "--time-unit", metavar="UNIT", help="Unit of timestamps: ns, us, ms or s.  [default: ns]")
+@option("Options", "--budget", type=NUMBER, default=20.0, help="Seconds per checker.  [default: 20]")
 @option("Options", "--json", "as_json", is_flag=True, help="Print the verdicts as JSON.")
 @option("Options", "--fail-on-harm", is_flag=True, help="Exit with code 4 if a run is valid but did harm.")
-@option("Options", "--html", metavar="FILE", help="Write a page with the drawing of what is wrong.")
+@option("Options", "--html", metavar="FILE", help="Write an HTML page with a diagram of the violation.")
 @option(
     "Model",
     "--initial",
     metavar="VALUE",
-    help='In the beginning: nil, 40, text, "40" in quotes for text.  [default: nil, of a counter 0]',
+    help='Initial value of each key: nil, 40, text, or "40" in quotes for a string.  [default: nil; 0 for a counter]',
 )
 @option(
     "Model",
     "--nil-reads",
     metavar="WORD",
-    help="A read of nil saw nil (value), or anything (unknown).  [default: value; unknown with an --initial value]",
+    help=(
+        "Whether a read of nil saw nil (value) or may have seen anything (unknown).  [default: value; unknown with an "
+        "--initial value]"
+    ),
 )
 @option(
     "Model",
     "--failed-cas",
     metavar="WORD",
-    help="It saw another value (unequal), or who knows (unknown).  [default: unknown of jsonl and edn, else unequal]",
+    help=(
+        "Whether a failed compare-and-set saw another value (unequal) or says nothing about it (unknown).  [default: "
+        "unknown for jsonl and edn, else unequal]"
+    ),
 )
 @option(
     "Model",
     "--level",
     metavar="NAME",
-    help="Isolation level asked for.  [default: strict-serializable or serializable]",
+    help="Isolation level to check.  [default: strict-serializable or serializable]",
 )
 @option(
     "Model",
@@ -95,10 +115,10 @@ class CheckCommand(SectionedCommand):
     "closed",
     is_flag=True,
     default=None,
-    help="Nobody else wrote: a read of what no transaction here wrote is a violation.  [default: unknown]",
+    help="The history has all writes, so a read of any other value is a violation.  [default: unknown]",
 )
-@option("Model", "--total", type=int, metavar="N", help="Of a bank.  [default: what most reads saw]")
-@option("Model", "--group-size", type=int, metavar="N", help="Keys that a long-fork read sees.  [default: any]")
+@option("Model", "--total", type=int, metavar="N", help="Sum of all bank balances.  [default: what most reads saw]")
+@option("Model", "--group-size", type=int, metavar="N", help="Keys per read of a long-fork test.  [default: any]")
 @option("Model", "--lease", type=NUMBER, metavar="S", help="Seconds after which a lock expires.  [default: never]")
 @option("Model", "--reentrant", is_flag=True, default=None, help="The owner of a lock may acquire it again.")
 @option(
@@ -109,14 +129,14 @@ class CheckCommand(SectionedCommand):
     "--stale-k",
     type=int,
     metavar="K",
-    help="A read sees one of the last K versions.  [default: only measured]",
+    help="Reads must see one of the last K versions.  [default: only measured]",
 )
 @option(
     "Model",
     "--quiescence",
     type=NUMBER,
     metavar="S",
-    help="Seconds after the last write until reads count.  [default: 0]",
+    help="Seconds after the last write until reads are checked.  [default: 0]",
 )
 def command(
     history: str, model: str | None, format_: str | None, encoding: str | None, time_unit: str | None, budget: float,

@@ -127,7 +127,7 @@ def print_all(recorded: Recorded, found: Rechecked, harm: Harms, *, guessed: boo
     what = "transaction" if hasattr(recorded.history, "transaction_of") else "operation"
     what = "event" if recorded.format == "node-events" else what
     how = "" if recorded.format == "parquet" else f", format {recorded.format}"
-    why = " (told by its content)" if guessed and recorded.format != "parquet" else ""
+    why = " (detected from the content)" if guessed and recorded.format != "parquet" else ""
     click.echo(f"{plural(len(recorded.history), what)}{how}, model {' and '.join(found.by_model) or 'none'}{why}")
     for verdict in found.verdicts:
         _print(verdict)

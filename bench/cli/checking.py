@@ -86,7 +86,7 @@ def check(name: str, request: Request, note: Callable[[str], None]) -> Outcome:
         run = stored_run(name, path, recorded.history)
     if request.fail_on_harm and (run is None or run.family is None):
         raise UsageError(
-            f"--fail-on-harm needs the folder of a run whose protocol is installed, and {name} is none: "
+            f"--fail-on-harm needs the folder of a run whose protocol is installed, and {name} is not one: "
             "harm is counted against the final read of a run"
         )
     as_run = run is not None and model is None and not options.told() and options.initial is DEFAULT
@@ -128,6 +128,6 @@ def _note_what_is_missing(run: StoredRun, note: Callable[[str], None]) -> None:
     """Say what a second look at this run cannot know."""
     if run.family is None:
         words = f"{run.trial.protocol} is not installed, so its promises and its harm are not known"
-        note(f"{words}; the model is told by the content")
+        note(f"{words}; the model is detected from the content")
     if run.observed is None:
         note("the folder holds no result, so invariants and liveness are not known")

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 HELP = """Compare RUN_B with RUN_A, its baseline: folders of sweeps or of runs, or parts of their names in runs/.
 
 Verdicts come first. Then every cell and metric is tested between the trials of both sides (Mann-Whitney, with Cliff's
-delta), corrected for their number (Holm): equal runs are found different in at most one comparison in a hundred.
+delta), corrected for their number (Holm): equal runs are reported as different in at most 1% of comparisons.
 
 \b
 Examples:
@@ -25,7 +25,7 @@ Examples:
   bench compare runs/before runs/after --metric p99_s --tolerate p99_s=5%
   bench sweep election_timeout --baseline runs/before
 
-Exit codes: 4 for a regression, 1 for new violations, 3 if there are too few trials to tell or cells are missing.
+Exit codes: 4 for a regression, 1 for new violations, 3 if there are too few trials to decide or cells are missing.
 """
 
 
@@ -33,11 +33,17 @@ Exit codes: 4 for a regression, 1 for new violations, 3 if there are too few tri
 @click.argument("run_a")
 @click.argument("run_b")
 @option(
-    "Options", "--metric", "metrics", multiple=True, metavar="NAME", help="Only these; repeatable.  [default: five]"
+    "Options",
+    "--metric",
+    "metrics",
+    multiple=True,
+    metavar="NAME",
+    help="Compare only this metric; repeatable.  [default: throughput_ops_s, p50_s, p99_s, unavailable_s, "
+    "messages_per_operation]",
 )
-@option("Options", "--tolerate", multiple=True, metavar="NAME=SHARE", help="A metric may get worse by: p99_s=5%.")
-@option("Options", "--alpha", type=NUMBER, help="Share of false alarms over all comparisons.  [default: 0.01]")
-@option("Options", "--force", is_flag=True, help="Compare across machines too.")
+@option("Options", "--tolerate", multiple=True, metavar="NAME=SHARE", help="Tolerated regression, as in p99_s=5%.")
+@option("Options", "--alpha", type=NUMBER, help="False alarm rate over all tests together.  [default: 0.01]")
+@option("Options", "--force", is_flag=True, help="Compare even if the runs come from different machines.")
 @option("Options", "--json", "json_to", metavar="FILE", help="Write the comparison as JSON; - for standard output.")
 def command(
     run_a: str,

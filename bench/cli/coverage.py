@@ -52,13 +52,22 @@ RANGES = {
 
 @verb("coverage", HELP)
 @click.argument("protocols", nargs=-1, metavar="[PROTOCOL]...")
-@option(BRANCHES, "--seeds", type=int, default=200, show_default=True, help="Torture seeds, counted from 1.")
-@option(MISTAKES, "--sample", type=int, default=10, show_default=True, help="Mistakes per protocol; 0 for none.")
+@option(BRANCHES, "--seeds", type=int, default=200, show_default=True, help="Number of torture seeds, from seed 1.")
+@option(
+    MISTAKES, "--sample", type=int, default=10, show_default=True, help="Number of mistakes per protocol; 0 for none."
+)
 @option(MISTAKES, "--sample-seed", type=int, default=1, show_default=True, help="Seed that selects the mistakes.")
 @option(MISTAKES, "--mistake-seeds", type=int, default=40, show_default=True, help="Seeds that a mistake must survive.")
 @option(MISTAKES, "--mistake", multiple=True, metavar="ID", help="Test this mistake instead of a sample; repeatable.")
 @option(CAMPAIGN, "--campaign", type=int, default=0, show_default=True, help="Run the real protocol up to this seed.")
-@option(CAMPAIGN, "--campaign-minutes", type=int, default=10, show_default=True, help="CPU limit of it, per protocol.")
+@option(
+    CAMPAIGN,
+    "--campaign-minutes",
+    type=int,
+    default=10,
+    show_default=True,
+    help="CPU limit of --campaign, per protocol.",
+)
 @option(RUNNING, "--all", "every", is_flag=True, help="Measure every protocol, including those of plug-ins.")
 @option(RUNNING, "--jobs", type=int, help="Processes that run at once.  [default: one per core]")
 @option(RUNNING, "--out", default="runs/coverage", show_default=True, metavar="FOLDER", help="Where trials are stored.")
@@ -122,7 +131,7 @@ def _folder(out: str) -> Path:
         folder.mkdir(parents=True, exist_ok=True)
         tempfile.TemporaryFile(dir=folder).close()
     except OSError as error:
-        raise UsageError(f"--out {out} is no folder that can be written to: {error.strerror}") from None
+        raise UsageError(f"--out {out} is not a writable folder: {error.strerror}") from None
     return folder
 
 

@@ -129,7 +129,7 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
         raise HarnessError(f"{error} (what clients saw until then: bench check {kept})", error.history) from error
     except KeyboardInterrupt:
         kept = None if folder is None else keep_partial(folder, None)
-        what = "nothing was kept" if kept is None else f"what clients saw until then: bench check {kept}"
+        what = "nothing was stored" if kept is None else f"what clients saw until then: bench check {kept}"
         raise Interrupted(f"the trial was not finished, {what}") from None
     except BaseException:
         if folder is not None:

@@ -9,13 +9,14 @@ import click
 
 from ..options import NUMBER, option, verb
 
-HELP = """Explore every behaviour of a small cluster running PROTOCOL: each order in which messages arrive, timers run
-out, disks sync and servers crash, up to the bounds given. Invariants are checked in every state, and what clients saw
-whenever an operation ends. The first violation is one with the fewest steps; it is listed, drawn, and kept as a script.
+HELP = """Explore every behaviour of a small cluster running PROTOCOL: each order in which messages arrive, timers fire,
+disks sync and servers crash, up to the bounds given. Invariants are checked in every state, and what clients saw
+whenever an operation ends. The first violation is one with the fewest steps; it is listed, drawn, and saved as a
+script.
 
-Seeds are a search, and this is a proof, but only of what is within the bounds: it says "valid" if it has seen all of
-that, and "unknown" if a budget ended it before. All clocks agree, any timer that is set may run out next, and a message
-may never arrive. What nodes draw at random is fixed; with --chance, every choice among few is tried.
+Unlike a search over seeds, this is a proof, but only within the bounds. The verdict is "valid" if every state was
+visited, and "unknown" if a budget ran out first. All clocks agree, any timer that is set may fire next, and a message
+may never arrive. Random choices of nodes are fixed; with --chance, every outcome of each small choice is tried.
 
 \b
 Examples:
@@ -25,27 +26,48 @@ Examples:
   bench run runs/20250101T120000-explore-raft/scenario.py
 
 \b
-Exit codes: 0 valid within the bounds, 1 violation, 2 wrong input, 3 unknown: not all was seen.
+Exit codes: 0 valid within the bounds, 1 violation, 2 wrong input, 3 unknown: states were left.
 """
 SCOPE, BUDGET, OUTPUT = "Scope", "Budget", "Output"
 
 
 @verb("explore", HELP)
 @click.argument("protocol")
-@option(SCOPE, "--nodes", type=int, default=3, show_default=True, help="Servers.")
-@option(SCOPE, "--clients", type=int, help="Clients.  [default: 1]")
-@option(SCOPE, "--operations", type=int, default=2, show_default=True, help="Of the clients in turn: write, read, ...")
-@option(SCOPE, "--timeouts", type=int, default=1, show_default=True, help="Timers that may run out, in all.")
-@option(SCOPE, "--crashes", type=int, default=0, show_default=True, help="Of servers, in all; they may boot again.")
-@option(SCOPE, "--duplicates", type=int, default=0, show_default=True, help="Messages that may arrive twice, in all.")
-@option(SCOPE, "--chance", is_flag=True, help="Try every way in which nodes may choose among few, as a server to ask.")
-@option(SCOPE, "--depth", type=int, help="Steps at most.  [default: as many as there are]")
+@option(SCOPE, "--nodes", type=int, default=3, show_default=True, help="Number of servers.")
+@option(SCOPE, "--clients", type=int, help="Number of clients.  [default: 1]")
+@option(
+    SCOPE,
+    "--operations",
+    type=int,
+    default=2,
+    show_default=True,
+    help="Number of operations, which the clients issue in turn: write, read, ...",
+)
+@option(SCOPE, "--timeouts", type=int, default=1, show_default=True, help="Total number of timers that may fire.")
+@option(
+    SCOPE,
+    "--crashes",
+    type=int,
+    default=0,
+    show_default=True,
+    help="Total number of server crashes; servers may restart.",
+)
+@option(SCOPE, "--duplicates", type=int, default=0, show_default=True, help="Total number of duplicated messages.")
+@option(SCOPE, "--chance", is_flag=True, help="Try every outcome of small random choices, such as which server to ask.")
+@option(SCOPE, "--depth", type=int, help="Maximum number of steps.  [default: no limit]")
 @option(SCOPE, "--param", multiple=True, metavar="NAME=VALUE", help="A parameter of the protocol; repeatable.")
 @option(SCOPE, "--mutant", metavar="NAME", help="Explore this classic mistake instead of the real protocol.")
-@option(BUDGET, "--budget", type=NUMBER, default=300.0, help="Seconds.  [default: 300]")
-@option(BUDGET, "--states", type=int, default=1_000_000, show_default=True, help="Different states (0.5 GB a million).")
+@option(BUDGET, "--budget", type=NUMBER, default=300.0, help="Time limit in seconds.  [default: 300]")
+@option(
+    BUDGET,
+    "--states",
+    type=int,
+    default=1_000_000,
+    show_default=True,
+    help="Maximum number of distinct states; a million take 0.5 GB.",
+)
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write what was found as JSON; - for standard output.")
-@option(OUTPUT, "--no-store", is_flag=True, help="Do not keep a violation under runs/.")
+@option(OUTPUT, "--no-store", is_flag=True, help="Do not store a violation under runs/.")
 @option(OUTPUT, "--quiet", is_flag=True, help="Print the verdict only.")
 def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **given: Any) -> int:
     """Validate everything, explore, show."""

@@ -32,8 +32,8 @@ from .summary import console
 
 _PLURALS = {"crash": "crashes"}
 WHY = {
-    "states": "the budget of states was spent (--states)",
-    "time": "the time was up (--budget)",
+    "states": "the limit on states was reached (--states)",
+    "time": "the time limit was reached (--budget)",
     "depth": "steps beyond --depth were not taken",
     "interrupted": "it was interrupted",
 }
@@ -148,8 +148,8 @@ def _show(out: Console, trial: Trial, scope: Scope, found: Found) -> None:
     mutant = f" [{trial.mutant}]" if trial.mutant else ""
     out.print(Text(f"{trial.protocol}{mutant}: {_bounds(scope)}", "bold"))
     out.print(
-        f"  {found.states:,} states, {found.transitions:,} steps between them, {found.terminal:,} where nothing can "
-        f"follow; up to {found.depth} steps deep",
+        f"  {found.states:,} states, {found.transitions:,} steps between them, {found.terminal:,} without a "
+        f"successor; up to {found.depth} steps deep",
         markup=False,
     )
     rate = found.transitions / found.took_s if found.took_s else 0.0

@@ -13,8 +13,8 @@ if TYPE_CHECKING:
 
 HELP = """Measure the floor: bare links, a null protocol, a bare replicated log, delays and timers.
 
-No live result can pass it. It takes about half a minute. Live trials have a shorter one, measured once a day.
-This command renews all of those. A floor that is measured while other programs keep the machine busy is not kept.
+No live result can beat it. It takes about half a minute. Live trials use a shorter measurement, made once per day.
+This command renews all of those. A floor that is measured while other programs keep the machine busy is not stored.
 
 \b
 Examples:
@@ -25,15 +25,22 @@ Examples:
 
 
 @verb("floor", HELP)
-@option("Options", "--clients", type=int, default=8, show_default=True, help="Of null protocol and log, beside others.")
+@option(
+    "Options",
+    "--clients",
+    type=int,
+    default=8,
+    show_default=True,
+    help="Number of clients for the null protocol and the bare log.",
+)
 @option(
     "Options",
     "--address",
     metavar="HOST:PORT",
-    help="Of a running Ray cluster, or auto.  [default: a local one starts]",
+    help="Address of a running Ray cluster, or auto.  [default: start a local one]",
 )
-@option("Options", "--save", is_flag=True, help="Keep it for --service calibrated.")
-@option("Options", "--json", "as_json", is_flag=True, help="Print it as JSON.")
+@option("Options", "--save", is_flag=True, help="Store the floor for --service calibrated.")
+@option("Options", "--json", "as_json", is_flag=True, help="Print the floor as JSON.")
 def command(clients: int, address: str | None, save: bool, as_json: bool) -> int:
     """Measure and print."""
     import msgspec
@@ -51,7 +58,7 @@ def command(clients: int, address: str | None, save: bool, as_json: bool) -> int
     limits.CLIENTS.check(clients, "--clients")
     if address is not None:
         if save:
-            raise UsageError("--save keeps the floor of this machine: leave --address out")
+            raise UsageError("--save stores the floor of this machine: leave --address out")
         probe(address)
     with progress(quiet=False) as say:
         floor = measure(address, clients, whole=True, progress=say)
@@ -92,10 +99,10 @@ def _sections(floor: Floor) -> Iterator[tuple[str, Lines]]:
         return f"p50 {duration(p50)}, p99 {duration(p99)}"
 
     rates: Lines = [
-        (f"tcp, {window} under way", f"{number(rate)} messages/s", "the peak" if rate == floor.link_messages_s else "")
+        (f"tcp, {window} in flight", f"{number(rate)} messages/s", "the peak" if rate == floor.link_messages_s else "")
         for window, rate in floor.link_windows
     ]
-    links: Lines = [("tcp, round trip", duration(floor.link_rtt_s), "one message under way"), *rates]
+    links: Lines = [("tcp, round trip", duration(floor.link_rtt_s), "one message in flight"), *rates]
     if floor.ray_link_messages_s:
         ratio = floor.link_messages_s / floor.ray_link_messages_s
         links.append(
@@ -126,7 +133,7 @@ def _sections(floor: Floor) -> Iterator[tuple[str, Lines]]:
     if floor.null_exchange_messages_s:
         share = floor.null_exchange_messages_s / floor.link_messages_s
         rate = f"{number(floor.null_exchange_messages_s)} messages/s"
-        null.append(("tcp, many requests an operation", rate, f"{share:.0%} of the bare link's peak"))
+        null.append(("tcp, many requests per operation", rate, f"{share:.0%} of the bare link's peak"))
     if floor.ray_null_messages_s:
         ratio = floor.null_messages_s / floor.ray_null_messages_s
         rate = f"{number(floor.ray_null_messages_s)} messages/s"
@@ -138,7 +145,7 @@ def _sections(floor: Floor) -> Iterator[tuple[str, Lines]]:
     yield f"Bare replicated log: leader, two followers, group commit, fdatasync{pinned}", [*log, sync]
     if floor.delays:
         yield (
-            "Injected one-way delay, what comes on top",
+            "Injected one-way delay, excess over the requested delay",
             [
                 (duration(each.asked_s), lateness(each.p50_s, each.p99_s), f"p50 {each.p50_s / each.asked_s:.1%} more")
                 for each in floor.delays
@@ -158,9 +165,9 @@ def _sections(floor: Floor) -> Iterator[tuple[str, Lines]]:
         [
             (name, duration(found / 1e9), f"default {duration(default / 1e9)}")
             for name, found, default in (
-                ("CPU a message", times.message, usual.message),
+                ("CPU per message", times.message, usual.message),
                 ("to wake up", times.wakeup, usual.wakeup),
-                ("a sync", times.fsync, usual.fsync),
+                ("per sync", times.fsync, usual.fsync),
             )
         ],
     )

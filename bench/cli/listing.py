@@ -78,7 +78,7 @@ def _protocol(name: str) -> None:
     if family.lies:
         table("Byzantine behaviours (--fault 'byzantine n2 as NAME ...')", [(x.name, x.about) for x in family.lies])
         most = ", ".join(f"{family.liars(nodes)} of {nodes}" for nodes in (3, 4, 7))
-        click.echo(f"Servers that may lie with every promise kept: {most}.")
+        click.echo(f"Byzantine servers that it tolerates: {most}.")
 
 
 def _mutants() -> None:

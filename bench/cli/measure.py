@@ -19,8 +19,8 @@ if TYPE_CHECKING:
 
 HELP = """Measure your own machines: round trips and losses between them, the longest stalls of a process, and syncs.
 
-Timeouts, leases and locks hang on the longest stall and on the worst of the network. What is written is read by
---network, --latency and studies. Measure on machines that do their usual work, for an hour if you can: the longest
+Timeouts, leases and locks depend on the longest stall and the worst network delay. The output files are read by
+--network, --latency and studies. Measure on machines under their normal load, for an hour if you can: the longest
 stall of a minute is not that of a month.
 
 \b
@@ -30,7 +30,7 @@ Examples:
   bench measure eu=10.0.0.1 us=10.0.0.2 --me eu
                                              without Ray: the same line on each machine, with its own name after --me
 
-Datagrams of 24 bytes go to the machines that are named, five a second to each, and to nobody else.
+Datagrams of 24 bytes go to the machines that are named, five per second to each, and to nobody else.
 """
 
 _PEER = re.compile(r"(?P<name>[^=\s]+)=(?P<host>\[[0-9a-fA-F:.]+\]|[^\s:=\[\]]+)")
@@ -38,11 +38,16 @@ _PEER = re.compile(r"(?P<name>[^=\s]+)=(?P<host>\[[0-9a-fA-F:.]+\]|[^\s:=\[\]]+)
 
 @verb("measure", HELP)
 @click.argument("machines", nargs=-1, metavar="[NAME=ADDRESS]...")
-@option("Options", "--me", metavar="NAME", help="Which of the machines this is.  [default: the only one]")
-@option("Options", "--port", type=int, default=7411, show_default=True, help="For datagrams, the same on each machine.")
+@option("Options", "--me", metavar="NAME", help="Name of this machine.  [default: the only one]")
+@option("Options", "--port", type=int, default=7411, show_default=True, help="UDP port; the same on each machine.")
 @option("Options", "--wait", type=NUMBER, default=60.0, show_default=True, help="Seconds to wait for the others.")
 @option("Options", "--duration", type=NUMBER, default=60.0, show_default=True, help="Seconds to measure.")
-@option("Options", "--address", metavar="HOST:PORT", help="Of a Ray cluster, or auto: its machines.  [default: none]")
+@option(
+    "Options",
+    "--address",
+    metavar="HOST:PORT",
+    help="Measure all machines of this Ray cluster, or auto.  [default: none]",
+)
 @option(
     "Options", "--out", type=click.Path(path_type=Path), help="Folder for the tables.  [default: a new one in runs/]"
 )
@@ -122,7 +127,7 @@ def _mine(peers: Mapping[str, str], me: str | None) -> str:
     if not peers:
         return me or "here"
     if me is None:
-        raise UsageError(f"which of {', '.join(peers)} is this machine? Say --me {next(iter(peers))}, for one")
+        raise UsageError(f"which of {', '.join(peers)} is this machine? Give --me {next(iter(peers))}, for example")
     if me not in peers:
         raise unknown_name("machine", me, peers)
     if len(peers) == 1:

@@ -20,8 +20,8 @@ of the run itself (so 1 for a violation), or with 70 if the two runs differ.
 With --trial, RUN is a sweep and KEY names one of its trials. The sweep's report has this command for every trial that
 is invalid, void or harmful, or had not recovered when the load ended.
 
-With --page the run is also written as a page that plays it: servers with their roles, terms and logs, messages on
-their way; play, step, scrub. It needs nothing but a browser.
+With --page the run is also written as a page that plays it: servers with their roles, terms and logs, and messages in
+flight. You can play, step and seek. It needs nothing but a browser.
 
 \b
 Examples:
@@ -34,12 +34,12 @@ Examples:
 
 @verb("replay", HELP)
 @click.argument("run")
-@option("Options", "--trial", "key", metavar="KEY", help="Which trial of a sweep.  [default: RUN is a single run]")
+@option("Options", "--trial", "key", metavar="KEY", help="Key of one trial of a sweep.  [default: RUN is a single run]")
 @option("Options", "--rerun", is_flag=True, help="Run a live trial again. Its timing differs, so nothing is compared.")
 @option("Options", "--quiet", is_flag=True, help="Print the comparison only.")
 @option("Page", "--page", type=click.Path(dir_okay=False, path_type=Path), help="Write a page that plays the run.")
-@option("Page", "--from", "start", metavar="TIME", help="Play from here.  [default: the first boot]")
-@option("Page", "--until", metavar="TIME", help="Play up to here, 20,000 steps at most.  [default: the end]")
+@option("Page", "--from", "start", metavar="TIME", help="Time at which the page starts.  [default: the first boot]")
+@option("Page", "--until", metavar="TIME", help="Time at which it ends; at most 20,000 steps.  [default: the end]")
 def command(
     run: str, key: str | None, rerun: bool, quiet: bool, page: Path | None, start: str | None, until: str | None
 ) -> int:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 HELP = """Write the report of RUN: the folder of a sweep, study, run or answer, the JSON of a run, part of a name in
 runs/, or latest.
 
-The report is one HTML file that needs no network. With --markdown there is report.md beside it, with its figures as PNG
+The report is one HTML file that needs no network. With --markdown there is report.md beside it, with its plots as PNG
 files in figures/, to be put into a README.
 
 \b
@@ -39,7 +39,7 @@ def command(run: str | None, out: Path | None, markdown: bool, index: bool) -> i
 
     if index:
         if run is not None or out is not None or markdown:
-            raise UsageError("--index goes alone: it writes index.html into runs/")
+            raise UsageError("--index takes no other argument: it writes index.html into runs/")
         from ..report.index import write
 
         click.echo(str(write(store.RUNS)))

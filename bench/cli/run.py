@@ -9,7 +9,7 @@ import click
 
 from ..options import NUMBER, option, verb
 
-HELP = """Run one trial of PROTOCOL and judge it.
+HELP = """Run one trial of PROTOCOL and check it.
 
 Latencies are one way, with a unit (2ms). A TIME takes one too (500ms, 2s), or is in seconds.
 
@@ -23,7 +23,7 @@ Examples:
   bench run raft --mutant vote-not-persisted
 
 Live nodes that share a process (--actor-nodes) crash and pause one by one, within it; the target host:n3, or any that
-takes in all nodes of a process, kills or stops the process. With --restart ray, a fault's down time does not apply to
+includes all nodes of a process, kills or stops the process. With --restart ray, a fault's down time does not apply to
 killed processes: Ray starts them again at once.
 
 A mutant without --seed is tried with one seed after the other (for some seconds) until a violation shows, under the
@@ -32,7 +32,7 @@ full nemesis (--torture) unless other options shape the trial. Some mutants set 
 
 PROTOCOL may also be the script of a scenario, as written by 'bench shrink' and 'bench explore', or a real system
 (etcd, see 'bench list systems'), which runs as processes of this machine; latency and faults of links reach its clients
-as they reach ours. Several names run one after the other, under the same load and faults, and end in one table:
+as they reach a protocol's. Several names run one after the other, under the same load and faults, and end in one table:
 bench run etcd pysyncobj raft.
 
 With --connect, an etcd, PostgreSQL or Redis that you already run is loaded instead, by default with 50 operations per
@@ -44,70 +44,105 @@ from --credentials, never from the URL: bench run redis --connect redis://127.0.
 """
 TRIAL, LOAD, NETWORK, FAULTS, OUTPUT = "Trial", "Load", "Network", "Faults", "Output"
 EXISTING = "A server that you already run"
-DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [default: uniform; of ycsb-d, latest]"
+DISTRIBUTION = (
+    "Key distribution: uniform, zipfian, hotspot, latest or sequential.  [default: uniform; latest for ycsb-d]"
+)
 
 
 @verb("run", HELP)
 @click.argument("protocol")
 @click.argument("others", nargs=-1)
-@option(TRIAL, "--runtime", default="sim", show_default=True, metavar="sim|ray", help="Virtual time or real processes.")
+@option(
+    TRIAL,
+    "--runtime",
+    default="sim",
+    show_default=True,
+    metavar="sim|ray",
+    help="Simulator (sim) or real processes (ray).",
+)
 @option(TRIAL, "--nodes", type=int, help="Servers.  [default: 3]")
-@option(TRIAL, "--seed", type=int, help="Of everything random.  [default: 1]")
-@option(TRIAL, "--duration", metavar="TIME", help="Of the load.  [default: 1 in sim, 5 with faults; 10 live]")
-@option(TRIAL, "--warmup", metavar="TIME", help="At the start, checked but not measured.  [default: 0]")
-@option(TRIAL, "--liveness", metavar="TIME", help="Time to serve again after the heal.  [default: 10, or as needed]")
+@option(TRIAL, "--seed", type=int, help="Seed of all random choices.  [default: 1]")
+@option(TRIAL, "--duration", metavar="TIME", help="Length of the load.  [default: 1 in sim, 5 with faults; 10 live]")
+@option(
+    TRIAL, "--warmup", metavar="TIME", help="Initial part of the load that is checked but not measured.  [default: 0]"
+)
+@option(
+    TRIAL,
+    "--liveness",
+    metavar="TIME",
+    help="Time allowed for recovery after all faults are healed.  [default: 10, or as needed]",
+)
 @option(TRIAL, "--param", multiple=True, metavar="NAME=VALUE", help="A parameter of the protocol; repeatable.")
 @option(TRIAL, "--mutant", metavar="NAME", help="Run this classic mistake instead of the real protocol.")
 @option(
     TRIAL,
     "--service",
     metavar="default|calibrated",
-    help="What work costs: the same anywhere, or from this machine's floor (sim).  [default: default]",
+    help="Service times: fixed, or calibrated from this machine's floor (sim).  [default: default]",
 )
-@option(LOAD, "--clients", type=int, help="Client nodes.  [default: 8]")
-@option(LOAD, "--threads", type=int, help="Of each client, a closed loop each.  [default: 1]")
-@option(LOAD, "--rate", type=NUMBER, help="Operations a second (open loop).  [default: a closed loop]")
-@option(LOAD, "--arrival", type=click.Choice(["poisson", "constant"]), help="Of an open loop.  [default: poisson]")
+@option(LOAD, "--clients", type=int, help="Number of clients.  [default: 8]")
+@option(LOAD, "--threads", type=int, help="Closed loops per client.  [default: 1]")
+@option(LOAD, "--rate", type=NUMBER, help="Operations per second (open loop).  [default: a closed loop]")
+@option(
+    LOAD,
+    "--arrival",
+    type=click.Choice(["poisson", "constant"]),
+    help="Arrival process of an open loop.  [default: poisson]",
+)
 @option(
     LOAD,
     "--workload",
     metavar="PRESET",
-    help="What clients ask for, such as ycsb-a, queue or bank.  [default: what the protocol is about]",
+    help="Workload, such as ycsb-a, queue or bank.  [default: the protocol's own]",
 )
-@option(LOAD, "--mix", metavar="F=SHARE,...", help="Mix by shares: read=0.9,write=0.1.  [default: the workload's]")
+@option(
+    LOAD,
+    "--mix",
+    metavar="F=SHARE,...",
+    help="Shares of operations, as in read=0.9,write=0.1.  [default: the workload's]",
+)
 @option(LOAD, "--keys", type=int, help="Number of keys.  [default: 16]")
 @option(LOAD, "--distribution", metavar="NAME", help=DISTRIBUTION)
 @option(LOAD, "--skew", type=NUMBER, help="Exponent of zipfian and latest.  [default: 0.99]")
 @option(LOAD, "--zipf", type=NUMBER, metavar="SKEW", help="Short for --distribution zipfian --skew SKEW.")
-@option(LOAD, "--value-bytes", type=int, help="Size of a value.  [default: 16]")
+@option(LOAD, "--value-bytes", type=int, help="Size of a value in bytes.  [default: 16]")
 @option(
     NETWORK,
     "--network",
     metavar="NAME",
-    help="By name (bench list networks), or a file of round trips.  [default: none]",
+    help="A named network (bench list networks), or a file of round trips.  [default: none]",
 )
 @option(
     NETWORK,
     "--latency",
     metavar="LATENCY",
-    help='One way: 2ms, "lognormal(2ms, 0.5)", or a file: what ping or mtr printed, a table ...  [default: 0]',
+    help='One-way delay: 2ms, "lognormal(2ms, 0.5)", or a file with ping or mtr output or a table.  [default: 0]',
 )
 @option(
-    NETWORK, "--client-latency", metavar="LATENCY", help="Between clients and servers.  [default: as between servers]"
+    NETWORK,
+    "--client-latency",
+    metavar="LATENCY",
+    help="One-way delay between clients and servers.  [default: as between servers]",
 )
 @option(
     NETWORK,
     "--trace-order",
     metavar="time|shifted|random",
-    help="Of a measured trace with times: replayed, from a place that the seed draws, or drawn from.  [default: time]",
+    help="Replay a timed latency trace in order, from a random offset, or sample from it.  [default: time]",
 )
 @option(NETWORK, "--loss", type=NUMBER, help="Probability that a message is lost.  [default: 0]")
 @option(NETWORK, "--duplication", type=NUMBER, help="Probability that a message arrives twice.  [default: 0]")
-@option(NETWORK, "--fifo", is_flag=True, help="Links keep the order of sending.")
-@option(NETWORK, "--bandwidth", type=NUMBER, help="Bytes a second a directed link; 0: no limit.  [default: 0]")
+@option(NETWORK, "--fifo", is_flag=True, help="Deliver the messages of each link in order.")
+@option(
+    NETWORK, "--bandwidth", type=NUMBER, help="Bytes per second, per link and direction; 0 is no limit.  [default: 0]"
+)
 @option(NETWORK, "--clock-offset", metavar="TIME", help="Wall clocks start within +-TIME (sim).  [default: 0]")
-@option(NETWORK, "--clock-drift-ppm", type=NUMBER, metavar="PPM", help="Clocks run within +-PPM (sim).  [default: 0]")
-@option(FAULTS, "--fault", multiple=True, metavar="FAULT", help='"crash leader at 5s for 2s"; repeatable.')
+@option(
+    NETWORK, "--clock-drift-ppm", type=NUMBER, metavar="PPM", help="Clock rates are within +-PPM (sim).  [default: 0]"
+)
+@option(
+    FAULTS, "--fault", multiple=True, metavar="FAULT", help='A fault, such as "crash leader at 5s for 2s"; repeatable.'
+)
 @option(FAULTS, "--faults", multiple=True, metavar="MODEL", help="A failure model: crash, omission, timing ...")
 @option(
     FAULTS,
@@ -117,19 +152,22 @@ DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [defa
     metavar="[KINDS]",
     help="Seeded random faults, of these kinds (crash,partition) or the general set.",
 )
-@option(FAULTS, "--nemesis-interval", metavar="TIME", help="Mean time between two.  [default: 0.5]")
-@option(FAULTS, "--nemesis-length", metavar="TIME", help="Mean length.  [default: 0.4]")
-@option(FAULTS, "--torture", is_flag=True, help="The seed draws cluster, network, load and dense faults (sim).")
+@option(FAULTS, "--nemesis-interval", metavar="TIME", help="Mean time between random faults.  [default: 0.5]")
+@option(FAULTS, "--nemesis-length", metavar="TIME", help="Mean length of a random fault.  [default: 0.4]")
+@option(
+    FAULTS, "--torture", is_flag=True, help="Draw the cluster, network, load and frequent faults from the seed (sim)."
+)
 @option(
     FAULTS,
     "--extremes",
     metavar="NAMES",
-    help="With --torture: none, or some of size, knobs, workload, keys, calm, clients, late, slow, drift, disk, gap.  "
+    help="Extreme settings for --torture: none, or some of size, knobs, workload, keys, calm, clients, late, slow, "
+    "drift, disk, gap.  "
     "[default: drawn by the seed]",
 )
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write the result as JSON; - for standard output.")
-@option(OUTPUT, "--no-store", is_flag=True, help="Do not keep the run under runs/.")
-@option(OUTPUT, "--shrink", is_flag=True, help="Make a violation small, and keep it as a script beside the run (sim).")
+@option(OUTPUT, "--no-store", is_flag=True, help="Do not store the run under runs/.")
+@option(OUTPUT, "--shrink", is_flag=True, help="Reduce a violation to a minimal script, stored with the run (sim).")
 @option(OUTPUT, "--quiet", is_flag=True, help="Print the verdict only.")
 @option(OUTPUT, "--fail-on-harm", is_flag=True, help="Exit with code 4 if the run is valid but did harm.")
 @option(OUTPUT, "--baseline", metavar="RUN", help="Compare with an earlier run; exit code 4 for a regression.")
@@ -138,13 +176,13 @@ DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [defa
     "--tolerate",
     multiple=True,
     metavar="NAME=SHARE",
-    help="May be worse than the --baseline by: p99_s=5%; repeatable.",
+    help="Tolerated regression against --baseline, as in p99_s=5%; repeatable.",
 )
-@option(OUTPUT, "--force", is_flag=True, help="Compare with a --baseline of another machine, too.")
-@option(OUTPUT, "--check-budget", type=NUMBER, help="Seconds for each checker.  [default: 20]")
+@option(OUTPUT, "--force", is_flag=True, help="Compare even if the --baseline comes from another machine.")
+@option(OUTPUT, "--check-budget", type=NUMBER, help="Seconds per checker.  [default: 20]")
 @option(OUTPUT, "--invariants/--no-invariants", default=True, help="Check global state after each step (sim).")
-@option(OUTPUT, "--spans", is_flag=True, help="Keep spans of operations with the run, as an OpenTelemetry file (ray).")
-@option(OUTPUT, "--codec", is_flag=True, help="Send every message through its codec (sim; live, all are).")
+@option(OUTPUT, "--spans", is_flag=True, help="Store spans of operations with the run, as an OpenTelemetry file (ray).")
+@option(OUTPUT, "--codec", is_flag=True, help="Encode and decode every message, as live runs do (sim).")
 @option(
     EXISTING,
     "--connect",
@@ -153,28 +191,38 @@ DISTRIBUTION = "Of keys: uniform, zipfian, hotspot, latest or sequential.  [defa
     "[default: the run starts its own servers]",
 )
 @option(EXISTING, "--allow-remote", is_flag=True, help="Allow an address that is not a loopback address.")
-@option(EXISTING, "--credentials", metavar="FILE", help="Lines of NAME=VALUE.  [default: the environment]")
-@option("Cluster", "--address", metavar="HOST:PORT", help="Of a Ray cluster, or auto.  [default: a local one starts]")
+@option(EXISTING, "--credentials", metavar="FILE", help="File of NAME=VALUE lines.  [default: the environment]")
+@option(
+    "Cluster", "--address", metavar="HOST:PORT", help="Address of a Ray cluster, or auto.  [default: start a local one]"
+)
 @option(
     "Cluster",
     "--link",
     metavar="tcp|ray|packets",
-    help="What carries messages between actors; packets: between the members of a real system, each in a network "
+    help="Transport between actors. With packets, each member of a real system runs in a network "
     "namespace.  [default: tcp]",
 )
 @option(
     "Cluster",
     "--actor-nodes",
     type=int,
-    help="Nodes an actor; one crashes alone, host:n3 is n3's process.  [default: 1 up to ten nodes, else 10]",
+    help=(
+        "Nodes per actor. A node still crashes alone; the target host:n3 is n3's whole process.  [default: 1 up to "
+        "ten nodes, else 10]"
+    ),
 )
 @option(
     "Cluster",
     "--restart",
     metavar="supervisor|ray",
-    help="Of killed processes: as scheduled, or by Ray, at once.  [default: supervisor]",
+    help="Restart killed processes as scheduled (supervisor) or at once (ray).  [default: supervisor]",
 )
-@option("Cluster", "--generators", type=int, help="Processes that drive the load, apart if they can.  [default: 1]")
+@option(
+    "Cluster",
+    "--generators",
+    type=int,
+    help="Number of load generator processes, on separate machines if possible.  [default: 1]",
+)
 def command(
     others: tuple[str, ...],
     json_to: str | None,
@@ -206,7 +254,7 @@ def command(
         raise click.UsageError("--allow-remote and --credentials belong to --connect: give that too")
     if given["protocol"].endswith(".py"):
         if fail_on_harm:
-            raise click.UsageError("a scenario says itself what it expects: leave --fail-on-harm out")
+            raise click.UsageError("a scenario defines what it expects: leave --fail-on-harm out")
         return _script(given, json_to, quiet)
     from .systems import for_system, is_system
 
@@ -230,20 +278,24 @@ def command(
     trial = build_trial(options)
     output = Output(json_to, not no_store, quiet, force=force, shrink=shrink, fail_on_harm=fail_on_harm)
     if baseline is None and (tolerate or force):
-        raise UsageError(f"--{'tolerate' if tolerate else 'force'} is of a comparison: give --baseline RUN too")
+        raise UsageError(
+            f"--{'tolerate' if tolerate else 'force'} applies only to a comparison: give --baseline RUN too"
+        )
     if baseline is not None:
         from .compare import read_baseline, shares
 
         output = replace(output, baseline=read_baseline(baseline, force), tolerated=shares(tolerate))
     if shrink and (no_store or trial.runtime != "sim"):
-        raise UsageError("--shrink is of simulated runs that are kept: for a live run, 'bench shrink RUN' afterwards")
+        raise UsageError(
+            "--shrink applies only to simulated runs that are stored: for a live run, 'bench shrink RUN' afterwards"
+        )
     if output.json_path is not None:
         check_writable(output.json_path)
     if output.store:
         check_runs()
     if address is not None:
         if trial.runtime != "ray":
-            raise UsageError("--address is of a live cluster: give --runtime ray too")
+            raise UsageError("--address applies only to a live cluster: give --runtime ray too")
         probe(address)
     if connecting is not None:
         visit = connecting.visit(trial)
@@ -263,7 +315,7 @@ def _script(given: dict[str, Any], json_to: str | None, quiet: bool) -> int:
     usual = RunOptions(protocol="")
     for name, value in given.items():
         if name != "protocol" and value != getattr(usual, name):
-            raise UsageError(f"a scenario says itself what is run: leave --{name.replace('_', '-')} out")
+            raise UsageError(f"a scenario defines what is run: leave --{name.replace('_', '-')} out")
     if json_to not in (None, "-"):
         check_writable(Path(json_to))
     return run_script(given["protocol"], quiet=quiet, json_to=json_to)

@@ -8,10 +8,10 @@ import click
 
 from ..options import NUMBER, option, verb
 
-HELP = """Make a run that ended in a violation small, and write it as a script that anyone can run.
+HELP = """Reduce a run that ended in a violation to a minimal script that anyone can run.
 
 RUN is the folder of a run, its result.json, part of its name in runs/, or a scenario's script. Faults, operations,
-clients, servers, time: whatever can be left out while the same check fails is left out. Ctrl-C keeps the smallest
+clients, servers and time are removed for as long as the same check still fails. Ctrl-C keeps the smallest
 scenario found so far.
 
 A live run is first run again in the simulator, with the faults and operations that it had. Where that does not fail,
@@ -33,9 +33,9 @@ SCRIPT = "scenario.py"
 
 @verb("shrink", HELP)
 @click.argument("run")
-@option("Options", "--out", type=click.Path(path_type=Path), help="The script.  [default: scenario.py with RUN]")
-@option("Options", "--check", metavar="NAME", help="Which of the checks that failed.  [default: the first]")
-@option("Options", "--budget", type=NUMBER, default=60.0, help="Seconds of looking.  [default: 60]")
+@option("Options", "--out", type=click.Path(path_type=Path), help="Script to write.  [default: scenario.py in RUN]")
+@option("Options", "--check", metavar="NAME", help="The failed check to preserve.  [default: the first]")
+@option("Options", "--budget", type=NUMBER, default=60.0, help="Time limit in seconds.  [default: 60]")
 @option("Options", "--quiet", is_flag=True, help="Print the name of the script only.")
 def command(run: str, out: Path | None, check: str | None, budget: float, quiet: bool) -> int:
     """Load, shrink, write, show."""
@@ -60,7 +60,7 @@ def command(run: str, out: Path | None, check: str | None, budget: float, quiet:
     trial, live = recorded.trial, recorded.trial.runtime == "ray"
     if live:
         if is_system(trial.protocol):
-            raise UsageError(f"{trial.protocol} is a real server, which cannot be simulated: its runs stay as they are")
+            raise UsageError(f"{trial.protocol} is a real server, which cannot be simulated: its runs cannot be shrunk")
         path = recorded.path.parent / recorded.result.history
         kept = recorded.result.history and path.is_file()
         trial = exported(trial, recorded.result, read_history(path) if kept else None)

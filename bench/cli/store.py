@@ -42,7 +42,7 @@ def observed(result: Result) -> Observed:
         Verdict(name=name, verdict=merge([word]), reason=reasons.get(name, "")) for name, word in result.checks.items()
     ]
     idle = result.verdict == "unknown" and all(word == "valid" for word in result.checks.values())
-    return Observed(checks, result.void_reason or "too little was acknowledged for anything to come out wrong" * idle)
+    return Observed(checks, result.void_reason or "too few operations were acknowledged to reveal a violation" * idle)
 
 
 def check_writable(path: Path) -> None:

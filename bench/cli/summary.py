@@ -117,7 +117,7 @@ def _liars(result: Result) -> Iterable[tuple[str, str]]:
     liars = {target for fault in result.faults if fault.kind == "byzantine" for target in fault.targets}
     if liars and len(liars) > (most := load_family(result.protocol).liars(result.nodes)):
         lied = f"{len(liars)} of {result.nodes} servers lied"
-        yield "", f"{lied}, and {result.protocol} withstands {most or 'none'} among so many"
+        yield "", f"{lied}, and {result.protocol} withstands {most or 'none'} at this cluster size"
 
 
 def _rows(result: Result) -> Iterable[tuple[str, str]]:
@@ -140,7 +140,7 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
     if result.messages.server + result.messages.client:  # nobody counts those of a real system
         yield (
             "messages",
-            f"{rate} between servers an operation "
+            f"{rate} between servers per operation "
             f"({number(result.messages.server)} server, {number(result.messages.client)} client)"
             + (f"; {number(lost)} lost because a receiver was too slow" if lost else ""),
         )
@@ -264,12 +264,14 @@ def verdict_line(result: Result) -> Text:
     if result.verdict == "unknown":
         undecided = ", ".join(name for name, verdict in sorted(result.checks.items()) if verdict == "unknown")
         if not undecided:
-            return Text.assemble(word, ": too little was acknowledged for anything to come out wrong")
+            return Text.assemble(word, ": too few operations were acknowledged to reveal a violation")
         if undecided == "liveness" and result.spec.existing is not None:
-            return Text.assemble(word, ": the server did not serve after the load; a longer --liveness waits for it")
+            return Text.assemble(
+                word, ": the server had not recovered after the load; a longer --liveness waits for it"
+            )
         if "effects.pending" in result.figures:
             return Text.assemble(word, ": effects were pending when the run ended; a longer --liveness waits for them")
         if undecided == "atomic-commitment" and not result.spec.derives_liveness:
             return Text.assemble(word, ": transactions were in doubt when the run ended; a longer --liveness waits")
-        return Text.assemble(word, f": {undecided} could not be decided; a larger --check-budget may")
+        return Text.assemble(word, f": {undecided} could not be decided; try a larger --check-budget")
     return word

@@ -12,7 +12,7 @@ from ..options import NUMBER, option, verb
 HELP = """Run the sweep SCRIPT over its grid, or list the scripts.
 
 SCRIPT is a file, or a name from the list. KEY=V1,V2 replaces the values of an axis of its grid. A sweep that was
-interrupted goes on where it stopped when --out names its folder.
+interrupted resumes when --out names its folder.
 
 \b
 Examples:
@@ -29,56 +29,56 @@ Examples:
 @verb("sweep", HELP)
 @click.argument("script", required=False)
 @click.argument("overrides", nargs=-1, metavar="[KEY=V1,V2]...")
-@option("Size", "--seeds", type=int, help="Simulated trials a cell, no more and no fewer.  [default: the script's]")
+@option("Size", "--seeds", type=int, help="Exact number of simulated trials per cell.  [default: the script's]")
 @option(
     "Size",
     "--precision",
     type=NUMBER,
     metavar="SHARE",
-    help="Seeds until intervals are within +- this share.  [default: the script's]",
+    help="Add seeds until intervals are within +- this share.  [default: the script's]",
 )
-@option("Size", "--live", type=int, help="Live trials a cell.  [default: the script's]")
+@option("Size", "--live", type=int, help="Live trials per cell.  [default: the script's]")
 @option("Size", "--no-live", is_flag=True, help="Simulation only.")
-@option("Size", "--cells", type=int, help="Only so many cells, the first of the grid.  [default: all]")
+@option("Size", "--cells", type=int, help="Run only this many cells, from the first.  [default: all]")
 @option(
     "Size",
     "--budget",
     type=NUMBER,
     metavar="SECONDS",
-    help="In total; without --seeds, more of them until it is spent.  [default: the script's]",
+    help="Total time. Without --seeds, seeds are added until it is spent.  [default: the script's]",
 )
-@option("Size", "--runtime", type=click.Choice(["sim", "ray"]), help="Only that world.  [default: both]")
-@option("Where", "--jobs", type=int, help="Simulated trials at once.  [default: every core]")
+@option("Size", "--runtime", type=click.Choice(["sim", "ray"]), help="Use only this runtime.  [default: both]")
+@option("Where", "--jobs", type=int, help="Simulated trials that run in parallel.  [default: every core]")
 @option(
     "Size",
     "--service",
     metavar="default|calibrated",
-    help="Simulated service times: the same anywhere, or from this machine's floor.  [default: the script's]",
+    help="Simulated service times: fixed, or calibrated from this machine's floor.  [default: the script's]",
 )
 @option(
     "Where",
     "--address",
     metavar="HOST:PORT",
-    help="Of a running Ray cluster, or auto.  [default: this machine alone]",
+    help="Address of a running Ray cluster, or auto.  [default: this machine alone]",
 )
 @option(
     "Where",
     "--out",
     type=click.Path(path_type=Path),
-    help="Folder of the run; one with trials is resumed.  [default: a new one in runs/]",
+    help="Output folder. If it holds trials, they are resumed.  [default: a new one in runs/]",
 )
 @option("Output", "--baseline", metavar="RUN", help="Compare with an earlier run; exit code 4 for a regression.")
 @option("Output", "--fail-on-harm", is_flag=True, help="Exit with code 4 if a trial did harm, such as a lost write.")
-@option("Output", "--force", is_flag=True, help="Compare with a baseline of another machine, too.")
+@option("Output", "--force", is_flag=True, help="Compare even if the baseline comes from another machine.")
 @option(
     "Output",
     "--dry-run",
     is_flag=True,
-    help="Print the cells and the time that a few trials suggest; keep nothing.",
+    help="Print the cells and an estimate of the time; store nothing.",
 )
 @option("Output", "--publish", is_flag=True, help="Write the table, plots and provenance to results/SECTION/SWEEP/.")
 @option("Output", "--publish-as", metavar="LABEL", help="Publish a variant as SWEEP-LABEL.  [default: none]")
-@option("Output", "--plain", is_flag=True, help="Plain lines instead of a live table.")
+@option("Output", "--plain", is_flag=True, help="Print plain lines instead of a live table.")
 @option("Other", "-h", "--help", "explain", is_flag=True, help="Show this message, or the axes of SCRIPT.")
 def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int:
     """List, or hand over to the sweep."""

@@ -54,7 +54,7 @@ def for_system(given: dict[str, Any]) -> dict[str, Any]:
     """The options of a run, as they are where a server runs: live, and for 5 s or as long as its failover takes.
 
     Raises:
-        UsageError: one of them means nothing to it.
+        UsageError: one of them does not apply to it.
     """
     from ..runtime.systems import description_of
 
@@ -63,7 +63,7 @@ def for_system(given: dict[str, Any]) -> dict[str, Any]:
         if option not in TAKEN and value != getattr(usual, option):
             taken = ", ".join(f"--{each.replace('_', '-')}" for each in TAKEN[2:])
             raise UsageError(
-                f"--{option.replace('_', '-')} means nothing to {given['protocol']}, which is a real server: its "
+                f"--{option.replace('_', '-')} does not apply to {given['protocol']}, which is a real server: its "
                 f"options are {taken}, and those of the output"
             )
     context = click.get_current_context(silent=True)

@@ -15,7 +15,7 @@ HELP = """Search for the best parameters under constraints, as the study STUDY s
 
 STUDY is a file, or a name from the list. KEY=VALUE changes one of its settings, such as the network; with --for,
 current= is what the system is set to now. The best candidates and the defaults of known systems are measured again on
-seeds that the search has not seen. A study that was interrupted or killed goes on where it stopped when --out names its
+seeds that the search has not seen. A study that was interrupted or killed resumes when --out names its
 folder.
 
 \b
@@ -27,7 +27,7 @@ Examples:
   bench tune tune_election --for etcd stall=500ms current=1000ms/100ms
   bench tune tune_election --live 5 --out runs/lan
 
-Exit code 4: no candidate keeps the constraints.
+Exit code 4: no candidate meets the constraints.
 """
 
 

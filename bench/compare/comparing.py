@@ -254,7 +254,7 @@ def check_machines(before: Side, after: Side, force: bool) -> list[str]:
     if not force:
         live = any("(live)" in cell for side in (before, after) for cell in side.cells)
         hint = (
-            "differences between machines would look like differences between runs; --force compares all the same"
+            "differences between machines would look like differences between runs; --force compares anyway"
             if live
             else "these trials are simulated, so --force is safe if both have the same versions and service times"
         )

@@ -18,7 +18,7 @@ NAMES = {
     "p999_s": "p99.9",
     "max_s": "maximum",
     "unavailable_s": "outage",
-    "messages_per_operation": "messages an operation",
+    "messages_per_operation": "messages per operation",
 }
 
 
@@ -148,7 +148,7 @@ def conclusion(found: Comparison) -> tuple[str, str]:
     if code == 3:
         if found.missing:
             return "bad", "UNKNOWN: not every cell is on both sides"
-        return "bad", "UNKNOWN: too few trials to tell"
+        return "bad", "UNKNOWN: too few trials to decide"
     if code == 4:
         return "bad", "REGRESSION"
     kind = "note" if caveat(found) else "good"

@@ -221,7 +221,7 @@ def _weights(table: Table) -> list[int]:
         if name.lower() in _COUNTS and cells != [str(number + 1) for number in range(len(cells))]:
             for row, cell in zip(table.rows, cells, strict=True):
                 if not re.fullmatch(r"\d{1,15}", cell):
-                    table.refuse(row.line, f"{name} {cell!r} is no whole number")
+                    table.refuse(row.line, f"{name} {cell!r} is not a whole number")
             return list(map(int, cells))
     return [1] * len(table.rows)
 

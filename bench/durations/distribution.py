@@ -45,7 +45,7 @@ def seconds_in(text: str, what: str) -> float:
     """The seconds in ``500ms``, ``1m30s``, ``2h`` or ``7d``.
 
     Raises:
-        UsageError: it is no duration, has no unit, or is negative.
+        UsageError: it is not a duration, has no unit, or is negative.
     """
     text = text.strip()
     try:
@@ -75,7 +75,7 @@ class Distribution:
 
     @property
     def measured(self) -> Durations | None:
-        """The durations in the file; None if it is no file."""
+        """The durations in the file; None if it is not a file."""
         return self.shape if isinstance(self.shape, Durations) else None
 
     def beyond(self, seconds: float) -> float:

@@ -80,7 +80,7 @@ def read_list(path: Path, lines: Sequence[tuple[int, str]], kind: Kind, title: s
     Numbers without a unit have the unit that ``title``, the comments above them, names. Otherwise they are seconds.
 
     Raises:
-        UsageError: a line is no duration, the unit is in doubt, or this is a table that lacks its header.
+        UsageError: a line is not a duration, the unit is in doubt, or this is a table that lacks its header.
     """
     rows = [(number, cells) for number, line in lines if (cells := _cells(line))]
     if not rows or not all(map(is_duration, rows[0][1])):
@@ -110,7 +110,7 @@ def read_list(path: Path, lines: Sequence[tuple[int, str]], kind: Kind, title: s
 
 def error_text(error: ValueError) -> str:
     """Why :func:`parse` refused a cell, to follow the cell in a sentence."""
-    return f"is ambiguous, {error}" if str(error) else "is no duration, such as 12.5, 12.5ms or 1m30s"
+    return f"is ambiguous, {error}" if str(error) else "is not a duration, such as 12.5, 12.5ms or 1m30s"
 
 
 def _cells(line: str) -> list[str]:

@@ -114,43 +114,42 @@ _VIA = {"via": ("target", WORD), **_AT}
 FORMS: dict[str, Form] = {
     "crash": Form(
         Crash,
-        "Killed (SIGKILL; within its process if others share it); back after the time given with what its disk kept, "
-        "or never.",
+        "SIGKILL (logical in a shared process). The node restarts from its disk after the given time, or never.",
         keywords=_DOWN,
         optional={"down": None},
     ),
     "crash-at-write": Form(
         CrashAtWrite,
-        "Of the next servers to persist a key (a vote, say), one is killed just after it has said so (simulator only).",
+        "One of the next servers to persist a key, such as a vote, is killed just after it has announced that "
+        "(simulator only).",
         (),
         _DOWN,
     ),
-    "power-loss": Form(PowerLoss, "All servers die at the same instant; all are back after the time given.", (), _DOWN),
+    "power-loss": Form(PowerLoss, "All servers die at the same instant; all restart after the given time.", (), _DOWN),
     "rolling-restart": Form(
         RollingRestart,
-        "One server after the other is drained, killed, and back after the time given; then a gap.",
+        "Each server in turn is drained, killed and restarted after the given time; then a gap follows.",
         (),
         {**_DOWN, "gap": ("gap", SMALL)},
     ),
     "drain": Form(
         DrainRestart,
-        "Asked to hand over its duties, killed after the grace, back after the time given.",
+        "The node is drained, killed after the grace period, and restarted after the given time.",
         keywords={**_AT, "grace": ("grace", SMALL), "for": ("down", TIME)},
     ),
     "lose-disk": Form(
         LoseDisk,
-        "Killed, and back with an empty or a corrupt disk; unless said, one of the two (simulator only).",
+        "The node is killed and restarts with an empty or a corrupt disk, by default a random one (simulator only).",
         keywords={**_DOWN, "as": ("damage", DAMAGE)},
         optional={"damage": ""},
     ),
     "pause": Form(
         Pause,
-        "Stopped (SIGSTOP; within its process if others share it) and continued; timers that ran out meanwhile all "
-        "fire at once.",
+        "SIGSTOP (logical in a shared process), then SIGCONT. Timers that expired meanwhile all fire at once.",
         keywords=_LENGTH,
     ),
     "stall": Form(
-        Stall, "Computes one more step, then stands still before its effects leave (simulator only).", keywords=_LENGTH
+        Stall, "Stalls the node between one step and sending its results (simulator only).", keywords=_LENGTH
     ),
     "partition": Form(
         Partition,
@@ -160,74 +159,78 @@ FORMS: dict[str, Form] = {
         optional={"target": "random"},
     ),
     "cut": Form(Cut, "Exactly these links are cut: n1-n2 both ways, n1>n2 one way, with commas.", ("links",), _LENGTH),
-    "slow-node": Form(SlowNode, "Its CPU takes so many times as long.", keywords={"by": ("factor", FACTOR), **_LENGTH}),
+    "slow-node": Form(
+        SlowNode, "The node's CPU is slower by this factor.", keywords={"by": ("factor", FACTOR), **_LENGTH}
+    ),
     "slow-link": Form(
         SlowLink,
-        "Every message to or from it takes so much longer; any latency will do.",
+        "Every message to or from the node is delayed by this much; any latency distribution is accepted.",
         keywords={"by": ("extra", DELAY), **_LENGTH},
     ),
     "lossy-link": Form(
         LossyLink,
-        "Messages to or from it are lost, and doubled, with these probabilities.",
+        "Messages to or from the node are lost or duplicated with these probabilities.",
         keywords={"by": ("loss", SHARE), "duplication": ("duplication", SHARE), **_LENGTH},
         optional={"duplication": 0.0},
     ),
     "send-omission": Form(
         SendOmission,
-        "What it sends is lost with this probability; what is sent to it arrives.",
+        "The node's outgoing messages are lost with this probability; incoming ones arrive.",
         keywords={"by": ("loss", SHARE), **_LENGTH},
     ),
     "receive-omission": Form(
         ReceiveOmission,
-        "What is sent to it is lost with this probability; what it sends arrives.",
+        "The node's incoming messages are lost with this probability; outgoing ones arrive.",
         keywords={"by": ("loss", SHARE), **_LENGTH},
     ),
     "byzantine": Form(
         Byzantine,
-        "It lies, in one of the ways of its protocol (bench list PROTOCOL names them).",
+        "The server shows one of its protocol's Byzantine behaviours (bench list PROTOCOL names them).",
         keywords={"as": ("behaviour", LIE), **_LENGTH},
     ),
-    "slow-disk": Form(SlowDisk, "Every sync takes so much longer.", keywords={"by": ("extra", SMALL), **_LENGTH}),
-    "full-disk": Form(FullDisk, "Writes fail for want of space.", keywords=_LENGTH),
-    "clock-jump": Form(ClockJump, "Its wall clock jumps, either way.", keywords={"by": ("offset", OFFSET), **_AT}),
+    "slow-disk": Form(SlowDisk, "Every sync takes this much longer.", keywords={"by": ("extra", SMALL), **_LENGTH}),
+    "full-disk": Form(FullDisk, "Writes fail because the disk is full.", keywords=_LENGTH),
+    "clock-jump": Form(ClockJump, "The wall clock jumps forward or back.", keywords={"by": ("offset", OFFSET), **_AT}),
     "clock-drift": Form(
         ClockDrift,
-        "Its clocks run fast, or slow, by so many parts per million.",
+        "The node's clocks run fast or slow by this many parts per million.",
         keywords={"by": ("ppm", PPM), **_LENGTH},
     ),
     "clock-error": Form(
         ClockError,
-        f"Its wall clock jumps, and is slewed or stepped back by one of {', '.join(DAEMONS)} (simulator only).",
+        f"The wall clock jumps, and is slewed or stepped back by one of {', '.join(DAEMONS)} (simulator only).",
         keywords={"by": ("offset", OFFSET), "under": ("daemon", DAEMON), **_AT, "poll": ("poll", TIME)},
         optional={"poll": 0},
     ),
     "leap-second": Form(
         LeapSecond,
-        "Its wall clock repeats a second, or loses it evenly over the smear (simulator only).",
+        "The wall clock repeats one second, or loses it evenly over the smear period (simulator only).",
         keywords={**_AT, "smear": ("smear", TIME)},
         optional={"smear": 0},
     ),
     "suspend": Form(
         Suspend,
-        "Stands still with its clocks and timers; its wall clock is behind until the resync (simulator only).",
+        "The machine is suspended with its clocks and timers; its wall clock lags until the resync (simulator only).",
         keywords={**_LENGTH, "resync": ("resync", TIME)},
         optional={"resync": None},
     ),
     "idle": Form(Idle, "The workload starts no operation meanwhile (simulator only).", (), _LENGTH),
-    "zone-loss": Form(ZoneLoss, "All servers of the zone are killed; back after the time given.", ("zone",), _DOWN),
+    "zone-loss": Form(
+        ZoneLoss, "All servers of the zone are killed, and restart after the given time.", ("zone",), _DOWN
+    ),
     "retry-storm": Form(
         RetryStorm, "Clients are cut off from the servers; then their retries arrive together.", (), _LENGTH
     ),
     "action": Form(
         Action,
-        "The operator has it carry out an action, such as a switchover (real systems only; bench systems NAME).",
+        "The operator triggers an action on the node, such as a switchover (real systems only; bench systems NAME).",
         ("action", "target"),
         _AT,
         optional={"target": "leader"},
     ),
     "add": Form(
         Membership,
-        "The operator asks a server to make the node a member.",
+        "The operator asks a server to add the node to the cluster.",
         ("node",),
         _VIA,
         {"action": "add"},
@@ -235,7 +238,7 @@ FORMS: dict[str, Form] = {
     ),
     "remove": Form(
         Membership,
-        "The operator asks a server to end the node's membership.",
+        "The operator asks a server to remove the node from the cluster.",
         ("node",),
         _VIA,
         {"action": "remove"},

@@ -57,7 +57,7 @@ PRESETS: dict[str, Preset] = {
         ),
     ),
     "timing": Preset(
-        "Nothing is lost, and nothing keeps its bounds: a slow CPU, late messages, a standstill, clocks that are fast "
+        "Nothing is lost, but time bounds are broken: a slow CPU, late messages, a pause, clocks that are fast "
         "or slow by 30%, and one that jumps.",
         (
             "slow-node {one} by 20x at {5%} for {15%}",
@@ -68,7 +68,7 @@ PRESETS: dict[str, Preset] = {
             "clock-jump {one} by -60s at {85%}",
         ),
     ),
-    "byzantine": Preset("A process says anything: one lie of its protocol after the other.", ()),
+    "byzantine": Preset("A process sends arbitrary messages: each Byzantine behaviour of its protocol in turn.", ()),
 }
 
 

@@ -39,8 +39,8 @@ class Crash(_Fault, frozen=True, tag="crash"):
 class CrashAtWrite(_Fault, frozen=True, tag="crash-at-write"):
     """The next server that has synced a key dies just after the effects that waited for it left; back after ``down``.
 
-    What a server says once it has persisted a key (a vote, a ballot, a lease) is a promise, rarer and weightier than
-    an entry appended to a log; this is the moment at which to make it forget (sim).
+    What a server says once it has persisted a key (a vote, a ballot, a lease) is a promise, rarer and more important
+    than an entry appended to a log; this is the moment at which to make it forget (sim).
     """
 
     down: int
@@ -89,7 +89,7 @@ class Pause(_Fault, frozen=True, tag="pause"):
 
 
 class Stall(_Fault, frozen=True, tag="stall"):
-    """The next turn is computed, then the node stands still for ``length`` before its effects leave (sim)."""
+    """The next turn is computed, then the node stalls for ``length`` before its effects leave (sim)."""
 
     target: str
     length: int
@@ -132,7 +132,7 @@ class SlowLink(_Fault, frozen=True, tag="slow-link"):
 
 
 class LossyLink(_Fault, frozen=True, tag="lossy-link"):
-    """Every message to or from the target is lost with probability ``loss`` and doubled with ``duplication``."""
+    """Every message to or from the target is lost with probability ``loss`` and duplicated with ``duplication``."""
 
     target: str
     loss: float
@@ -163,8 +163,8 @@ class Byzantine(_Fault, frozen=True, tag="byzantine"):
     """The target says what its protocol would not (Lamport, Shostak and Pease 1982), for ``length``.
 
     An adversary stands between the correct node and the network and rewrites what leaves, per destination;
-    ``behaviour`` names one of the protocol's :class:`protocols.family.Lie`. The node within stays correct, and is
-    itself again afterwards; whoever believed it may not be.
+    ``behaviour`` names one of the protocol's :class:`protocols.family.Lie`. The node itself stays correct and behaves
+    normally afterwards; the nodes that believed it may not.
     """
 
     target: str
@@ -181,7 +181,7 @@ class SlowDisk(_Fault, frozen=True, tag="slow-disk"):
 
 
 class FullDisk(_Fault, frozen=True, tag="full-disk"):
-    """Writes fail for want of space."""
+    """Writes fail because the disk is full."""
 
     target: str
     length: int
@@ -216,7 +216,7 @@ class ClockError(_Fault, frozen=True, tag="clock-error"):
 
 
 class LeapSecond(_Fault, frozen=True, tag="leap-second"):
-    """The wall clock repeats a second; or both clocks lose it evenly over ``smear`` ns from ``at`` on (sim)."""
+    """The wall clock repeats one second; or both clocks lose it evenly over ``smear`` ns from ``at`` on (sim)."""
 
     target: str
     smear: int = 0
@@ -227,7 +227,7 @@ class LeapSecond(_Fault, frozen=True, tag="leap-second"):
 
 
 class Suspend(_Fault, frozen=True, tag="suspend"):
-    """The machine stands still for ``length`` with its clocks and timers, as a virtual one that is moved (sim).
+    """The machine is suspended for ``length`` with its clocks and timers, as in a VM migration (sim).
 
     Its wall clock is stepped forward ``resync`` ns after it resumes; never, if that is None.
     """
@@ -336,7 +336,7 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
         start, end: ns from the start of the load; ``end`` is when its effect was undone (restart, heal), None if never.
         detail: in words, for people; the notation in which it was scheduled.
         how: (ray, crashes and pauses) ``process``: by a signal to the processes of all its targets; ``logical``: to
-            nodes within processes that they share with others and that went on; ``mixed``: some so, some so.
+            nodes within processes that they share with others and that went on; ``mixed``: both.
         note: what was not as scheduled; empty if all was.
         respawned: (ray) ns from the start of the load when Ray had restarted the last process that this fault had
             killed; None if Ray had nothing to restart.
@@ -358,7 +358,7 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
 
 
 def carried_out(by: object, prefix: str, fault: AnyFault) -> Callable[[AnyFault], None]:
-    """The method with which a world carries out faults of this kind: its tag after a prefix.
+    """The method with which a runtime carries out faults of this kind: its tag after a prefix.
 
     Raises:
         HarnessError: it has none.

@@ -48,7 +48,8 @@ def check_target(
     if target.startswith(HOST):
         if target[len(HOST) :] not in (*ONE_SERVER, *servers, *(each for each in roles if each.startswith("leader:"))):
             raise UsageError(
-                f"target {target!r} cannot be: after {HOST} comes one server, by name or as {', '.join(ONE_SERVER)}"
+                f"target {target!r} is invalid: {HOST} must be followed by one server, by name or as "
+                f"{', '.join(ONE_SERVER)}"
             )
         return
     if target.startswith(ZONE):

@@ -1,4 +1,4 @@
-"""The columnar history: one row an operation.
+"""The columnar history: one row per operation.
 
 Values are integers: every value written in a trial is unique, and the workload writes it as the first eight bytes of
 the value on the wire. Times are ns from the start of the load.

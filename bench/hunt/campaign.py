@@ -151,7 +151,7 @@ def summary(protocol: str, seeds: range, jobs: int, say: Any) -> dict[str, Any]:
                 said = took
                 say(f"{done}/{plural(len(seeds), 'seed')}, {counted} count, {len(failures)} failed, {took:.0f} s")
     except KeyboardInterrupt:
-        say(f"interrupted after {plural(len(events), 'seed')}; the figures are of those")
+        say(f"interrupted after {plural(len(events), 'seed')}; the results cover only those")
     if not events:
         raise SystemExit(130)
     took = time.monotonic() - began
@@ -291,10 +291,12 @@ def exit_code(report: dict[str, Any]) -> int:
 @click.option("--first", default=1, show_default=True, help="The first seed.")
 @click.option("--matrix", "as_matrix", is_flag=True, help="Run every mutant until it is caught instead.")
 @click.option("--mutant", "mutants", multiple=True, help="With --matrix: only this one (repeatable).")
-@click.option("--limit", default=1000, show_default=True, help="With --matrix: seeds a mutant at most.")
-@click.option("--jobs", type=int, default=lambda: len(os.sched_getaffinity(0)), help="Processes [default: one a core].")
-@click.option("--resume", is_flag=True, help="Go on where the campaign in the --json file ended; figures add up.")
-@click.option("--json", "path", type=click.Path(dir_okay=False), help="Write the figures here.")
+@click.option("--limit", default=1000, show_default=True, help="With --matrix: maximum seeds per mutant.")
+@click.option(
+    "--jobs", type=int, default=lambda: len(os.sched_getaffinity(0)), help="Processes [default: one per core]."
+)
+@click.option("--resume", is_flag=True, help="Resume the campaign in the --json file; the counts add up.")
+@click.option("--json", "path", type=click.Path(dir_okay=False), help="Write the results to this file.")
 def main(
     protocol: str,
     seeds: int,
@@ -306,7 +308,7 @@ def main(
     resume: bool,
     path: str | None,
 ) -> None:
-    """Put PROTOCOL under the full nemesis, many times."""
+    """Run PROTOCOL under the full nemesis (torture), with many seeds."""
     earlier: dict[str, Any] | None = None
     try:
         load_family(protocol)

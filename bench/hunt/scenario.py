@@ -138,9 +138,9 @@ def load_script(path: str) -> Scenario:
     try:
         found = runpy.run_path(path).get("scenario")
     except Exception as error:
-        raise UsageError(f"{path} is no scenario: {type(error).__name__}: {error}") from None
+        raise UsageError(f"{path} is not a scenario: {type(error).__name__}: {error}") from None
     if not isinstance(found, Scenario):
-        raise UsageError(f"{path} is no scenario: it defines no 'scenario = Scenario(...)'")
+        raise UsageError(f"{path} is not a scenario: it defines no 'scenario = Scenario(...)'")
     return found
 
 

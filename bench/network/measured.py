@@ -125,7 +125,7 @@ Known = dict[tuple[str, str], int]
 
 
 def places_in(path: Path) -> str:
-    """A hint where the latencies of a file are of several places, each of which could have its own; else empty."""
+    """A hint where the latencies of a file come from several places, each of which could have its own; else empty."""
     pings = read_pings(line for _, line in opened(path).lines((), damaged=True))
     if pings is not None:
         hosts = sorted({each.host for each in pings})
@@ -213,7 +213,7 @@ def _pairs(table: Table) -> tuple[tuple[str, ...], Known, bool]:
     place = found[0]
     for line, cells in table.rows:
         if label := is_total(cells[: len(header)]):
-            table.refuse(line, f"{label!r} is no region, but a total as spreadsheets add it: leave the line out")
+            table.refuse(line, f"{label!r} is not a region, but a total as spreadsheets add it: leave the line out")
         if len(cells) <= max(*ends, place) or not all(cells[end] for end in ends):
             table.refuse(line, f"a pair has {len(header)} cells, {', '.join(header[:-1])} and {header[-1]}")
     measured = [cells[place] for _, cells in table.rows]
@@ -255,7 +255,7 @@ def _matrix(table: Table) -> tuple[tuple[str, ...], Known, bool]:
         table.refuse(line, "the header names each region once, and none is empty")
     for at, label in ((line, is_total(names)), *((row.line, is_total(row.cells[:1])) for row in table.rows)):
         if label:
-            table.refuse(at, f"{label!r} is no region, but a total as spreadsheets add it: leave it out")
+            table.refuse(at, f"{label!r} is not a region, but a total as spreadsheets add it: leave it out")
     cells = [cell for row in table.rows for cell in row.cells[1:]]
     unit = _unit(table, title, [*cells, *(f"1 {words(name)[-1]}" for name in header[1:] if unit_of(name))])
     unit = unit or next(filter(None, map(unit_of, header[1:])), 0)

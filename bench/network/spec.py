@@ -1,4 +1,4 @@
-"""What the network of a trial is like before any fault: one specification, the same in both worlds."""
+"""What the network of a trial is like before any fault: one specification, the same in both runtimes."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class Regions(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         rtt: median round trip in ns, ``rtt[i][j]`` between regions i and j, within a region on the diagonal; a message
             from i to j takes half of it.
         sigma: sigma of the logarithm of the (lognormal) one-way delay around half the median; 0 is constant.
-        place: region index a node, server order first, then clients; wraps around.
+        place: region index of each node, server order first, then clients; wraps around.
     """
 
     names: tuple[str, ...]
@@ -33,7 +33,7 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
         loss: probability that a message is lost; where a measured latency has a higher one, that counts.
         duplication: probability that a message arrives twice, the copy with a delay of its own.
         fifo: whether a link keeps the order of sending. Without it messages overtake each other.
-        bandwidth: bytes a second a directed link, or 0 for unlimited.
+        bandwidth: bytes per second, per link and direction, or 0 for unlimited.
         regions: where given, decides the latency between nodes instead of ``latency``.
         client_latency: between clients and servers, where it differs from ``latency``.
         by_message: (type of message, delay on top of the link's) for messages of these types (sim): what storing takes
@@ -56,7 +56,7 @@ class Network(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=T
             if not 0 <= value < 1:
                 raise UsageError(f"{name} {value:g} is out of range: a probability in [0, 1)")
         if self.bandwidth < 0:
-            raise UsageError(f"bandwidth {self.bandwidth:g} is negative: bytes a second, or 0 for unlimited")
+            raise UsageError(f"bandwidth {self.bandwidth:g} is negative: bytes per second, or 0 for unlimited")
 
 
 def latency_between(network: Network, source: int, target: int, to_client: bool) -> Latency:

@@ -174,7 +174,7 @@ class Table:
             times = [bool(re.match(r"\d", cell)) for cell in cells]
             if sum(times) > max(1, len(times) // 2) and not all(times):
                 odd = times.index(False)
-                self.refuse(self.rows[odd].line, f"{cells[odd]!r} is no time, as the others are: {advice}")
+                self.refuse(self.rows[odd].line, f"{cells[odd]!r} is not a time, unlike the others: {advice}")
         return None
 
     def _may_be_clock(self, place: int) -> bool:
@@ -201,7 +201,7 @@ class Table:
 
     def refuse_total(self, row: Row, what: str) -> NoReturn:
         """Refuse the file for a row that a spreadsheet added."""
-        self.refuse(row.line, f"{what} is no measurement, but a total as spreadsheets add it: leave the line out")
+        self.refuse(row.line, f"{what} is not a measurement, but a total as spreadsheets add it: leave the line out")
 
     def numbers(self, cells: Sequence[str]) -> Numbers:
         """A reader for these cells. If they do not show their decimal mark, the rest of the table decides."""
@@ -220,7 +220,7 @@ class Table:
         try:
             value, own = numbers.read(text)
         except ValueError as error:
-            self.refuse(line, f"{what} {text!r} {str(error) or 'is no number; leave it empty where no answer came'}")
+            self.refuse(line, f"{what} {text!r} {str(error) or 'is not a number; leave it empty where no answer came'}")
         factor = own or unit
         if not factor:
             self.refuse(line, f"{what} {text!r} has no unit: {text} ms, {text} s or {text} us?")

@@ -162,7 +162,7 @@ def _latencies(table: Table) -> int:
         found = [place for place in found if words(names[place]) != ["ping"]]
     if not found:
         if local := next((name for name in names if {"stall", "sync"} & set(words(name))), None):
-            table.refuse(table.header.line, f"{local} is measured within one machine, and is no delay of a network")
+            table.refuse(table.header.line, f"{local} is measured within one machine, and is not a network delay")
         short = [place for place, name in enumerate(names) if 0 < unit_of(name) < UNITS["s"]]
         if len(short) == 1 and not table.ascending(short[0]):
             return short[0]

@@ -50,7 +50,7 @@ def links_or_pairs(text: str, what: str = "network") -> Links:
     """As :func:`.inputs.links`, with the form that :func:`or_pairs` adds.
 
     Raises:
-        UsageError: the text is no network, or a round trip is too long.
+        UsageError: the text is not a network, or a round trip is too long.
     """
     if not has_pairs(text):
         return links(text, what)

@@ -32,7 +32,7 @@ def clock_table(rows: Sequence[Row]) -> Table | None:
             Column("ahead of the driver's clock", "when the load ended, median over trials"),
             Column("uncertain by, worst", "at any time of a trial: half of what the exchanges leave open"),
             Column("exchanges", "of a trial, median"),
-            Column("fastest", "there and back, of all trials"),
+            Column("fastest", "round trip, over all trials"),
             Column("trials"),
         ]
     )
@@ -61,7 +61,7 @@ def power_sentence(rows: Sequence[Row]) -> str:
     return (
         f"Several machines recorded operations, so intervals were widened between them. Detection power lost in "
         f"{trials}: {share_text(pairs)} of the ordered pairs of operations on a key, and {share_text(neighbours)} of "
-        f"the operations and their last predecessor, can no longer be told apart; a violation that shows in the order "
+        f"the operations and their last predecessor, can no longer be ordered; a violation that shows in the order "
         f"of such a pair alone is not seen."
     )
 

@@ -84,8 +84,8 @@ def panels(result: SweepResult) -> list[Panel]:
     most = "" if len(found) <= MOST else f" The longest {MOST} of {len(found):,}."
     told = "; ".join(_words(each, last) for each in longest[:NAMED])
     caption = (
-        "A line is a transaction on a server, from its yes to the decision; so long its keys are locked, whatever "
-        f"happens.{most} The longest: {told}."
+        "A line is a transaction on a server, from its yes vote to the decision. Its keys stay locked for that "
+        f"time.{most} The longest: {told}."
     )
     return [Panel("In doubt", caption, lambda: _draw(longest, last))]
 

@@ -62,7 +62,7 @@ def floor_table(rows: Sequence[Row]) -> Table | None:
             *[Column("links", "that carried the trials' messages", numeric=False)] * other,
             Column("link round trip", "one message on the bare link between two host processes"),
             Column("link messages/s", "peak of the bare link, both ways together"),
-            Column("with so many under way", "messages on the bare link at once, where its rate is highest"),
+            Column("with this many in flight", "messages on the bare link at once, where its rate is highest"),
             Column(
                 "null protocol messages/s",
                 "requests and answers of a server that does nothing, at this client count, over the trial's links",
@@ -129,8 +129,8 @@ def cores_sentence(rows: Sequence[Row]) -> str:
     if together >= WHOLE_CORES:
         return text
     return (
-        f"{text} They slow each other down, so CPU time an operation is of slowed cores wherever two processes were at "
-        "work: machines of their own would need less, and reach more than is projected."
+        f"{text} They slow each other down, so CPU time per operation is inflated whenever two processes were busy. "
+        "Separate machines would need less, and exceed the projection."
     )
 
 
@@ -167,14 +167,14 @@ def bound_sentence(rows: Sequence[Row]) -> str:
     which = "The live trial is" if len(found) == 1 else f"{bound} of {len(found)} live trials are"
     return (
         f"{which} bounded by the harness, with at least 90% of the messages/s of the null protocol on this machine: "
-        "where a figure or a row shows the rate or response time, it shows the harness, not the protocol."
+        "where a plot or a row shows the rate or response time, it shows the harness, not the protocol."
     )
 
 
 # --- what an operation costs ----------------------------------------------------------------------------------------
 
 COSTS: tuple[tuple[str, str, Text, str], ...] = (
-    ("CPU/op", "cpu_per_operation_s", seconds_text, "CPU time of its process, an acknowledged operation of the load"),
+    ("CPU/op", "cpu_per_operation_s", seconds_text, "CPU time of its process per acknowledged operation"),
     ("CPU, of one core", "load_cpu", share_text, "share of it that the process used during the load"),
     ("messages/op", "messages_per_operation", number_text, "sent by it, to servers and clients"),
     ("bytes/op", "bytes_per_operation", bytes_text, "sent by it, to servers and clients"),
@@ -208,7 +208,7 @@ def cost_table(result: SweepResult) -> Table | None:
     axes = result.axes
     columns = [Column(axis_title(name)) for name in axes] + [Column("node", numeric=False)]
     columns += [Column(name, why) for name, _, _, why in COSTS]
-    columns += [Column("sync, p50", "of the last life of the node"), Column("sync, p99")]
+    columns += [Column("sync, p50", "in the node's last incarnation"), Column("sync, p99")]
     table = Table(columns)
     for cell, results in cells:
         point = result.description.points[cell]
@@ -278,7 +278,7 @@ def projection_table(result: SweepResult) -> Table | None:
         cpu = [each.projection.cpu_ops_s for each in results if each.projection]
         disk = [each.projection.sync_ops_s for each in results if each.projection and each.projection.sync_ops_s]
         first = [Cell(show(name, point[name]), _sortable(point[name]), "number") for name in axes]
-        remark = "too low: no node was busy, so fixed costs weigh" if any(map(look.rough, results)) else ""
+        remark = "too low: no node was busy, so fixed costs dominate" if any(map(look.rough, results)) else ""
         table.rows.append(
             [
                 *first,
@@ -303,7 +303,7 @@ def service_text(result: SweepResult) -> str:
     if calibration is not None:
         source = f"calibrated from the floor of this machine, measured {calibration.measured}"
     work, wakeup, sync = (_spent(ns) for ns in (times.message, times.wakeup, times.fsync))
-    return f"{source}: {work} of CPU a message, {wakeup} to wake up, {sync} a sync"
+    return f"{source}: {work} of CPU per message, {wakeup} to wake up, {sync} per sync"
 
 
 def _spent(ns: float) -> str:

@@ -54,7 +54,7 @@ BIASES: tuple[tuple[str, str, Callable[[Result, Bias], float | None], Text, str,
         _late("generator_lateness_p50_s"),
         seconds_text,
         "",
-        "sent later than intended; a closed loop intends no time",
+        "sent later than intended; a closed loop has no schedule",
     ),
     (
         "generator lateness, p99",
@@ -62,7 +62,7 @@ BIASES: tuple[tuple[str, str, Callable[[Result, Bias], float | None], Text, str,
         _late("generator_lateness_p99_s"),
         seconds_text,
         f"above {look.LATE_SHARE:.0%} of the median response",
-        "it is part of the response time, though the harness' own",
+        "it is included in the response time, although the harness causes it",
     ),
     (
         "generator CPU",
@@ -72,7 +72,7 @@ BIASES: tuple[tuple[str, str, Callable[[Result, Bias], float | None], Text, str,
         f"above {look.GENERATOR_CPU:.0%} of a core",
         "near 100% the generator is the bottleneck",
     ),
-    ("operations shed", "shed", _of("shed"), count_text, "any", "not started because too many were under way"),
+    ("operations shed", "shed", _of("shed"), count_text, "any", "not started because too many were in flight"),
     (
         "CPU of nodes and generator",
         "cpu",
@@ -126,7 +126,7 @@ BIASES: tuple[tuple[str, str, Callable[[Result, Bias], float | None], Text, str,
     ("sync, p50", "", _sync("fsync_p50_s"), seconds_text, "", "fdatasync of the slowest node"),
     ("sync, p99", "", _sync("fsync_p99_s"), seconds_text, "", "the same; a shared disk has a long tail"),
     ("connections refused", "", _of("refused"), count_text, "", "to the nodes' processes, from outside this trial"),
-    ("stale frames", "", _of("stale"), count_text, "", "of an earlier life of a node: ignored"),
+    ("stale frames", "", _of("stale"), count_text, "", "from an earlier incarnation of a node: ignored"),
 )
 
 
@@ -196,8 +196,8 @@ def machine_table(rows: Sequence[Row]) -> Table | None:
     )
     words = {
         True: ("is durable", ""),
-        False: ("means nothing", "warn strong"),
-        None: ("depends on what is below", "warn"),
+        False: ("is not durable", "warn strong"),
+        None: ("depends on the layer below", "warn"),
     }
     for (name, kind, device, durable), machines in sorted(seen.items(), key=lambda item: item[0][:3]):
         steal = [machine.steal for machine in machines if machine.steal is not None]

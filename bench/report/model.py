@@ -124,16 +124,16 @@ def _with_interval(values: Sequence[float]) -> Cell:
 # --- one row a cell -------------------------------------------------------------------------------------------------
 
 MEDIANS: tuple[tuple[str, str, str, str], ...] = (
-    ("ops/s", "throughput_ops_s", "ok operations a second over the measured window", "number"),
+    ("ops/s", "throughput_ops_s", "ok operations per second over the measured window", "number"),
     ("p50", "p50_s", "response time from the intended start", "seconds"),
     ("p99", "p99_s", "response time from the intended start", "seconds"),
     ("p99.9", "p999_s", "response time from the intended start", "seconds"),
-    ("unavailable", "unavailable_s", "longest gap between acknowledged operations, if more than chance", "interval"),
+    ("unavailable", "unavailable_s", "longest gap between acknowledged operations, if significant", "interval"),
     ("detect", "detect_s", "fault to first suspicion", "seconds"),
     ("elect", "elect_s", "first suspicion to the election that lasted", "seconds"),
     ("commit", "commit_s", "election to the first commit of the new term", "seconds"),
     ("p99 back", "p99_back_s", "first fault until the p99 is back within 10% of what it was", "seconds"),
-    ("messages/op", "messages_per_operation", "between servers, an ok operation", "number"),
+    ("messages/op", "messages_per_operation", "between servers, per ok operation", "number"),
 )
 
 
@@ -244,7 +244,7 @@ def _count(rows: Sequence[Row]) -> Cell:
 def _checked(results: Sequence[Result], name: str) -> Cell:
     words = Counter(result.checks[name] for result in results if name in result.checks)
     if not words:
-        return Cell("–", 9, "verdict", f"{name}: not checked in this world")
+        return Cell("–", 9, "verdict", f"{name}: not checked in this runtime")
     return _worst(words, name)
 
 

@@ -62,9 +62,9 @@ def answer(result: Result) -> str:
         reason = next((verdict.reason for verdict in result.violations if verdict.reason), "")
         return f"{who[:1].upper()}{who[1:]},{mutant} violated {names}{f': {reason}' if reason else ''}."
     if result.trial == "void":
-        return f"The trial is void and its figures mean nothing: {result.void_reason}."
+        return f"The trial is void and its metrics are meaningless: {result.void_reason}."
     latency = result.latency_s
-    served = f"{who[:1].upper()}{who[1:]}, served {number_text(result.throughput_ops_s)} operations a second"
+    served = f"{who[:1].upper()}{who[1:]}, served {number_text(result.throughput_ops_s)} operations per second"
     if latency.p99 is not None:
         served += f", 99 of 100 within {seconds_text(latency.p99)}"
     elif latency.censored:
@@ -77,7 +77,7 @@ def answer(result: Result) -> str:
     elif result.unavailable_s > 0:
         outage = f" Its longest outage lasted {seconds_text(result.unavailable_s)}."
     elif result.faults:
-        outage = " No outage longer than chance was seen."
+        outage = " No outage was detected."
     found = CLEAN if result.verdict == "valid" else "Whether it is correct could not be decided."
     if result.verdict == "valid" and promises.caveat(result.harm, result.harm_reason, result.checks):
         return f"{served}.{outage}"  # the headline has the verdict, which must not be repeated without its caveat
@@ -102,7 +102,9 @@ def key_figures(result: Result) -> Table:
     if result.queue_s.p99 is not None and result.service_s.p99 is not None:
         listed.append(("queueing, p99", figure_cell(result.queue_s.p99), "intended start until a client took it up"))
         listed.append(("service, p99", figure_cell(result.service_s.p99), "from there to the answer"))
-    listed.append(("unavailable", outage_cell(result), "longest gap between acknowledgements, if more than chance"))
+    listed.append(
+        ("unavailable", outage_cell(result), "longest gap between acknowledgements, if longer than expected by chance")
+    )
     for name, value, about in (
         ("detect", recovery.detect, "fault to first suspicion"),
         ("elect", recovery.elect, "first suspicion to the election that lasted"),

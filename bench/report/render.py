@@ -134,7 +134,7 @@ def draw(panels: list[Panel], prefix: str) -> list[Drawn]:
             with style():
                 svg = to_svg(draw_as_typed(panel.draw), panel.title, f"{prefix}{i}")
         except Exception as error:
-            drawn.append(Drawn(panel.title, f"This figure could not be drawn: {type(error).__name__}: {error}", ""))
+            drawn.append(Drawn(panel.title, f"This plot could not be drawn: {type(error).__name__}: {error}", ""))
             continue
         drawn.append(Drawn(panel.title, panel.caption, svg))
     return drawn
@@ -284,11 +284,11 @@ def deciding(figures: list[Drawn]) -> Drawn | None:
 def _notes(result: SweepResult) -> list[str]:
     notes = list(result.description.notes)
     if result.other_code:
-        notes.append(f"{result.other_code} trials in this folder were run by other code and enter nothing here.")
+        notes.append(f"{result.other_code} trials in this folder were run by other code and are left out.")
     if result.interrupted and not notes:
         notes.append("The sweep has not ended yet.")
     if len(result.description.sittings) > 1:
-        notes.append(f"It was run in {len(result.description.sittings)} sittings.")
+        notes.append(f"It was run in {len(result.description.sittings)} sessions.")
     return notes
 
 

@@ -27,7 +27,7 @@ def _load(trial: Trial) -> str:
         return f"{clients} of {load.threads} threads, closed loops: each begins its next operation when one is answered"
     if load.rate is None:
         return f"{clients}, closed loop: each sends its next operation when the last is answered"
-    return f"{clients}, open loop: {number_text(load.rate)} operations a second, {load.arrival} arrivals"
+    return f"{clients}, open loop: {number_text(load.rate)} operations per second, {load.arrival} arrivals"
 
 
 def asked(trial: Trial) -> Mix:
@@ -59,7 +59,7 @@ def _network(trial: Trial) -> str:
     parts += [f"loss {network.loss:.2%}"] * bool(network.loss)
     parts += [f"duplication {network.duplication:.2%}"] * bool(network.duplication)
     parts += ["links keep order"] * network.fifo
-    parts += [f"{number_text(network.bandwidth)} bytes/s a link"] * bool(network.bandwidth)
+    parts += [f"{number_text(network.bandwidth)} bytes/s per link"] * bool(network.bandwidth)
     return ", ".join(parts)
 
 
@@ -77,7 +77,7 @@ def _duration(trial: Trial) -> str:
     text = f"{exact_duration(trial.duration)} of load"
     text += f", the first {exact_duration(trial.warmup)} of it not measured" if trial.warmup else ""
     longer = " (longer where the parameters need it)" * trial.derives_liveness
-    return f"{text}, then up to {exact_duration(trial.liveness)}{longer} to serve again"
+    return f"{text}, then up to {exact_duration(trial.liveness)}{longer} to recover"
 
 
 def _params(trial: Trial) -> str:

@@ -115,7 +115,7 @@ class _Drawing:
         if any(message.lost for message in self.scene.messages):
             entries.append(("lost", "lost"))
         if any(message.arrived is None or message.arrived > self.scene.end for message in self.scene.messages):
-            entries.append(("way", "still under way"))
+            entries.append(("way", "still in flight"))
         if any(bar.guilty for bar in self.scene.bars):
             entries.append(("guilty", "operation of the violation"))
         if any(not bar.guilty for bar in self.scene.bars):
@@ -186,7 +186,7 @@ class _Drawing:
         elif arrives:
             when += f", handled {milliseconds(message.arrived or 0, 1e4)} ms"
         else:
-            when += ", under way"
+            when += ", in flight"
         hover = f"{message.what} {message.source} → {message.target}, {when}\n{message.text}"
         reach = 1.0
         if message.lost and arrives:

@@ -104,7 +104,7 @@ def shown(result: SweepResult, *, write: bool = True, again: Again | None = None
                 _seen(page, history, trial)
             if only(result) is not None:
                 _emitted(page, stored_events(result.folder), trial)
-            page.missing = "A live trial leaves no trace of its messages: what is kept of it is all there is."
+            page.missing = "A live trial leaves no trace of its messages: only its stored history is available."
         elif number >= DRAWN or time.monotonic() > end or size > MOST_BYTES:
             page.missing = "Not drawn here, as there are many: the command above prints the diagram."
         else:
@@ -240,7 +240,7 @@ def _drawn(page: Shown, trial: Result) -> None:
         return
     if replayed.trace_hash != trial.trace_hash:
         page.missing = (
-            "No diagram: the code has changed since, and a replay is now another run. "
+            "No diagram: the code has changed since, and a replay would be a different run. "
             "With the code of the commit under Provenance, the command above shows it."
         )
         return

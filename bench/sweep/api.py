@@ -1,4 +1,4 @@
-"""The sweep API: a question, a grid, a trial a cell, and what to conclude from the results."""
+"""The sweep API: a question, a grid, a trial per cell, and what to conclude from the results."""
 
 from __future__ import annotations
 
@@ -68,28 +68,28 @@ class Sweep:
     """A sweep, as a script declares it.
 
     Attributes:
-        name: of the run's folder.
+        name: the start of the name of the run's folder.
         question: what it asks, as one sentence.
         grid: axis -> values, or the name of a preset (``"@lan-to-wan"``, :mod:`bench.trial.presets`); names ending in
             ``_s`` hold seconds, ranges are tuples. The last axis varies fastest.
         trial: called with one value of each axis by name, returns the trial of that cell. Its runtime and seed are
             filled in by the sweep. A parameter ``seed`` without a default gets that, for trials that differ by it in
             more than chance.
-        seeds: simulated trials a cell. With a budget, more follow round-robin until it is spent.
+        seeds: simulated trials per cell. With a budget, more follow round-robin until it is spent.
         precision: instead of a number of seeds, how narrow the interval of each cell must become.
         saturation: after the grid, search for the highest load each setting carries, by bisection.
-        live: live trials a cell, one after the other and never beside simulation.
+        live: live trials per cell, one after the other and never beside simulation.
         budget_s: seconds of wall time in total, with everything; None for as long as it takes.
         metric: the column shown while it runs.
         thresholds: bounds on the cells' medians.
-        conclude: what follows from the result, in words and figures.
+        conclude: what follows from the result, in words and plots.
         service: ``default`` service times, the same on every machine, or those ``calibrated`` from the last floor of
             this one; a sweep that is resumed keeps those it began with.
         biases: sentences on what could mislead, for the report.
         entry: the function that runs a trial, as ``module:function``.
-        measure: further figures of each trial, from its result and its record: columns like any other, so a metric, a
+        measure: further metrics of each trial, from its result and its record: columns like any other, so a metric, a
             threshold or a panel may name them. A function at the top of the script.
-        compute: instead of ``trial``, where nothing runs: the figures of a cell, called with its values and ``seed`` by
+        compute: instead of ``trial``, where nothing runs: the metrics of a cell, called with its values and ``seed`` by
             name.
         where: which combinations of the grid are cells, called with one value of each axis by name; None: all.
         parts: for a study of several parts, which the axis ``part`` names: the axes that only some of them have. In the
@@ -143,7 +143,7 @@ class Sweep:
         return self.trial or trial_of
 
     def check(self) -> None:
-        """Raise :class:`UsageError` for the first part of the declaration that cannot be."""
+        """Raise :class:`UsageError` for the first part of the declaration that is invalid."""
         if (self.compute is None) == (self.trial is None):
             raise UsageError("a sweep has a trial, or compute: one of them, and not both")
         for function in (self.measure, self.compute):
@@ -173,7 +173,7 @@ class Sweep:
         """The cells, with axes replaced by ``key=v1,v2``.
 
         Raises:
-            UsageError: an override or a cell cannot be.
+            UsageError: an override or a cell is invalid.
         """
         self.check()
         measured = given(overrides, self.files, self.grid)
@@ -196,7 +196,7 @@ class Sweep:
         """The cells of a run, with the service times that it takes; ``options`` are resolved.
 
         Raises:
-            UsageError: there are none, or they cannot be.
+            UsageError: there are none, or they are invalid.
         """
         cells = self.cells(options.overrides)[: options.cells]
         if not options.seeds:
@@ -221,7 +221,7 @@ class Sweep:
             limits.TRIALS.check_total(total, f"{plural(len(cells), 'cell')} with {limits.number(each)} {what} each")
 
     def calibration(self, options: Options) -> Calibration | None:
-        """Whence the simulated trials have their service times; None for the default.
+        """Where the service times of simulated trials come from; None for the default.
 
         Raises:
             UsageError: no floor of this machine is kept, or the folder of the run began with others.
@@ -258,7 +258,7 @@ class Sweep:
             if value < 0:
                 raise UsageError(f"{name} {value} is out of range: at least 0")
         if live and self.compute is not None:
-            raise UsageError("nothing of this sweep runs live: a function computes its figures")
+            raise UsageError("nothing of this sweep runs live: a function computes its metrics")
         if seeds + live == 0:
             raise UsageError("nothing to run: neither seeds nor live trials are asked for")
         if budget is not None and not 0 < budget < math.inf:
@@ -266,7 +266,7 @@ class Sweep:
         if options.precision is not None and not 0 < options.precision < math.inf:
             raise UsageError(f"precision {options.precision:g} is out of range: a share of the median, above 0")
         if options.precision is not None and options.seeds is not None:
-            raise UsageError("give either seeds or a precision: the one is a number of trials, the other finds it")
+            raise UsageError("give either seeds or a precision: the precision decides the number of seeds")
         for name, number in (("jobs", options.jobs), ("cells", options.cells)):
             if number is not None and number < 1:
                 raise UsageError(f"{name} {number} is out of range: at least 1")
@@ -359,18 +359,18 @@ def dry_run(sweep: Sweep, options: Options) -> None:
     )
     if precision is not None and seeds:
         print(
-            f"precision: after {precision.first} seeds a cell, {precision.step} more up to {precision.most} where the "
-            f"interval of {axis_title(precision.metric)} is wider than +-{precision.width:.1%}"
+            f"precision: after {precision.first} seeds per cell, {precision.step} more up to {precision.most} where "
+            f"the interval of {axis_title(precision.metric)} is wider than +-{precision.width:.1%}"
         )
     if sweep.saturation is not None:
         asked = sweep.saturation
         print(
             f"then a search for the highest {asked.axis} with {axis_title(asked.metric)} at most "
-            f"{show(asked.metric, asked.at_most)}, {plural(asked.seeds, 'trial')} a step, to {asked.resolution:.0%}"
+            f"{show(asked.metric, asked.at_most)}, {plural(asked.seeds, 'trial')} per step, to {asked.resolution:.0%}"
         )
     if options.budget_s is not None and not (options.exact and not live):
         if options.exact:
-            what = "live trials end with it, the seeds asked for do not"
+            what = "it limits live trials, but not the requested seeds"
         else:
             what = "fewer seeds if that is short" + ", more if time is left" * (options.seeds_asked is None)
         print(f"budget {options.budget_s:g} s: {what}")
@@ -378,7 +378,7 @@ def dry_run(sweep: Sweep, options: Options) -> None:
 
 @escaped_output()
 def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None = None) -> int:
-    """Run, report, and print the answer; the exit code of DESIGN.md, 130 after Ctrl-C."""
+    """Run, report, and print the answer; returns the exit code, 130 after Ctrl-C."""
     try:
         echo(options.overrides, sweep.files, sweep.grid)
         if options.dry_run:
@@ -390,7 +390,7 @@ def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None 
         return 2
     except HarnessError as error:
         print(f"bench: {error}", file=sys.stderr)
-        print("what had finished is kept; to go on, run the same command with --out and the folder of the run")
+        print("finished trials are stored; to resume, run the same command with --out and the folder of the run")
         return EXIT_HARNESS
 
 

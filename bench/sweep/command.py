@@ -46,7 +46,7 @@ def _help(sweep: Sweep) -> str:
 def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     """Options from the arguments of a script. ``--help`` and malformed arguments end the process."""
     found: list[Options] = []
-    narrow = "none, --seeds holds" if sweep.precision is None else f"{sweep.precision.width:g}"
+    narrow = "none; --seeds applies" if sweep.precision is None else f"{sweep.precision.width:g}"
     limit = "none" if sweep.budget_s is None else f"{sweep.budget_s:g}"
     waiting, lanes = (", and live ones that mostly wait", f", and {WAITING}") if sweep.waits else ("", "")
 
@@ -55,42 +55,42 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 100},
     )
     @click.argument("overrides", nargs=-1, metavar="[AXIS=VALUE,VALUE]...")
-    @click.option("--seeds", type=int, help=f"Simulated trials a cell, no more and no fewer. [default: {sweep.seeds}]")
+    @click.option("--seeds", type=int, help=f"Exact number of simulated trials per cell. [default: {sweep.seeds}]")
     @click.option(
         "--precision",
         type=float,
-        help=f"Seeds until each interval is within +- this share of its median. [default: {narrow}]",
+        help=f"Add seeds until each interval is within +- this share of its median. [default: {narrow}]",
     )
-    @click.option("--live", type=int, help=f"Live trials a cell. [default: {sweep.live}]")
+    @click.option("--live", type=int, help=f"Live trials per cell. [default: {sweep.live}]")
     @click.option("--no-live", is_flag=True, help="Simulation only.")
-    @click.option("--cells", type=int, help="Only so many cells, the first of the grid. [default: all]")
+    @click.option("--cells", type=int, help="Run only this many cells, from the first. [default: all]")
     @click.option(
         "--budget",
         type=float,
-        help=f"Seconds in total; without --seeds, more of them until it is spent. [default: {limit}]",
+        help=f"Total seconds. Without --seeds, seeds are added until they are spent. [default: {limit}]",
     )
-    @click.option("--runtime", type=click.Choice(["sim", "ray"]), help="Only that world. [default: both]")
-    @click.option("--jobs", type=int, help=f"Simulated trials at once{waiting}. [default: every core{lanes}]")
+    @click.option("--runtime", type=click.Choice(["sim", "ray"]), help="Use only this runtime. [default: both]")
+    @click.option("--jobs", type=int, help=f"Simulated trials in parallel{waiting}. [default: every core{lanes}]")
     @click.option("--service", help=f"Service times of simulations: default or calibrated. [default: {sweep.service}]")
     @click.option("--address", help="HOST:PORT of a running Ray cluster, or auto. [default: this machine alone]")
     @click.option(
         "--out",
         type=click.Path(path_type=Path),
-        help="Folder of the run; one that holds trials is resumed. [default: a new one in runs/]",
+        help="Output folder. If it holds trials, they are resumed. [default: a new one in runs/]",
     )
     @click.option(
         "--baseline",
         type=click.Path(path_type=Path),
-        help="Earlier run to compare with; exit code 4. [default: none]",
+        help="Earlier run to compare with; exit code 4 for a regression. [default: none]",
     )
     @click.option("--fail-on-harm", is_flag=True, help="Exit with code 4 if a trial did harm, such as a lost write.")
-    @click.option("--force", is_flag=True, help="Compare with a baseline of another machine, too.")
+    @click.option("--force", is_flag=True, help="Compare even if the baseline comes from another machine.")
     @click.option(
-        "--dry-run", is_flag=True, help="Print the cells and the time that a few trials suggest; keep nothing."
+        "--dry-run", is_flag=True, help="Print the cells and an estimate of the time; store nothing."
     )
     @click.option("--publish", is_flag=True, help="Write the table, plots and provenance to results/SECTION/SWEEP/.")
     @click.option("--publish-as", metavar="LABEL", help="Publish a variant as SWEEP-LABEL. [default: none]")
-    @click.option("--plain", is_flag=True, help="Plain lines instead of a live table.")
+    @click.option("--plain", is_flag=True, help="Print plain lines instead of a live table.")
     def command(
         overrides: tuple[str, ...],
         seeds: int | None,

@@ -245,7 +245,7 @@ class Runner:
         if not self.seeds:
             return
         until = time.monotonic() + FIRST_LOOK_S + FIRST_SHARE * (self.options.budget_s or 0.0)
-        self.progress.phase("simulating one seed a cell")
+        self.progress.phase("simulating one seed per cell")
         for cell in self.cells:
             if time.monotonic() > until or self._late(0.0):
                 return

@@ -324,7 +324,7 @@ def margin_for(budget: float, link: Link, pauses: Pauses, period_s: float) -> fl
     while expected(link, pauses, period_s, high) > budget:
         high *= 2.0
         if high > 3600.0:
-            raise ValueError(f"no margin below an hour keeps to {budget:g} mistakes a month")
+            raise ValueError(f"no margin below an hour stays within {budget:g} mistakes per month")
     while high - low > 0.001:
         middle = (low + high) / 2.0
         low, high = (low, middle) if expected(link, pauses, period_s, middle) <= budget else (middle, high)

@@ -90,12 +90,12 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         protocol: name in the registry.
         runtime: ``sim`` (virtual time, one process) or ``ray`` (real processes).
         nodes: number of servers, named ``n1`` ...; clients are ``c1`` ....
-        seed: of everything random.
+        seed: seed of all random choices.
         params: the protocol's parameters that differ from their defaults.
         mutant: name of a classic mistake to run instead of the real protocol.
         duration: ns of load during which faults may be active.
         warmup: ns at the start whose operations are checked but not measured.
-        liveness: ns granted after the heal for the system to serve again.
+        liveness: ns allowed for the system to recover after all faults are healed.
         default_liveness: the value of ``liveness`` that means "not given". A run then allows more where its
             parameters, latency and load need it (:mod:`.timing`). None: ``liveness`` applies as it is, even 10 s.
         split: whether the system must also serve while a partial partition leaves a majority connected, before
@@ -162,7 +162,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         return self.liveness == self.default_liveness
 
     def validate(self) -> None:
-        """Raise :class:`UsageError` for the first field that cannot be; the protocol checks its own parameters."""
+        """Raise :class:`UsageError` for the first field that is invalid; the protocol checks its own parameters."""
         check_nodes(self.nodes)
         check_duration(self.duration)
         check_duration(self.liveness, "liveness")
@@ -217,15 +217,15 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     """What came out. The JSON of ``--json`` is this, ``schema_version`` first.
 
     Attributes:
-        throughput_ops_s: ok operations a second over the measured window.
+        throughput_ops_s: ok operations per second over the measured window.
         latency_s: response time: from the intended start to the answer; an operation without one counts as longer
             than any that was observed.
         service_s: from the client taking the operation up to the answer.
         queue_s: from the intended start to the client taking it up.
         unavailable_s: longest gap between acknowledged operations, less one mean gap; 0 if it is no longer than
             ``unavailable_resolution_s``.
-        unavailable_resolution_s: what the longest gap exceeds by chance in one trial of twenty at that rate: an outage
-            in which it was shorter is not seen. None where there was no rate.
+        unavailable_resolution_s: the gap that is exceeded by chance in 5% of trials at that rate. A shorter outage
+            is not detected. None where there was no rate.
         unavailable_censored: the system had not recovered when the load ended, and the liveness phase does not show
             when it would have: ``unavailable_s`` is what was seen of the outage, a lower bound.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
@@ -233,7 +233,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         steady_s: from the start of the load, before the first fault, until response times were steady (MSER-5); None
             if they were not, or there are too few to say. A warm-up that ends before it is too short.
         messages_per_operation: messages between servers per completed (ok) operation.
-        trial: ``complete``, or ``void``: its figures mean nothing, for ``void_reason``.
+        trial: ``complete``, or ``void``: its metrics are meaningless, for ``void_reason``.
         verdict: merged over ``checks``.
         harm: what clients lost, promised or not, by the names of :data:`bench.checkers.harm.WORDS`. A harm that was not
             measured is absent. It never changes the verdict.
@@ -246,8 +246,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             other.
         coverage: how often each mark was made.
         measured: model -> verdict, of those that ``Trial.measure`` names.
-        figures: what checks and runtime measured beside verdicts: staleness, time and messages to converge; by the name
-            of the check and of the figure, ``bounded-staleness.stale_share``.
+        figures: metrics that checks and runtime measured beside verdicts: staleness, time and messages to converge; by
+            the name of the check and of the metric, ``bounded-staleness.stale_share``.
         clock: (ray) None if all processes shared the driver's clock.
         time_series: (second, ok operations, p99 s) from the start of the load.
         history: path of the Parquet file, relative to the run's folder; empty if not stored.

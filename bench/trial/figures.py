@@ -48,7 +48,7 @@ class FaultRecovery(msgspec.Struct, frozen=True, kw_only=True):
     """What one fault did, in seconds; None where it was not observed.
 
     Attributes:
-        kind: of the fault; ``at``: when it began; ``targets``: whom it hit.
+        kind: the kind of fault; ``at``: when it began; ``targets``: whom it hit.
         detect, elect, commit: as in :class:`Recovery`; None where it deposed no leader.
         p99_back: from its beginning until the 99th percentile of the response was back within 10% of what it was
             before the first fault; None if that did not happen before the next fault or the end of the load, or the
@@ -67,8 +67,8 @@ class FaultRecovery(msgspec.Struct, frozen=True, kw_only=True):
 class Messages(msgspec.Struct, frozen=True, kw_only=True):
     """Messages sent between servers, and between clients and servers (either way), over the whole run.
 
-    ``dropped`` (ray): those that the runtime or an injected fault lost; ``overflowed``: those of them for which there
-    was no room in a buffer, because the receiver was too slow.
+    ``dropped`` (ray): those that the runtime or an injected fault lost; ``overflowed``: those of them for which a
+    buffer was full, because the receiver was too slow.
     """
 
     server: int = 0
@@ -83,7 +83,7 @@ class Detection(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         detection_first: from each crash until the first server suspected the victim.
         detection: from a crash until a server that was up throughout suspected the victim for good, median over pairs.
-        detection_max: of the same, the longest.
+        detection_max: the longest of those times.
         undetected: pairs of a crash and an observer that had not suspected the victim for good before it was back or
             the log ended.
         mistakes: how often a server suspected one that was up.

@@ -23,13 +23,13 @@ class DelayError(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Floor(msgspec.Struct, frozen=True, kw_only=True):
-    """What the machine does without a protocol: the bound no live result can pass. Zero or empty: not measured.
+    """What the machine does without a protocol: the bound no live result can beat. Zero or empty: not measured.
 
     Attributes:
-        clients: of the null protocol's and the bare log's closed loops: the trial's.
-        link_rtt_s: of one message alone on the bare link, median.
-        link_messages_s: of the bare link, both ways together, at the best of ``link_windows``.
-        link_windows: (messages under way, messages/s).
+        clients: number of closed-loop clients of the null protocol and the bare log; the same as in the trial.
+        link_rtt_s: median round trip of a single message on the bare link.
+        link_messages_s: rate of the bare link, both ways together, at the best of ``link_windows``.
+        link_windows: (messages in flight, messages/s).
         pinned: core of each process of bare link and log: echo or leader, sender or follower, follower, clients.
         two_cores: work that two busy cores do together, as a multiple of what one does alone: near 2 where they are
             whole cores, near 1 where they are two threads of one. In the latter case processes that work at the same
@@ -37,17 +37,18 @@ class Floor(msgspec.Struct, frozen=True, kw_only=True):
             do better than is projected from them.
         null_messages_s: requests and answers of the null protocol, whose server does nothing, with ``clients``.
         null_peak_messages_s: the same with as many clients as saturate it.
-        null_exchange_messages_s: of the null protocol with many messages per operation: the rate that the runtime's
-            messages allow without the cost of the load's operations.
-        log_ops_s: of a bare replicated log (leader, two followers, group commit, fdatasync) with ``clients``.
+        null_exchange_messages_s: rate of the null protocol with many messages per operation: the rate that the
+            runtime's messages allow without the cost of the load's operations.
+        log_ops_s: throughput of a bare replicated log (leader, two followers, group commit, fdatasync) with
+            ``clients``.
         log_clients: (clients, operations/s) of the same.
-        fsync_p50_s, fsync_p99_s: of the bare log's leader.
-        delays: of the runtime's own injected delays.
+        fsync_p50_s, fsync_p99_s: sync times of the bare log's leader.
+        delays: errors of the runtime's own injected delays.
         timer_idle_p50_s, timer_idle_p99_s: lateness of timers of 5 ms of an idle process of the runtime.
         timer_busy_p50_s, timer_busy_p99_s: the same beside as many busy processes as the machine has cores.
         ray_link_rtt_s, ray_link_messages_s: of a bare link by Ray's actor calls; its processes are not pinned.
         ray_null_messages_s: ``null_messages_s`` over links by Ray's actor calls, all others being over TCP.
-        measured: when, UTC, ISO 8601; a floor stands for a day.
+        measured: when, UTC, ISO 8601; a floor is valid for one day.
         load: share of the busiest machine's CPU time that other programs or the hypervisor took, during the null
             protocol, the bare link or the bare log, whichever is highest. None: not measured.
     """
@@ -116,7 +117,7 @@ class MachineBias(msgspec.Struct, frozen=True, kw_only=True):
         throttled_periods, throttled_s: how often, and how long, the control group's CPU quota stopped the processes;
             None where the kernel does not say.
         file_system, device: under the write-ahead logs.
-        durable: whether a sync means anything there; False on tmpfs; None on overlays and the like, where it is up
+        durable: whether a sync is durable there; False on tmpfs; None on overlays and the like, where it is up
             to what lies below.
     """
 
@@ -137,13 +138,13 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
     Attributes:
         generator_lateness_p50_s, generator_lateness_p99_s: sent later than intended (open loop).
         generator_cpu: share of one core that its process used during the load.
-        shed: operations not started, because too many were under way.
+        shed: operations not started, because too many were in flight.
         gc_pause_max_s, gc_pause_total_s: garbage collection, of the process with the longest, and with the most.
         timer_lateness_p50_s, timer_lateness_p99_s, timer_lateness_max_s: of all processes' timers.
         steal: of the machine that lost most; see :class:`MachineBias`.
         machines: each of those that took part.
         refused: connections to nodes' processes that did not belong to this trial.
-        stale: frames of an earlier life, or meant for another node.
+        stale: frames from an earlier incarnation, or meant for another node.
     """
 
     generator_lateness_p50_s: float = 0.0
@@ -169,11 +170,11 @@ class Projection(msgspec.Struct, frozen=True, kw_only=True):
     batches and so cheaper operations. Generator, network and other work of the machines are left out.
 
     Attributes:
-        node: the busiest.
+        node: the busiest node.
         cpu_ops_s: operations/s at which its core is busy all the time.
-        sync_node: whose disk is busiest.
-        sync_ops_s: operations/s at which its disk does nothing but sync, as many operations a sync as now; None where
-            nothing was synced.
+        sync_node: the node whose disk is busiest.
+        sync_ops_s: operations/s at which its disk does nothing but sync, with as many operations per sync as measured;
+            None where nothing was synced.
     """
 
     node: str

@@ -115,20 +115,20 @@ def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Fi
     if mine is not None:
         lines = [f"Keep what you have, {mine.settings}: {_figures(mine, study)}."]
         if mine is not best:
-            lines.append(f"{chosen} cannot be told from it by these trials: {_figures(best, study)}.")
+            lines.append(f"{chosen} cannot be distinguished from it by these trials: {_figures(best, study)}.")
     elif undecided and not study.want:
         names = " and ".join([_named(best), *(_named(each) for each in feasible if each.name in best.alike)])
         advised = "Any of them will do, as"
         if any(each.harmful for each in feasible):
             advised = "Compare their harm before you choose. The objectives alone lead to"
         lines = [
-            f"These trials cannot tell the candidates apart: {names} are alike in every objective. {advised} {chosen}."
+            f"These trials cannot distinguish the candidates: {names} are alike in every objective. {advised} {chosen}."
         ]
     else:
         lines = [f"Choose {chosen}: {_figures(best, study)}."]
         if best.alike:
             alike = [f"{_named(each)} ({each.settings})" for each in found if each.name in best.alike]
-            lines.append(f"These trials cannot tell it from {' and '.join(alike)}.")
+            lines.append(f"These trials cannot distinguish it from {' and '.join(alike)}.")
     if len(study.objectives) > 1 and not undecided:
         lines += _extremes(found, best, study)
     best = mine or best
@@ -184,7 +184,7 @@ def _doubts(best: Finalist) -> list[str]:
     """What the trials do not settle about the recommended one."""
     lines = []
     if best.void:
-        lines.append(f"{best.void} of its {best.trials} fresh trials were void: none of its figures counts them.")
+        lines.append(f"{best.void} of its {best.trials} fresh trials were void: its metrics leave them out.")
     for name, kept in best.constraints.items():
         if kept.word == "likely":
             low, high = kept.share.bounds
@@ -200,7 +200,7 @@ def _how(kept: Kept) -> str:
 
 
 def _none(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:
-    lines = ["No candidate keeps the constraints."]
+    lines = ["No candidate meets the constraints."]
     for each in found:
         broken = [
             f"{name} {_how(kept)}"
@@ -239,7 +239,7 @@ def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | N
         if each.harmful:
             parts.append(harm_in(each.harmful, each.trials, each.harm))
         if broken:
-            parts.append(f"{' and '.join(broken)}, so it is no choice here")
+            parts.append(f"{' and '.join(broken)}, so it is ruled out")
         if each.passed_over:
             parts.append("it was passed over, because an interval crosses a bound")
         text = f"{each.name} ({each.settings}): {'; '.join(parts)}."
@@ -250,7 +250,7 @@ def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | N
 def _part(objective: Objective, value: float, ratio: float | None, told: bool) -> str:
     text = f"{objective.name} {text_of(value, objective.unit)}{' what was observed' * math.isinf(value)}"
     if not told:
-        return f"{text}, not to be told apart"
+        return f"{text}, no significant difference"
     if ratio is None:
         return text
     times = f"{ratio:.1f} times" if ratio >= 2 else f"{ratio:.2f} times"
@@ -262,7 +262,7 @@ def details(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:
     trials = found[0].trials if found else 0
     listed = [
         f"{len(found)} finalists and defaults were measured again on {trials} seeds that the search had not seen; "
-        f"intervals are at 95%, over trials, each by itself: the best of several owes some of its lead to these seeds."
+        f"intervals are at 95%, over trials, and not corrected for selection: part of the winner's lead may be chance."
     ]
     for objective in study.objectives:
         rose = [

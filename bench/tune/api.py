@@ -157,6 +157,7 @@ class Tuning:
             stability=again_and_again,
             paste="" if best is None else to_paste(study, best.point),
             steps=tuple(steps.told(finalists, study)),
+            real=any(study.is_real(row.point) for row in rows),
         )
         return self._write(measuring, result)
 
@@ -212,7 +213,7 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     for name, value in study.parameters.items():
         print(f"{name}: {_within(name, value)}")
     if study.want:
-        print(f"what counts: {study.want}")
+        print(f"goal: {study.want}")
     used = [f"{name} {value}" for name, value in study.settings.items() if name not in unused(study, study.settings)]
     print(f"settings: {', '.join(used) or 'none'}")
     for default in study.defaults:
@@ -251,7 +252,7 @@ def execute(study: Study, options: TuneOptions, script: str = "") -> int:
         try:
             live = _live(resolve(study, replace(options, out=folder, settings=())), result, folder, options)
         except KeyboardInterrupt:
-            print(f"stopped: live trials are kept; to go on, run the same command with --out {folder}")
+            print(f"stopped: live trials are kept; to resume, run the same command with --out {folder}")
             return EXIT_INTERRUPTED
     report = render(result, folder, folder / "report.html")
     print()
@@ -267,7 +268,10 @@ def execute(study: Study, options: TuneOptions, script: str = "") -> int:
         print(line)
     print(f"\n{replace(top, rest=()).text()}")
     if result.stuck:
-        print(f"{result.stuck} trials violated liveness (no wrong answer, but no service in time): no choice")
+        print(
+            f"{result.stuck} trials violated liveness (no wrong answer, but no service in time): their candidates are "
+            "ruled out"
+        )
     if result.violations:
         print(f"{result.violations} trials violated a safety property: bench replay {folder}/violations/FILE")
     if result.paste:

@@ -41,8 +41,8 @@ def runners_up(search: Search, study: Study) -> list[Candidate]:
 def often_text(found: Often, name: str, per: str) -> str:
     """``about 0.3 needless elections a month (0.01 to 8)``, or what is the most that can be where none was seen."""
     if found.rate == 0:
-        return f"no {name} seen, so at most {number_text(found.high)} a {per}"
-    return f"about {number_text(found.rate)} {name} a {per} ({number_text(found.low)} to {number_text(found.high)})"
+        return f"no {name} seen, so at most {number_text(found.high)} per {per}"
+    return f"about {number_text(found.rate)} {name} per {per} ({number_text(found.low)} to {number_text(found.high)})"
 
 
 def stalls_text(found: Often, stalls: Lengths, limit_s: float, name: str) -> str:
@@ -54,21 +54,21 @@ def stalls_text(found: Often, stalls: Lengths, limit_s: float, name: str) -> str
             return f"{rides}, and the longest of {looked} ({seconds_text(stalls.longest[0])}) may be too long"
         return (
             f"{rides}; taking {seconds_text(stalls.longest[0])} for the longest of {looked}, extrapolated: "
-            f"at most {number_text(found.high)} {name} a month (3/T)"
+            f"at most {number_text(found.high)} {name} per month (3/T)"
         )
     source = f"{stalls.count:,} stalls in {looked}"
     text = f"{rides}; {often_text(found, name, MONTH)}, extrapolated from {source}"
     if found.tail:
         text += f" by the tail of the {found.tail} longest"
     if found.bound is not None and found.tail:
-        text += f"; none so long was seen, which by itself allows {number_text(found.bound)} a month (3/T)"
+        text += f"; none so long was seen, which by itself allows {number_text(found.bound)} per month (3/T)"
     return text
 
 
 def time_text(length_s: float) -> str:
     """``1 h``, ``a month``."""
     if length_s == MONTH_S:
-        return "a month"
+        return "per month"
     for unit, of in (("days", 86_400.0), ("h", 3600.0), ("min", 60.0)):
         if length_s >= 1.5 * of or (unit != "days" and length_s >= of):
             return f"{number_text(length_s / of)} {unit}"
@@ -90,7 +90,8 @@ def evidence(row: Again, key: str, study: Study) -> tuple[Often, str] | None:
     if measured is None:
         return None
     text = often_text(measured, rate.name, rate.per)
-    return measured, text + (" (3/T of what was simulated)" if measured.rate == 0 else ", simulated")
+    how = "measured" if study.is_real(row.point) else "simulated"
+    return measured, text + (f" (3/T of what was {how})" if measured.rate == 0 else f", {how}")
 
 
 def told(study: Study, rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None) -> list[str]:
@@ -150,21 +151,21 @@ def _known(row: Again, key: str, study: Study) -> str:
 
 def _verdict(study: Study, best: Finalist | None, at: dict[str, Again]) -> str:
     if best is None:
-        return f"Your wish ({study.want}) is met by no setting that was tried."
+        return f"Your goal ({study.want}) is met by no setting that was tried."
     sure = True
     for bound in study.bounds:
         known = evidence(at[best.name], bound.key, study) if bound.key in study.rates else None
         sure = sure and (known is None or known[0].high <= bound.limit)
-    how = "is met" if sure else "is met as far as can be told"
+    how = "is met" if sure else "is met as far as these trials show"
     doubt = "" if sure else " Too little was observed to rule out a higher rate."
-    return f"Your wish ({study.want}) {how}, by {best.settings}.{doubt}"
+    return f"Your goal ({study.want}) {how}, by {best.settings}.{doubt}"
 
 
 def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None) -> str:
     """What the next weaker bound would save."""
     rate = study.rates.get(bound.key)
     if rate is not None and rate.rides_out is not None and study.stalls is not None and study.stalls.assumed:
-        return "What a weaker wish would save hangs on shorter stalls: give stall=FILE with times, or FILE@24h."
+        return "What a weaker constraint would save depends on shorter stalls: give stall=FILE with times, or FILE@24h."
     looser, objective = loosened(study, bound), study.objectives[0]
     next_one = weaker(bound).text
     sign = -1 if objective.maximise else 1
@@ -175,13 +176,13 @@ def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Fi
     ]
     pairs = [pairs[at] for at in safest([row.found for row, _ in pairs], looser)]
     if not pairs:
-        return f"{next_one}, the next weaker wish, is met by none of them either."
+        return f"{next_one}, the next weaker constraint, is met by none of them either."
     row, other = min(pairs, key=lambda pair: sign * pair[1].objectives[objective.name].number)
     reached = f"{objective.name} {text_of(other.objectives[objective.name].number, objective.unit)}"
     if best is None:
-        return f"{next_one}, the next weaker wish, is met by {other.settings}: {reached}."
+        return f"{next_one}, the next weaker constraint, is met by {other.settings}: {reached}."
     mine = next(each for each in rows if each.name == best.name)
     if other.name == best.name or not apart(row, mine, objective, 1):
-        return f"{next_one}, the next weaker wish, would save nothing that these trials show."
+        return f"{next_one}, the next weaker constraint, would save nothing that these trials show."
     instead = text_of(best.objectives[objective.name].number, objective.unit)
-    return f"{next_one}, the next weaker wish, would allow {other.settings}: {reached} instead of {instead}."
+    return f"{next_one}, the next weaker constraint, would allow {other.settings}: {reached} instead of {instead}."

@@ -297,7 +297,7 @@ def _answer(
             continue
         text = f"{objective.name}: {inside} of {plural(of, 'live trial')} lie in the middle 90% of the simulated ones"
         if _too_few(inside, of):
-            text += ", fewer than chance would leave there, so real trials are not quite like the simulated ones"
+            text += ", fewer than expected by chance, so live trials differ somewhat from simulated ones"
         if ratios:
             text += f"; live medians are {min(ratios):.2f} to {max(ratios):.2f} times the simulated"
         if len(differ) == len(mine) > 2:
@@ -310,7 +310,7 @@ def _answer(
             ]
             lines.append(f"{text}. Live and simulation differ for {', '.join(shown)}.")
         else:
-            lines.append(f"{text}. No candidate's trials by themselves can be told apart.")
+            lines.append(f"{text}. No single candidate shows a significant difference.")
     if orders:
         other = [f"{o.default} in {o.objective}" for o in orders if not o.same]
         kept = len(orders) - len(other)

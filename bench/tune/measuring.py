@@ -174,7 +174,7 @@ class Measuring:
         figures = {}
         for name, figure in self.study.figures.items():
             if figure not in found.figures:
-                raise unknown_name(f"figure of {name}, of the function's,", str(figure), found.figures)
+                raise unknown_name(f"metric of {name}, among those of the function,", str(figure), found.figures)
             figures[name] = found.figures[str(figure)]
         return msgspec.structs.replace(found, figures=figures)
 

@@ -188,6 +188,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         read: what was read from the user's files of measurements, one line per file.
         steps: the front of two objectives in words.
         harmful, unchecked: trials that did harm, and valid ones in which no safety property was checked.
+        real: the trials ran on real servers, not in the simulator.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -233,6 +234,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     steps: tuple[str, ...] = ()
     harmful: int = 0
     unchecked: int = 0
+    real: bool = False
 
     @classmethod
     def load(cls, folder: Path) -> StudyResult:

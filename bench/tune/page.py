@@ -92,7 +92,7 @@ def opening(result: StudyResult) -> Opening:
     first = (result.recommended, YOURS)
     for each in sorted(result.finalists, key=lambda each: (*(each.name != name for name in first), not each.feasible)):
         texts = [spanned(each.objectives[note.name], note.unit) for note in result.objectives]
-        cells = [Metric(text=text, source="simulated") for text in texts]
+        cells = [Metric(text=text, source="measured" if result.real else "simulated") for text in texts]
         cells += [words(_harm(each.harmful, each.trials, each.harm).text)] * harmed
         broken = [name for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
         cells += [words("" if each.feasible else ", ".join(broken) or "too little was observed")] * ruled_out
@@ -121,7 +121,7 @@ def _badges(result: StudyResult) -> list[tuple[str, str]]:
     if result.failed:
         listed.append((f"{result.failed} failed", "unknown"))
     if result.undecided:
-        listed.append(("cannot be told apart", "unknown"))
+        listed.append(("no significant difference", "unknown"))
     return listed
 
 
@@ -203,7 +203,7 @@ def finalist_table(result: StudyResult) -> Table:
             *(Column(note.name, f"{note.statistic} over trials with its 95% interval") for note in result.objectives),
             *[_HARM] * measured,
             *(Column(name, "trials that broke it") for name in constraints),
-            Column("void", "trials of which no figure means anything"),
+            Column("void", "trials whose metrics are meaningless"),
         ]
     )
     for each in sorted(result.finalists, key=lambda each: each.name != result.recommended):
@@ -228,7 +228,7 @@ def _remark(each: Finalist, result: StudyResult) -> str:
     if not each.feasible:
         return "breaks a constraint"
     if result.recommended in each.alike:
-        return "not to be told from it"
+        return "not significantly different"
     return "on the front" if each.front else "another is better"
 
 

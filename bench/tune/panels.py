@@ -32,7 +32,7 @@ def panels(result: StudyResult) -> list[Panel]:
         listed.append(
             Panel(
                 f"{_capital(only.name)}, on fresh seeds",
-                f"The {only.statistic} over trials with its 95% interval. Filled: keeps every constraint. "
+                f"The {only.statistic} over trials with its 95% interval. Filled: meets every constraint. "
                 "Diamonds: defaults of systems. Ringed: recommended.",
                 lambda: _single(result),
             )

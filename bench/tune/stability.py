@@ -60,13 +60,13 @@ def told(found: Stability, finalists: Sequence[Finalist]) -> str:
     """One sentence."""
     drawn = f"of {found.draws} draws of other seeds"
     if finalists and finalists[0].trials < FEWEST:
-        return f"Other seeds may recommend something else: it takes --confirm {FEWEST} or more to tell."
+        return f"Other seeds may recommend something else: it takes --confirm {FEWEST} or more to find out."
     if found.stable and finalists and not any(each.feasible for each in finalists):
         return f"Other seeds find no setting either: {drawn}, {found.same} end without one."
     if found.stable:
-        also = f", {found.alike} to one that cannot be told from it" if found.alike else ""
+        also = f", {found.alike} to one that cannot be distinguished from it" if found.alike else ""
         return f"Other seeds give the same recommendation: {drawn}, {found.same} lead to it{also}."
     name, times = next(iter(found.others.items()))
     other = next((each.settings for each in finalists if each.name == name), "")
-    instead = f"to {other}" if other else "to none, as no candidate keeps the constraints"
+    instead = f"to {other}" if other else "to none, as no candidate meets the constraints"
     return f"Other seeds may recommend something else: {drawn}, {times} lead {instead}."

@@ -20,7 +20,7 @@ def told(found: Sequence[Finalist], study: Study) -> list[str]:
     lines = [f"The front begins at {front[0].settings} ({front[0].name})."]
     for before, after in pairwise(front):
         changes = ", ".join(_change(before, after, each) for each in (first, second))
-        luck = "; these trials do not tell the two apart" * (after.name in before.alike)
+        luck = "; these trials do not distinguish the two" * (after.name in before.alike)
         lines.append(f"The step to {after.settings} ({after.name}): {changes}{luck}.")
     return lines if study.want or len(front) < 3 else [*lines, _knee(front, study)]
 
@@ -42,6 +42,6 @@ def _knee(front: Sequence[Finalist], study: Study) -> str:
     if moved := sorted({of(front[1:]), of(front[:-1])} - {knee}):
         return (
             f"The knee is {knee}, but without one end of the front it is {' or '.join(moved)}: "
-            "choose by the steps, or say what counts with --want."
+            "choose by the steps, or state your goal with --want."
         )
     return f"The knee is {knee}, also without either end of the front."

@@ -271,7 +271,7 @@ class Study:
         names = [*figures, *(each.name for each in self.defaults)]
         twice = next((name for name in names if names.count(name) > 1), None)
         if twice is not None:
-            raise UsageError(f"two things of the study {self.name} are called {twice!r}: name them apart")
+            raise UsageError(f"two things of the study {self.name} are called {twice!r}: give them different names")
         for default in self.defaults:
             for name in default.point:
                 if name not in self.parameters:
@@ -281,7 +281,7 @@ class Study:
                 raise UsageError(f"the default of {default.name} gives no {missing[0]}")
         looks = list(self.looks)
         if not looks or looks[0] < 1 or looks != sorted(set(looks)):
-            raise UsageError(f"looks {tuple(looks)} cannot be: numbers of seeds that increase, from 1")
+            raise UsageError(f"looks {tuple(looks)} is invalid: give increasing numbers of seeds, from 1")
         for name, least in (("candidates", 1), ("generation", 1), ("confirm", 2), ("finalists", 1)):
             value = getattr(self, name)
             if value < least:
@@ -303,6 +303,10 @@ class Study:
         if self.system:
             return ", ".join(f"{name}{self.systems[self.system].sign}{value}" for name, value in shown.items())
         return ", ".join(f"{axis_title(name)} {_told(name, value)}" for name, value in shown.items())
+
+    def is_real(self, point: Mapping[str, Any]) -> bool:
+        """Whether the trials of a candidate run on real servers."""
+        return self.trial is not None and self.build(point, 1).runtime == "ray"
 
     def build(self, point: Mapping[str, Any], seed: int, *, live: bool = False) -> Trial:
         """The trial of a candidate; ``live``: of the system itself, where the study knows how.

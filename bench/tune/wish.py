@@ -100,7 +100,7 @@ def parse(text: str, study: Study) -> Wish:
             bounds.append(_within(name, match["sign"], match["value"], objectives[name]))
     names = [*(each.key for each in bounds), "", *order]
     if not bounds and not order:
-        raise UsageError(f"--want is empty: write what counts, as in {examples(study)}")
+        raise UsageError(f"--want is empty: write your goal, as in {examples(study)}")
     for part in (names[: len(bounds)], order):
         if len(set(part)) < len(part):
             raise UsageError(f"--want {text!r} names {next(n for n in part if part.count(n) > 1)} twice")
@@ -147,7 +147,7 @@ def _rare(key: str, sign: str, value: str, rate: Rate) -> Bound:
             return Bound(key, events / PERIODS[of], f"{key} <= {_plain(events)}/{of}", of)
         limit = events / 100 if value.strip().endswith("%") else events / float((of or "1").replace(",", ""))
     except (ValueError, ZeroDivisionError):
-        raise UsageError(f"--want {key} {sign} {value}: that is no share, as in {allowed}") from None
+        raise UsageError(f"--want {key} {sign} {value}: that is not a share, as in {allowed}") from None
     if not 0 <= limit < 1:
         raise UsageError(f"--want {key} {sign} {value} is out of range: a share of all below 1, as in {allowed}")
     return Bound(key, limit, f"{key} <= {_share(limit)}", SHARE)

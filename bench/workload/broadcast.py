@@ -20,7 +20,7 @@ class Broadcast(Kind):
     """One group; ``keys`` plays no part."""
 
     name = "broadcast"
-    about = "messages to a whole group: who delivers which, in which order?"
+    about = "broadcast messages to a group, and check who delivers which in what order"
     requests: ClassVar[Mapping[str, type]] = {"broadcast": Publish}
     mixes: ClassVar[Mapping[str, Mix]] = {"broadcast": (("broadcast", 1.0),)}
     harms = ("lost_effects", "duplicated_effects")

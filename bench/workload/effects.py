@@ -20,7 +20,7 @@ class Effects(Kind):
     """``keys`` accounts; every request has an id that is unique in its trial."""
 
     name = "effects"
-    about = "requests that are to take effect once, counted where they do"
+    about = "requests that should take effect exactly once, counted where they are applied"
     requests: ClassVar[Mapping[str, type]] = {"submit": Submit}
     mixes: ClassVar[Mapping[str, Mix]] = {"effects": (("submit", 1.0),)}
     harms = ("lost_effects", "duplicated_effects")

@@ -26,13 +26,13 @@ Mix = tuple[tuple[str, float], ...]
 
 @dataclass(frozen=True)
 class Draws:
-    """What the next operation is drawn from; a seed gives the same draws in every world.
+    """What the next operation is drawn from; a seed gives the same draws in every runtime.
 
     Attributes:
-        rng: seeded.
+        rng: a seeded random source.
         key: the number of a key, as the workload distributes them.
         fresh: a number that nobody else in the trial writes.
-        keys: how many there are.
+        keys: the number of keys.
         memory: the kind's own, for as long as the load goes.
     """
 
@@ -47,17 +47,17 @@ class Kind:
     """One kind of workload.
 
     Attributes:
-        name: of its file.
+        name: the name of its file.
         about: one line of help.
         requests: function -> the type of its request. A protocol serves a function if its client takes that type.
-        mixes: named mixes of its functions, the usual one first; ``--workload`` takes their names, and the kind's.
+        mixes: named mixes of its functions, the default first; ``--workload`` takes their names, and the kind's.
         names: what the history calls a function, where the checkers have another word for it.
         reads: the functions that change nothing, by their names in the history.
         needs: function -> another one, without which a protocol does not serve it.
         harms: the names of those that :meth:`harm` can count.
         overwrites: whether a write hides what became of earlier ones, so that the final read has to come before the
             writes of the liveness phase.
-        settles: whether its harm shows only once nothing is under way, so that a run has to rest at its end.
+        settles: whether its harm shows only once nothing is in progress, so that a run has to rest at its end.
         everywhere: whether every client does every final read, so that they reach every replica that has a client.
             The history then marks them with the argument ``("final", round)``.
     """
@@ -127,7 +127,7 @@ class Kind:
         return promised
 
     def beyond(self, functions: tuple[str, ...]) -> tuple[str, ...]:
-        """Models that a run is compared with although nothing weaker than they is promised: a figure, no verdict."""
+        """Models that a run is compared with although nothing weaker than they is promised: a metric, not a verdict."""
         del functions
         return ()
 

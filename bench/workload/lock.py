@@ -21,7 +21,7 @@ class Lock(Kind):
     """``keys`` locks, each with a resource; every value that is written there is unique in its trial."""
 
     name = "lock"
-    about = "take a lock, change what it guards, and give it back"
+    about = "take a lock, change what it guards, and release it"
     requests: ClassVar[Mapping[str, type]] = {"update": Update, "inspect": Inspect}
     reads = ("inspect",)
     mixes: ClassVar[Mapping[str, Mix]] = {"lock": (("update", 1.0),)}

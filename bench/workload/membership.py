@@ -18,7 +18,7 @@ class Membership(Kind):
     """``keys`` members are asked about."""
 
     name = "membership"
-    about = "is a member up, and who acts for the group?"
+    about = "ask whether a member is up, and which one acts for the group"
     requests: ClassVar[Mapping[str, type]] = {"is-up": IsUp, "act": Act}
     reads = ("is-up",)
     mixes: ClassVar[Mapping[str, Mix]] = {"membership": (("is-up", 1.0),), "duty": (("act", 1.0),)}

@@ -52,7 +52,7 @@ def _other(text: str, client: str, function: str, key: str | None, argument: str
     try:
         value = None if argument is None else msgspec.json.decode(argument)
     except msgspec.DecodeError as error:
-        raise UsageError(f"operation {text!r} is malformed: {argument!r} is no JSON ({error})") from None
+        raise UsageError(f"operation {text!r} is malformed: {argument!r} is not JSON ({error})") from None
     if client == "0":
         raise UsageError(f"operation {text!r} is malformed: write {FORM}")
     place = -1 if key is None else int(key)

@@ -56,16 +56,17 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
 
     Attributes:
         clients: client nodes.
-        threads: of each client in a closed loop: each waits for its operation to end before it begins the next.
-        rate: operations a second over all clients (open loop), None for a closed loop.
+        threads: number of closed loops per client: each waits for its operation to end before it begins the next.
+        rate: operations per second over all clients (open loop), None for a closed loop.
         arrival: ``poisson`` or ``constant`` spacing of the open loop.
         keys: number of keys.
-        distribution: of keys: uniform, zipfian (skew), hotspot (20% of the keys get 80%), latest, sequential.
+        distribution: the key distribution: uniform, zipfian (skew), hotspot (20% of the keys get 80%), latest,
+            sequential.
         skew: the exponent of ``zipfian``, in (0, 2).
         mix: of registers: function -> share; they sum to 1. See ``PRESETS``.
-        kind: of what is asked for: ``register``, ``queue``, ``transactions`` ... (``bench list workloads``). Empty:
+        kind: the kind of workload: ``register``, ``queue``, ``transactions`` ... (``bench list workloads``). Empty:
             the protocol's own, unless ``mix`` says otherwise than it does by itself.
-        functions: of another kind than registers: function -> share; empty: the kind's usual mix.
+        functions: of another kind than registers: function -> share; empty: the kind's default mix.
         value_bytes: size of a value, at least 8; every written value is unique in its trial.
         script: operations at their times, in order of time; the mix is then only that of the liveness phase.
     """
@@ -103,9 +104,9 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
         if self.threads < 1:
             raise UsageError(f"threads {self.threads} is out of range: at least 1")
         if self.threads > 1 and not self.closed:
-            raise UsageError("threads are those of a closed loop: leave them out, or the rate")
+            raise UsageError("threads apply only to a closed loop: leave out either threads or the rate")
         if self.rate is not None and not self.rate > 0:
-            raise UsageError(f"rate {self.rate:g} is out of range: operations a second, above 0")
+            raise UsageError(f"rate {self.rate:g} is out of range: operations per second, above 0")
         if self.keys < 1:
             raise UsageError(f"keys {self.keys} is out of range: at least 1")
         if self.distribution not in DISTRIBUTIONS:

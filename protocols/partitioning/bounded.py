@@ -21,7 +21,7 @@ def capacity(keys: int, nodes: int, c: float) -> int:
         ValueError: c does not exceed 1.
     """
     if not c > 1:
-        raise ValueError(f"c {c:g} is out of range: above 1, or no key would find room")
+        raise ValueError(f"c {c:g} is out of range: above 1, or no key could be placed")
     return ceil(c * keys / nodes)
 
 

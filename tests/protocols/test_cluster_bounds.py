@@ -31,7 +31,7 @@ def built(family: str, nodes: int, **params: Any) -> None:
             "leaderless",
             2,
             {"zones": ("a", "b", "c")},
-            "zones a,b,c is out of range: at most a zone for each of the servers, 2",
+            "zones a,b,c is out of range: at most one zone per server, 2",
         ),
         ("replicated", 3, {"replicas": 4}, "replicas 4 is out of range: 1 to the servers, 3, and to 9"),
         ("replicated", 12, {"replicas": 10}, "replicas 10 is out of range: 1 to the servers, 12, and to 9"),

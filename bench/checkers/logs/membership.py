@@ -163,7 +163,7 @@ class _Stays:
     def self_inclusion(self) -> Iterator[Violation]:
         for event in self.installs.tolist():
             if int(self.node[event]) not in self.log.members[self.what[event]]:
-                words = f"{self.who(event)} installed {self.name(event)}, which it is no member of"
+                words = f"{self.who(event)} installed {self.name(event)}, of which it is not a member"
                 yield Violation("self-inclusion", "not-a-member", words, self.rows(event))
                 return
 

@@ -94,7 +94,7 @@ def conclude(
     elif doubts:
         reason = doubts[0].words
     else:
-        reason = f"the log has {', '.join(demanded)}" if demanded else "nothing is demanded: see the figures"
+        reason = f"the log has {', '.join(demanded)}" if demanded else "nothing is required: see the metrics"
     return Verdict(
         name=name,
         verdict="invalid" if first is not None else "unknown" if doubts else "valid",

@@ -123,7 +123,7 @@ def counter(operations: Sequence[Operation], budget_s: float, *, initial: Any) -
     lost = next(nil, None) if verdict.verdict == "valid" else None
     if lost is None:
         return verdict
-    reason = f"process {lost.process}'s read (line {lost.line}) saw nil, which is no number: is the counter gone?"
+    reason = f"process {lost.process}'s read (line {lost.line}) saw nil, which is not a number: is the counter gone?"
     return Verdict(name="linearizable", verdict="unknown", reason=reason)
 
 

@@ -90,7 +90,7 @@ def read_twice(history: Sequence[Operation]) -> Verdict | None:
         if len(set(result)) < len(result):
             value = next(each for each, count in Counter(result).items() if count > 1)
             words = f"{_who(history[row])} read {value} twice"
-            return Verdict(name="linearizable", verdict="invalid", reason=f"{words}, which is no set", rows=(row,))
+            return Verdict(name="linearizable", verdict="invalid", reason=f"{words}, which is not a set", rows=(row,))
     return None
 
 

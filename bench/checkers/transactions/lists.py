@@ -74,7 +74,7 @@ class _Lists:
             other = int(longest[c.key[mop]])
             self.out.note(
                 "incompatible-order",
-                f"{c.name(c.of[mop])} read {c.say_key(c.key[mop])} = {c.seen(mop)}, which is no prefix of what "
+                f"{c.name(c.of[mop])} read {c.say_key(c.key[mop])} = {c.seen(mop)}, which is not a prefix of what "
                 f"{c.name(c.of[other])} read: {c.seen(other)}; no one order of appends explains both",
                 (c.of[mop], c.of[other]),
                 len(self.odd),

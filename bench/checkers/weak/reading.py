@@ -58,7 +58,7 @@ def raw(history: History | Transactions | Sequence[Operation], meaning: Meaning 
 
 def _of_transactions(t: Transactions) -> Raw:
     if (t.kind == APPEND).any() or (t.value[t.kind == READ] == LIST).any():
-        raise Undecidable("the history appends to or reads lists; this model is of registers")
+        raise Undecidable("the history appends to or reads lists; this model is for registers")
     of = t.transaction_of()
     outcome = np.asarray(t.outcome, np.int64)
     keep = (t.kind == WRITE) | ((t.value != UNKNOWN) & (outcome[of] == OK))

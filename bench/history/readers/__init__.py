@@ -31,7 +31,7 @@ FORMATS: Final[dict[str, str]] = {
     "jepsen-log": "lines of a Jepsen log: process, :invoke/:ok/:fail/:info, :read/:write/:cas, value",
     "porcupine-kv": 'Porcupine\'s key-value histories: {:process 0, :type :ok, :f :get, :key "0", :value "x"}',
     "awdit": "AWDIT's transactions: 'r|w KEY VALUE', ----- between transactions, ===== between sessions",
-    "operations": "one record an operation, as CSV or JSON: client, op, key, value, start_ms, end_ms, status",
+    "operations": "one record per operation, as CSV or JSON: client, op, key, value, start_ms, end_ms, status",
     "etcd-report": "a report of etcd's robustness tests: its folder with client-N/operations.json, or these joined",
     "node-events": 'what nodes emitted: {"at": 5, "node": "n1", "name": "Delivered", "fields": {...}} a line',
     "polysi": "PolySI's transactions: 'r|w(KEY,VALUE,SESSION,TRANSACTION)', or DBCop's history.bincode",

@@ -82,4 +82,4 @@ class Sheet:
                     yield Row(number, [each.strip() for each in cells])
                 number = reader.line_num + 1
         except csv.Error as error:
-            refuse(path, number, f"this is no row of a table: {error}")
+            refuse(path, number, f"this is not a row of a table: {error}")

@@ -62,7 +62,7 @@ def _time(source: Source, line: int, name: str, value: Any, unit: int | None) ->
     if value is None or value == "" or (isinstance(value, (int, float)) and value < 0):
         return None
     if isinstance(value, bool) or not isinstance(value, (int, float, str)):
-        source.refuse(line, f"{name} {shown(value)} is no time")
+        source.refuse(line, f"{name} {shown(value)} is not a time")
     if unit is not None and source.unit not in (None, unit):
         source.refuse(line, f"the name of {name} says another unit than --time-unit: give only one")
     if unit is not None and not isinstance(value, str):

@@ -134,7 +134,7 @@ def _midnight(source: Source, number: int, day: str) -> int:
     try:
         return date.fromisoformat(day).toordinal() * _DAY
     except ValueError:
-        source.refuse(number, f"{day} is no date")
+        source.refuse(number, f"{day} is not a date")
 
 
 def _date(event: _Event) -> str:

@@ -55,7 +55,7 @@ def read_places(source: Source, records: list[tuple[int, Fields]]) -> None:
         if partitioned and "offset" in columns and "partition" not in columns:
             source.refuse(line, "it has an offset and no partition, as others have")
         if "offset" in columns and whole(offset := fields["others"][columns["offset"]]) is None:
-            source.refuse(line, f"its offset is {shown(offset)!r}, which is no whole number")
+            source.refuse(line, f"its offset is {shown(offset)!r}, which is not a whole number")
         for name in (columns[each] for each in ("offset", "partition") if each in columns):
             if (number := whole(fields["others"][name])) is not None:
                 fields["others"][name] = number

@@ -34,7 +34,7 @@ def read(source: Source) -> tuple[Events, bool]:
     """The log, and that it has times.
 
     Raises:
-        UsageError: a line is no event, or a node's time runs backwards.
+        UsageError: a line is not an event, or a node's time runs backwards.
     """
     decode = msgspec.json.Decoder(_Line).decode
     rows: list[Emitted] = []
@@ -44,9 +44,9 @@ def read(source: Source) -> tuple[Events, bool]:
         try:
             line = decode(text)
         except (msgspec.DecodeError, RecursionError) as error:
-            source.refuse(number, f"this is no event of a node: {error}")
+            source.refuse(number, f"this is not an event of a node: {error}")
         if source.unit is None and line.at % 1:
-            source.refuse(number, f"time {line.at} is no whole number of ns: give --time-unit")
+            source.refuse(number, f"time {line.at} is not a whole number of ns: give --time-unit")
         at = round(line.at * (source.unit or 1))
         if not -LARGEST < at < LARGEST:
             source.refuse(number, f"time {line.at} is out of range: ns, up to 2^62")

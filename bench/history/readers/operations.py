@@ -309,7 +309,7 @@ def _refuse_steps(source: Source, records: list[tuple[int, Fields]]) -> None:
     for line, fields in records:
         name = fields.get("transaction")
         if name is not None and seen.setdefault(name, line) != line:
-            words = f"it is of the transaction {shown(name)}, as line {seen[name]} is: write it as one record"
+            words = f"it belongs to the transaction {shown(name)}, as line {seen[name]} does: write it as one record"
             source.refuse(line, f'{words}, such as {{"op": "txn", "value": [["w", "x", 1], ["r", "y", null]], ...}}')
 
 

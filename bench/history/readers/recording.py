@@ -79,7 +79,7 @@ class Recording:
         process = -1 if line.process is None else line.process
         if isinstance(process, float):  # so pandas writes whole numbers where some are missing
             if not process.is_integer():
-                self.source.refuse(number, f"process {process} is no whole number")
+                self.source.refuse(number, f"process {process} is not a whole number")
             process = int(process)
         if isinstance(process, str):
             name = process.removeprefix(":")
@@ -131,7 +131,7 @@ class Recording:
         named, told = any(line.process != -1 for line in lines), any(line.f for line in lines)
         for number, _, line in self._events:
             if named and line.process == -1:
-                self.source.refuse(number, "it does not say which process it is of, as others do")
+                self.source.refuse(number, "it does not say which process it belongs to, as others do")
             if told and not line.f and line.type == "invoke" and not isinstance(line.value, tuple):
                 self.source.refuse(number, "it does not say what was begun (f), as others do")
 
@@ -251,7 +251,7 @@ def nanoseconds(source: Source, number: int, time: float | str) -> int:
     elif unit is None and _EPOCH_S[0] <= time < _EPOCH_S[1]:
         raise InSeconds
     elif unit is None:
-        words = f"time {time} is no whole number of ns; give its unit (--time-unit {', '.join(UNITS)})"
+        words = f"time {time} is not a whole number of ns; give its unit (--time-unit {', '.join(UNITS)})"
         source.refuse(number, words)
     elif not abs(time) < LARGEST:
         source.refuse(number, f"time {time} is out of range")

@@ -26,7 +26,7 @@ def read_arguments(path: Path) -> dict[str, str]:
     """The arguments by the id of their mistake; none if there is no file.
 
     Raises:
-        UsageError: the file is no TOML, or an entry is no argument.
+        UsageError: the file is no TOML, or an entry is not an argument.
     """
     if not path.exists():
         return {}
@@ -40,7 +40,7 @@ def read_arguments(path: Path) -> dict[str, str]:
     for name, argument in entries.items():
         if not isinstance(argument, str) or len(argument.split()) < LEAST_WORDS:
             raise UsageError(
-                f"{path}: {name} = {argument!r} is no argument: "
+                f"{path}: {name} = {argument!r} is not an argument: "
                 f"write a string of at least {LEAST_WORDS} words that says why the mistake is harmless"
             )
     return {name: " ".join(argument.split()) for name, argument in entries.items()}

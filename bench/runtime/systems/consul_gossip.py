@@ -42,7 +42,7 @@ class GossipSettings(Settings, frozen=True, kw_only=True):
             (gossip_lan.probe_timeout).
         suspicion_mult: The number of probe intervals for which a server is suspected at least, before it is declared
             dead (gossip_lan.suspicion_mult).
-        gossip_interval_s: Time between two rounds in which a server passes news on (gossip_lan.gossip_interval).
+        gossip_interval_s: Time between two rounds in which a server gossips updates (gossip_lan.gossip_interval).
     """
 
     probe_interval_s: Interval = 1.0
@@ -167,7 +167,7 @@ async def _client(cluster: GossipCluster, number: int) -> Asked:
 
 DECLARED: Declared[GossipSettings, GossipCluster] = Declared(
     name="consul-gossip",
-    about="who is up, by the gossip between Consul's servers (conda-forge: consul)",
+    about="membership by gossip between Consul's servers (conda-forge: consul)",
     does_more="Raft, a catalog of services with health checks, and network coordinates",
     settings=GossipSettings,
     requests=(IsUp,),

@@ -71,7 +71,7 @@ class Asked(Protocol):
     ``jump_clock(member, offset)``, with ns, which returns whether the member was reached.
 
     A group may have ``audit()``, a coroutine function that looks at what is left once every fault is undone and all
-    clients have been served again; it returns verdicts (:class:`bench.checkers.verdict.Verdict`), with figures.
+    clients have been served again; it returns verdicts (:class:`bench.checkers.verdict.Verdict`), with metrics.
     Its ``told``, (ns, node, event) each, are the events of the run; ``settled`` says that no more of them would come.
 
     A system may have ``for_generator(settings, ports)``, if other processes can drive its clients. It returns a group

@@ -78,11 +78,13 @@ class RedisSettings(LockSettings, frozen=True, kw_only=True):
     """Settings of Redis.
 
     Attributes:
-        persistence: Nothing, snapshots, or a log that is synced each second or before each answer.
-        lock_ttl_s: Time after which a lock is free although it was not released.
-        lock: A script that sets the key and draws a token, never renewed; or redis-py's lock, which is renewed.
+        persistence: What survives a crash: nothing, snapshots (RDB), or an append-only file that is synced every second
+            or before each answer.
+        lock_ttl_s: Time after which a lock expires if it is not released.
+        lock: The kind of lock: a script that sets the key and draws a token, and is never renewed; or redis-py's lock,
+            which is renewed.
         shared_connections: Number of connections that all clients share, which pipelines their commands. Each
-            load generator has so many. 0 gives each client its own.
+            load generator has this many. 0 gives each client its own.
         short_path: Whether requests on registers are sent by callbacks, which costs the load generator less than a
             coroutine each.
     """

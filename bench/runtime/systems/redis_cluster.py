@@ -68,7 +68,8 @@ class ClusterSettings(Settings, frozen=True, kw_only=True):
         min_replicas_to_write: A master with fewer replicas in contact refuses writes (min-replicas-to-write).
         min_replicas_max_lag_s: Whole seconds for which a silent replica counts as in contact (min-replicas-max-lag).
         wait_replicas: Replicas that must confirm each write, by WAIT, within half of request_timeout_s.
-        persistence: Nothing, snapshots, or a log that is synced each second or before each answer.
+        persistence: What survives a crash: nothing, snapshots (RDB), or an append-only file that is synced every second
+            or before each answer.
         slots_per_move: The most slots that the action move-slots moves. It takes only slots that hold keys.
         one_shard: Whether a hash tag puts all keys into s1. Otherwise the other shards answer during its failover,
             and hide its outage.

@@ -46,8 +46,9 @@ class SentinelSettings(LockSettings, frozen=True, kw_only=True):
         min_replicas_max_lag_s: Whole seconds for which a silent replica counts as in contact (min-replicas-max-lag).
         wait_replicas: Replicas that must confirm each write, by WAIT, within half of request_timeout_s.
         refresh_s: Time after which a client asks a Sentinel for the master again. With 0 it asks only after an error.
-        persistence: Nothing, snapshots, or a log that is synced each second or before each answer.
-        lock_ttl_s: Time after which a lock is free although it was not released.
+        persistence: What survives a crash: nothing, snapshots (RDB), or an append-only file that is synced every second
+            or before each answer.
+        lock_ttl_s: Time after which a lock expires if it is not released.
     """
 
     down_after_s: float = 30.0

@@ -15,9 +15,10 @@ class RedlockSettings(LockSettings, frozen=True, kw_only=True):
     """Settings of Redlock.
 
     Attributes:
-        persistence: Nothing, snapshots, or a log that is synced each second or before each answer.
+        persistence: What survives a crash: nothing, snapshots (RDB), or an append-only file that is synced every second
+            or before each answer.
         request_timeout_s: Time that a client waits for one server. It is short, as a failed attempt waits for all.
-        lock_ttl_s: Time after which a lock is free although it was not released.
+        lock_ttl_s: Time after which a lock expires if it is not released.
     """
 
     persistence: redis.Persistence = "rdb"

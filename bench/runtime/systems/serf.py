@@ -62,7 +62,7 @@ class SerfSettings(Settings, frozen=True, kw_only=True):
     """Settings of serf.
 
     Attributes:
-        profile: memberlist's set of times for probes and suspicions.
+        profile: memberlist's preset of probe and suspicion timings.
         reconnect_interval_s: Time between two attempts of an agent to reach a member that it has declared dead. The
             sides of a long partition find each other only by these attempts.
     """
@@ -182,7 +182,7 @@ async def _client(cluster: SerfCluster, number: int) -> Asked:
 
 DECLARED: Declared[SerfSettings, SerfCluster] = Declared(
     name="serf",
-    about="who is up, by SWIM over UDP as memberlist has it (Debian: serf)",
+    about="membership by memberlist's SWIM over UDP (Debian: serf)",
     does_more="user events, queries, tags, snapshots, encryption and network coordinates",
     settings=SerfSettings,
     requests=(IsUp,),

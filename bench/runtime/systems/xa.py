@@ -68,9 +68,10 @@ class XaSettings(Settings, frozen=True, kw_only=True):
         recovery_interval_s: Time between two searches for branches that were never finished.
         decision: Whether the decision is logged before the databases are told. If they are told first, it is lost
             with the coordinator.
-        recovery: By the log; ``hasty`` aborts what has no record yet; ``none`` leaves locks forever.
+        recovery: How unfinished branches are resolved. By default from the coordinator's log; ``hasty`` aborts what has
+            no record yet; ``none`` leaves locks forever.
         read_locks: Whether readers take locks. Without them a reader may see one half of a transaction.
-        request_timeout_s: Time that the coordinator waits for votes; a client waits half as long again.
+        request_timeout_s: Time that the coordinator waits for votes; a client waits 1.5 times as long.
     """
 
     rows: Literal["both", "postgres", "mariadb"] = "both"
@@ -267,7 +268,10 @@ async def _client(cluster: XaCluster, number: int) -> Asked:
 
 DECLARED: Declared[XaSettings, XaCluster] = Declared(
     name="xa",
-    about="transactions over PostgreSQL and MariaDB (Debian: postgresql, mariadb-server), by a coordinator of ours",
+    about=(
+        "transactions over PostgreSQL and MariaDB (Debian: postgresql, mariadb-server), with quorumbench's own "
+        "coordinator"
+    ),
     does_more="SQL, many versions of each row on disk, indexes and access control",
     settings=XaSettings,
     nodes=LEAST,

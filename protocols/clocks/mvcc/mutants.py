@@ -91,7 +91,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="restart-keeps-values",
-        why="A restarted read keeps what it had read at the earlier timestamp, and so is no snapshot.",
+        why="A restarted read keeps what it had read at the earlier timestamp, and so is not a snapshot.",
         file="server",
         edits=(("            reading.values.clear()\n", ""),),
         caught_by=("list-append",),

@@ -56,8 +56,8 @@ class PaxosConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
         phase1, phase2 = quorums(self.phase1_quorum, self.phase2_quorum, nodes)
         if not intersect(phase1, phase2, nodes):
             raise ValueError(
-                f"phase1_quorum {phase1} and phase2_quorum {phase2} need not meet among {nodes} servers, so that a new "
-                f"leader could miss what was chosen: their sum must exceed {nodes}"
+                f"phase1_quorum {phase1} and phase2_quorum {phase2} need not intersect among {nodes} servers, so that "
+                f"a new leader could miss what was chosen: their sum must exceed {nodes}"
             )
         low, high = self.election_timeout_s
         if not 0.001 <= low <= high <= 86400:

@@ -12,7 +12,7 @@ from .server import Server
 
 family = Family(
     name="pbft",
-    summary="a replicated log that stays right although f of 3f + 1 replicas lie",
+    summary="a replicated log that tolerates f Byzantine replicas out of 3f + 1",
     paper="Castro, Liskov: Practical Byzantine Fault Tolerance, OSDI 1999",
     server=Server,
     client=Client,

@@ -12,7 +12,7 @@ from .server import Server, View, leads
 
 family = Family(
     name="raft",
-    summary="a replicated log by a strong, elected leader",
+    summary="a replicated log with a strong, elected leader",
     paper="Ongaro, Ousterhout: In Search of an Understandable Consensus Algorithm, USENIX ATC 2014",
     server=Server,
     client=Client,

@@ -86,12 +86,12 @@ class RaftConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
             raise ValueError(f"drift_bound_ppm {self.drift_bound_ppm:g} is out of range: 0 to 500000")
         if self.bound and not self.check_quorum:
             raise ValueError(
-                "sticky and reads=lease need check_quorum: else a leader that hears nobody leads on for ever"
+                "sticky and reads=lease need check_quorum: otherwise a leader that is cut off never steps down"
             )
         if self.heed_disconnects and (self.bound or not self.pre_vote):
             raise ValueError(
                 "heed_disconnects needs pre_vote, or one broken stream deposes a leader that is alive; and sticky and "
-                "reads=lease promise to wait for the leader, so they do not go with it"
+                "reads=lease promise to wait for the leader, so they cannot be combined with it"
             )
         if self.snapshot_entries < 1:
             raise ValueError(f"snapshot_entries {self.snapshot_entries} is out of range: at least 1")

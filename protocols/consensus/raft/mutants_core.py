@@ -29,7 +29,7 @@ CORE: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="double-vote",
-        why="A server grants its vote to whoever asks, however often, in one term (section 3.4).",
+        why="A server grants its vote to every candidate that asks in one term (section 3.4).",
         file="election",
         edits=(('            and self.voted_for in ("", source)\n', ""),),
         caught_by=("election_safety",),

@@ -14,7 +14,7 @@ from .server import Server
 
 family = Family(
     name="vr",
-    summary="a replicated log by a primary, whose successor is known beforehand; needs no disk",
+    summary="a replicated log with a primary whose successor is known in advance; needs no disk",
     paper="Liskov, Cowling: Viewstamped Replication Revisited, MIT-CSAIL-TR-2012-021, 2012",
     server=Server,
     client=Client,

@@ -139,7 +139,7 @@ class ViewsRise:
         if view.leads:
             life = (node, self.lives.get(node, 0))
             if self.led.setdefault(view.view, life) != life:
-                return f"{node} leads view {view.view} again, in another life"
+                return f"{node} leads view {view.view} again, in another incarnation"
         return None
 
 

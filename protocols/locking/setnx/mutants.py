@@ -10,7 +10,7 @@ KEPT = {"clock": "monotonic", "keeps": "all", "ttl_s": 0.1, "work_s": 0.02}
 MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         name="release-without-comparing",
-        why="Whoever is late deletes the lock of the next holder, and a third one gets it.",
+        why="A holder whose lock has expired deletes the lock of the next holder, and a third one gets it.",
         file="server",
         edits=(
             (
@@ -67,7 +67,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="renewal-of-what-has-run-out",
-        why="A renewal that comes too late extends the lock of whoever has it by now, and both go on.",
+        why="A renewal that comes too late extends the lock of the next holder, and both go on.",
         file="server",
         edits=(
             (

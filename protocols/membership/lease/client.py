@@ -94,7 +94,7 @@ class Client(Node):
 
     def _unsure(self, ctx: Context, operation: int) -> None:
         del self.asked[operation]
-        ctx.reply(operation, Info("whoever was asked does not hold the lease any more"))
+        ctx.reply(operation, Info("the server that was asked does not hold the lease any more"))
 
     @on(Elsewhere)
     def elsewhere(self, ctx: Context, source: str, message: Elsewhere) -> None:

@@ -106,7 +106,9 @@ class FreshBallots:
             return None
         self.asked[node] = view.ballot
         if view.ballot in self.promised:
-            return f"{node} asks under ballot {view.ballot.number}, which another has promised to its earlier life"
+            return (
+                f"{node} asks under ballot {view.ballot.number}, which another has promised to its earlier incarnation"
+            )
         return None
 
 

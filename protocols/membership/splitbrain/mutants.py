@@ -62,7 +62,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="lease-not-looked-at",
-        why="The holder acts without a look at the clock: it has stood still, and its lease has run out.",
+        why="The holder acts without checking its clock after a pause in which its lease has expired.",
         file="server",
         edits=(("if self.active and self.leasing and ctx.monotonic() >= self.until:", "if False:"),),
         caught_by=("one_acts",),

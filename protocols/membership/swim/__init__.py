@@ -12,7 +12,7 @@ from .server import Server, View
 
 family = Family(
     name="swim",
-    summary="membership by random probes and infection-style news, with Lifeguard",
+    summary="membership by random probes and infection-style gossip, with Lifeguard",
     paper="Das, Gupta, Motivala: SWIM, DSN 2002; Dadgar, Phillips, Currey: Lifeguard, DSN-W 2018",
     server=Server,
     client=Client,

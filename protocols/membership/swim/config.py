@@ -108,8 +108,8 @@ class SwimConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
             raise ValueError(f"seeds {self.seeds} is out of range: 1 to the servers, {nodes}, or 0 for all")
         if 0 < self.seeds < nodes and not self.push_pull_s:
             raise ValueError(
-                f"push_pull_s 0 is out of range with seeds {self.seeds}: above 0, or whoever misses the news that a "
-                "member has joined never hears of it"
+                f"push_pull_s 0 is out of range with seeds {self.seeds}: above 0, or a member that misses the news "
+                "that another has joined never hears of it"
             )
         for name in ("suspicion_mult", "suspicion_max_mult", "retransmit_mult", "piggyback_max"):
             if not 1 <= getattr(self, name) <= 1000:

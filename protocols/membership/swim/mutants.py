@@ -19,7 +19,7 @@ QUICK: dict[str, Any] = {
 MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         name="refutation-ignored",
-        why="A suspect does not stand up for itself, and is buried alive (section 4.2).",
+        why="A suspect does not refute the suspicion, and is declared dead while it is alive (section 4.2).",
         file="server",
         edits=(("update.status != ALIVE and not self.leaving", "update.status < ALIVE and not self.leaving"),),
         caught_by=("opinions",),
@@ -71,7 +71,9 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="suspects-are-dead",
-        why="A suspect is declared dead at once, and has no time to refute (section 4.2): each lost message may bury.",
+        why=(
+            "A suspect is declared dead at once, and has no time to refute (section 4.2): lost messages can cause that."
+        ),
         file="server",
         edits=(("max(1, due - ctx.monotonic()), name)", "1, name)"),),
         caught_by=("time_to_refute",),
@@ -88,7 +90,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="one-accuser-many-votes",
-        why="An accusation that is heard again counts as another member's, so one that is slow buries alone (IV-B).",
+        why=(
+            "An accusation that is heard again counts as another member's, so one slow member can have another "
+            "declared dead (IV-B)."
+        ),
         file="server",
         edits=(("if update.origin in suspicion.accusers or len(", "if len("),),
         caught_by=("time_to_refute",),
@@ -113,7 +118,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="never-reconnects",
-        why="Two sides of a partition have buried each other, and neither looks again.",
+        why="Two sides of a partition have declared each other dead, and neither tries to reconnect.",
         file="server",
         edits=(("        if buried:\n", "        if not ctx.id:\n"),),
         caught_by=("opinions",),

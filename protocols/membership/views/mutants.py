@@ -15,7 +15,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="own-messages-only",
-        why="Whoever prepares a view takes what it has of the old one, not what any member has that answered.",
+        why=(
+            "The coordinator of a view takes only its own messages of the old one, not those of the members that "
+            "answered."
+        ),
         file="changing",
         edits=(("end = max(answer.last for answer in flushed)", "end = self.last"),),
         caught_by=("linearizable", "virtual_synchrony", "virtual-synchrony"),
@@ -23,7 +26,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="accepted-ignored",
-        why="Whoever prepares a view proposes its own although one may have been decided.",
+        why="The coordinator of a view proposes its own although one may have been decided.",
         file="changing",
         edits=(("        if accepted:\n", "        if False:\n"),),
         caught_by=("primary_component", "virtual-synchrony"),
@@ -57,7 +60,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="joiner-keeps-its-state",
-        why="Whoever is taken in goes on from what it had, not from the state of the group.",
+        why="A joining member continues from its own state, not from that of the group.",
         file="changing",
         edits=(
             (

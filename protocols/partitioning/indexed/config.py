@@ -109,7 +109,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             if getattr(self, name) < 1:
                 raise ValueError(f"{name} {getattr(self, name)} is out of range: at least 1")
         if (self.salts > 1 or self.cache_ttl_s) and self.reads != "primary":
-            raise ValueError("salts and cache_ttl_s are of reads 'primary' only")
+            raise ValueError("salts and cache_ttl_s apply only to reads=primary")
         if self.hot < 0:
             raise ValueError(f"hot {self.hot} is out of range: at least 0")
         if not 0 <= self.cache_ttl_s <= 86400:

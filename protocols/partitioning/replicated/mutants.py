@@ -19,7 +19,9 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="one-name-for-all-groups",
-        why="Groups are told apart by their place on each server, not by their number: messages reach another group.",
+        why=(
+            "Groups are identified by their position on each server, not by their number: messages reach another group."
+        ),
         file="server",
         edits=(
             (

@@ -103,8 +103,8 @@ class StoreConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fiel
                 )
         if self.merge_rate and not (self.merge_keys and self.split_rate):
             raise ValueError(
-                f"merge_rate {self.merge_rate:g} needs merge_keys and split_rate above 0: merged is what has few keys "
-                "and is seldom asked for"
+                f"merge_rate {self.merge_rate:g} needs merge_keys and split_rate above 0: only partitions with few "
+                "keys and little load are merged"
             )
         if self.even not in ("", "keys", "rate"):
             raise ValueError(f"even {self.even!r} is unknown: keys, rate, or empty")

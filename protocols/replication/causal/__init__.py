@@ -10,7 +10,7 @@ from .mutants import MUTANTS
 from .server import Server
 
 ALLOWED = {
-    "stale_reads": "causal consistency lets a replica answer reads without the writes that are under way to it",
+    "stale_reads": "causal consistency lets a replica answer reads without the writes that are in flight to it",
     "lost_writes": "a write loses against a causally unrelated one with a higher Lamport time, even an earlier one",
 }
 

@@ -32,7 +32,7 @@ class SameDecisions(_Check):
         if self.states.setdefault(view.index, state) != state:
             return f"after {view.index} entries {node} is at {state}, and another member at {self.states[view.index]}"
         if group.members and group.primary not in group.members:
-            return f"the primary in view {group.view} of {node} is no member"
+            return f"the primary in view {group.view} of {node} is not a member"
         return None
 
 

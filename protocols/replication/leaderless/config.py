@@ -188,7 +188,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         if self.sessions and self.conflict != "lww":
             raise ValueError("sessions True needs conflict lww: tokens are timestamps")
         if self.routing == "outside" and nodes <= n:
-            raise ValueError(f"routing outside needs a server that is no replica: more than {n} servers")
+            raise ValueError(f"routing outside needs a server that is not a replica: more than {n} servers")
 
 
 def check_copies(replicas: int, zones: tuple[str, ...], nodes: int) -> None:
@@ -199,4 +199,4 @@ def check_copies(replicas: int, zones: tuple[str, ...], nodes: int) -> None:
     if not 1 <= replicas <= max(nodes, REPLICAS):
         raise ValueError(f"replicas {replicas} is out of range: 1 to the servers, {nodes}")
     if len(set(zones)) > nodes:
-        raise ValueError(f"zones {','.join(zones)} is out of range: at most a zone for each of the servers, {nodes}")
+        raise ValueError(f"zones {','.join(zones)} is out of range: at most one zone per server, {nodes}")

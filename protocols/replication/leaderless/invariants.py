@@ -287,7 +287,7 @@ class CausesComeFirst(Ledgers):
         lives = self.lives.setdefault(client, {})
         lives[life] = max(version.time, lives.get(life, 0))
         before = max((time for each, time in lives.items() if each < life), default=-1)
-        for time, whose in ((before, f"{client} itself in an earlier life"), *((time, who) for who, time in causes)):
+        for time, whose in ((before, f"{client} itself before a restart"), *((time, who) for who, time in causes)):
             if version.time <= time:
                 return f"{version} of {key} is stamped no later than a write that it followed, by {whose}"
         return None

@@ -159,7 +159,10 @@ class OneChangeAtATime:
         old, new = dict(layout.old).keys(), dict(layout.new).keys()
         start = before.new if before.phase == "switched" else before.old
         if layout.phase not in FOLLOWS[before.phase] or layout.old != start or max(len(old - new), len(new - old)) > 1:
-            return f"epoch {layout.epoch} ({layout.phase}) is no next step of epoch {before.epoch} ({before.phase})"
+            return (
+                f"epoch {layout.epoch} ({layout.phase}) is not a valid successor of epoch {before.epoch} "
+                f"({before.phase})"
+            )
         return None
 
 

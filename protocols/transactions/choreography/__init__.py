@@ -20,7 +20,7 @@ def shop(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, .
 
 family = Family(
     name="choreography",
-    summary="a saga of events: each service acts on those of others, and nobody directs the whole",
+    summary="a saga of events: each service reacts to the others' events, without an orchestrator",
     paper="Garcia-Molina and Salem: Sagas, SIGMOD 1987; Richardson: Microservices Patterns, 2018, section 4.2",
     server=Server,
     client=Client,

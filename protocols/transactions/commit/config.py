@@ -58,7 +58,9 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             if getattr(self, name) not in known:
                 raise ValueError(f"{name} {getattr(self, name)!r} is unknown: {' or '.join(known)}")
         if self.readers == "leave" and self.work != "first":
-            raise ValueError("readers=leave needs work=first: no lock may go while others are still asked for")
+            raise ValueError(
+                "readers=leave needs work=first: no lock may be released while others are still being acquired"
+            )
         for name in ("vote_s", "idle_s", "retry_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")

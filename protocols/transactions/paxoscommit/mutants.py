@@ -34,7 +34,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="accepted-ignored",
-        why="Whoever leads a later ballot aborts, although acceptors tell of a commit that may be decided.",
+        why="The leader of a later ballot aborts, although acceptors report a commit that may be decided.",
         file="server",
         edits=(
             (

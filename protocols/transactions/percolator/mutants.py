@@ -20,7 +20,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="secondary-decides",
-        why="Whoever finds an old lock rolls it back without asking the primary, which may have committed.",
+        why="A client that finds an old lock rolls it back without asking the primary, which may have committed.",
         file="server",
         edits=(("        if primary == ctx.id:\n", "        if primary:\n"),),
         caught_by=("atomic-commitment", "one_decision", "list-append"),

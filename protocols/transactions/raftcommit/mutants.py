@@ -7,7 +7,7 @@ from ...family import Mutant
 MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         name="ended-where-it-was-met",
-        why="Whoever meets an old lock rolls its branch back without asking the group that keeps the decision.",
+        why="A client that meets an old lock rolls its branch back without asking the group that keeps the decision.",
         file="client",
         edits=(("-group - 1, primary, Finish(", "-group - 1, group, Finish("),),
         caught_by=("list-append",),

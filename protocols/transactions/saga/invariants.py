@@ -123,7 +123,7 @@ class Conserved:
             return None
         drift = sum(each.drift for each in views.values())
         if drift and all(each.exact for each in views.values()):
-            return f"no order is under way, and all accounts together hold {drift:+} against the beginning"
+            return f"no order is in progress, and all accounts together hold {drift:+} against the beginning"
         return None
 
 
@@ -138,7 +138,7 @@ def unsettled(views: Mapping[str, View]) -> str:
         if view.silent:
             return ""  # nobody knows what it had
         if view.under_way:
-            return f"{name} has {view.under_way} orders under way"
+            return f"{name} has {view.under_way} orders in progress"
         if view.locks:
             account, number = next(iter(view.locks.items()))
             return f"{account} at {name} is still marked as order {number}'s"

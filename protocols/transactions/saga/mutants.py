@@ -53,7 +53,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="refund-in-full",
-        why="A parcel was under way and its postage is spent, and the buyer gets the whole price back: money is made.",
+        why="A parcel was in transit and its postage is spent, and the buyer gets the whole price back: money is made.",
         file="orchestrator",
         edits=(
             (

@@ -58,5 +58,5 @@ def unsettled(views: Mapping[str, View]) -> str:
         if view.silent:
             return ""  # nobody knows what it had
         if view.under_way:
-            return f"{name} has {view.under_way} orders or reservations under way"
+            return f"{name} has {view.under_way} orders or reservations in progress"
     return ""

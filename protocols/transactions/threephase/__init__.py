@@ -26,7 +26,7 @@ def allows(server: Any, client: Any, nodes: int, kind: str) -> dict[str, str]:
 
 family = Family(
     name="threephase",
-    summary="three-phase commit: participants decide without their coordinator, rightly if no message is late",
+    summary="three-phase commit: participants decide without their coordinator, correctly only if no message is late",
     paper="Skeen: Nonblocking Commit Protocols, SIGMOD 1981",
     server=Server,
     client=Client,

@@ -50,8 +50,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         at_least_one(self, "dedup_window", "max_sessions")
         if self.patience_s <= self.vote_s:
             raise ValueError(
-                f"patience_s {self.patience_s:g} is out of range: above vote_s, {self.vote_s:g}, for so long a "
-                "coordinator may wait for somebody else"
+                f"patience_s {self.patience_s:g} is out of range: above vote_s, {self.vote_s:g}, because a "
+                "coordinator may wait that long for another participant"
             )
 
     @property

@@ -99,8 +99,8 @@ def test_torture_is_drawn_from_the_seed():
         ("raft --duration 1e999", "--duration '1e999' is not a duration"),
         ("raft --duration 0", "duration 0 s is out of range: above 0"),
         ("raft --warmup 2", "warmup 2 s is out of range"),
-        ("raft --rate -5", "rate -5 is out of range: operations a second, above 0"),
-        ("raft --arrival constant", "--arrival belongs to an open loop: give --rate too"),
+        ("raft --rate -5", "rate -5 is out of range: operations per second, above 0"),
+        ("raft --arrival constant", "--arrival applies only to an open loop: give --rate too"),
         ("raft --keys 0", "keys 0 is out of range"),
         ("raft --distribution zipf", "unknown key distribution 'zipf': did you mean 'zipfian'?"),
         ("raft --zipf 1 --distribution uniform", "--zipf SKEW stands for --distribution zipfian --skew SKEW"),
@@ -129,14 +129,14 @@ def test_torture_is_drawn_from_the_seed():
         ("raft --check-budget 0", "--check-budget 0 is out of range"),
         ("raft --runtime ray --actor-nodes -1", "--actor-nodes -1 is out of range"),
         ("raft --runtime ray --link udp", "unknown link 'udp' (known: packets, ray, tcp)"),
-        ("raft --link ray", "--link is of live trials: give --runtime ray too"),
-        ("raft --actor-nodes 9", "--actor-nodes is of live trials: give --runtime ray too"),
-        ("raft --generators 3", "--generators is of live trials: give --runtime ray too"),
-        ("raft --runtime ray --codec", "--codec is of simulated trials: leave it out"),
-        ("raft --runtime ray --no-invariants", "--no-invariants is of simulated trials: leave it out"),
-        ("raft --runtime ray --clock-offset 1s", "--clock-offset is of simulated trials: leave it out"),
-        ("raft --runtime ray --clock-drift-ppm 50", "--clock-drift-ppm is of simulated trials: leave it out"),
-        ("raft --skew 0.9", "--skew 0.9 says nothing of keys that are uniform: give --distribution zipfian or latest"),
+        ("raft --link ray", "--link applies only to live trials: give --runtime ray too"),
+        ("raft --actor-nodes 9", "--actor-nodes applies only to live trials: give --runtime ray too"),
+        ("raft --generators 3", "--generators applies only to live trials: give --runtime ray too"),
+        ("raft --runtime ray --codec", "--codec applies only to simulated trials: leave it out"),
+        ("raft --runtime ray --no-invariants", "--no-invariants applies only to simulated trials: leave it out"),
+        ("raft --runtime ray --clock-offset 1s", "--clock-offset applies only to simulated trials: leave it out"),
+        ("raft --runtime ray --clock-drift-ppm 50", "--clock-drift-ppm applies only to simulated trials: leave it out"),
+        ("raft --skew 0.9", "--skew 0.9 does not apply to keys that are uniform: give --distribution zipfian"),
         ("raft --clock-drift-ppm -1", "--clock-drift-ppm -1 is out of range"),
         ("raft --torture --rate 5", "--torture draws everything from the seed: leave --rate out"),
         ("raft --torture --runtime ray", "--torture exists in the simulator only"),
@@ -229,6 +229,6 @@ def test_nobody_is_blamed_for_a_network_in_seconds(arguments, tmp_path, monkeypa
     monkeypatch.chdir(tmp_path)
     (tmp_path / "rtt.csv").write_text("from,to,rtt_s\na,b,20\nb,c,30\na,c,25\n")
     (tmp_path / "ping.csv").write_text("time,rtt_s\n0,20\n1,22\n2,30\n3,20\n")
-    with pytest.raises(UsageError, match=r"round trips take 2\ds, .* --liveness \(10s\): are they ms, not s\?"):
+    with pytest.raises(UsageError, match=r"round trips take 2\ds, .* --liveness \(10s\): did you mean ms, not s\?"):
         trial_of(f"bench run raft {arguments}")
     assert trial_of(f"bench run raft {arguments} --liveness 5min")

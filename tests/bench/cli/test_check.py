@@ -51,7 +51,7 @@ class TestVerdicts:
         done = bench("check", jsonl(tmp_path / "stale.jsonl", STALE))
         assert done.exit_code == 1, done.output
         lines = done.stdout.splitlines()
-        assert lines[0] == "3 operations, format jsonl, model register (told by its content)"
+        assert lines[0] == "3 operations, format jsonl, model register (detected from the content)"
         assert lines[1].startswith("linearizable: invalid: ")
         assert "line 5" in lines[1]
         assert lines[-1] == "INVALID"
@@ -263,7 +263,7 @@ class TestWrongInput:
         lines = [{"type": "invoke", "process": n, "f": f, "value": 1} for n, f in enumerate(("enqueue", "push"))]
         done = bench("check", jsonl(tmp_path / "x.jsonl", lines))
         assert done.exit_code == 2
-        assert "the model cannot be told from its functions (enqueue, push): give --model" in done.stderr
+        assert "the model cannot be detected from its functions (enqueue, push): give --model" in done.stderr
 
 
 def test_help_lists_models_and_formats(bench):

@@ -33,7 +33,7 @@ def test_a_foreign_log_is_judged_and_drawn(bench, tmp_path):
     done = bench("check", log, "--html", "page.html")
     assert done.exit_code == 1, done.output
     lines = done.stdout.splitlines()
-    assert lines[0] == "6 events, format node-events, model broadcast (told by its content)"
+    assert lines[0] == "6 events, format node-events, model broadcast (detected from the content)"
     assert lines[1] == "broadcast: invalid: node a delivered y before x, node b x before y"
     assert "<svg" in Path("page.html").read_text()
     packed = tmp_path / "log.jsonl.gz"

@@ -17,7 +17,7 @@ ELECTION = ("explore", "raft", "--operations", "0", "--param", "pre_vote=false")
 def test_a_small_scope_is_seen_whole(bench):
     done = bench(*ELECTION)
     assert done.exit_code == 0, done.output
-    assert "943 states, 2,400 steps between them, 12 where nothing can follow; up to 14 steps deep" in done.stdout
+    assert "943 states, 2,400 steps between them, 12 without a successor; up to 14 steps deep" in done.stdout
     assert "VALID within these bounds: every state was seen" in done.stdout
     assert not Path("runs").exists()
 
@@ -50,9 +50,9 @@ def test_quiet_and_json(bench):
 @pytest.mark.parametrize(
     ("arguments", "says"),
     [
-        (("--states", "300"), "the budget of states was spent"),
+        (("--states", "300"), "the limit on states was reached"),
         (("--depth", "4"), "steps beyond --depth were not taken"),
-        (("--budget", "0.001"), "the time was up"),
+        (("--budget", "0.001"), "the time limit was reached"),
     ],
 )
 def test_what_is_not_seen_whole_is_unknown(bench, arguments, says):

@@ -34,14 +34,14 @@ def test_it_is_printed(bench, monkeypatch):
     printed = [" ".join(line.split()) for line in done.stdout.splitlines()]
     for line in (
         "two busy ones together 1.06 x one alone 2: whole cores; 1: two threads of one core",
-        "tcp, round trip 75us one message under way",
-        "tcp, 256 under way 140,000 messages/s the peak",
+        "tcp, round trip 75us one message in flight",
+        "tcp, 256 in flight 140,000 messages/s the peak",
         "64 clients 64,000 operations/s",
         "tcp, saturated 100,000 messages/s",
         "actor calls, 64 clients 9,000 messages/s tcp: 10.0 x as many",
         "Bare replicated log: leader, two followers, group commit, fdatasync; pinned to cores 0, 1",
         "1.4ms p50 80us, p99 200us p50 5.7% more",
-        "CPU a message 10us default 15us",
+        "CPU per message 10us default 15us",
     ):
         assert line in printed, printed
     assert "actor calls, peak" not in done.stdout
@@ -69,7 +69,7 @@ def test_what_is_saved_calibrates_a_simulation(bench, monkeypatch, tmp_path):
     assert trial.key("code") != build_trial(RunOptions(protocol="raft", service="default")).key("code")
     live = bench("run", "raft", "--runtime", "ray", "--service", "calibrated")
     assert live.exit_code == errors.EXIT_USAGE
-    assert "--service is of simulated trials" in live.stderr
+    assert "--service applies only to simulated trials" in live.stderr
     assert "unknown service 'x'" in bench("run", "raft", "--service", "x").stderr
 
 

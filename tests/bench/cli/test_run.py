@@ -54,7 +54,7 @@ def test_a_run_is_summed_up(bench, runs):
         "617 ops/s",
         "p50 1ms  p90 2ms  p99 15.3ms  p99.9 100ms  max 200ms",
         "350ms (resolution 12ms): detect 200ms, elect 10ms, commit 2ms",
-        "0.081 between servers an operation (100 server, 200 client)",
+        "0.081 between servers per operation (100 server, 200 client)",
         "valid: linearizable, liveness",
         HASH,
         "VALID",
@@ -123,7 +123,7 @@ def test_milliseconds_given_as_seconds_are_noticed(bench, runs):
     [
         ({}, 0, "VALID"),
         ({"verdict": "invalid"}, 1, "INVALID"),
-        ({"verdict": "unknown"}, 3, "UNKNOWN: linearizable could not be decided; a larger --check-budget may"),
+        ({"verdict": "unknown"}, 3, "UNKNOWN: linearizable could not be decided; try a larger --check-budget"),
         (
             {"verdict": "unknown", "trial": "void", "void_reason": "too few operations"},
             3,
@@ -132,7 +132,7 @@ def test_milliseconds_given_as_seconds_are_noticed(bench, runs):
         (
             {"verdict": "unknown", "checks": {"linearizable": "valid"}},
             3,
-            "UNKNOWN: too little was acknowledged for anything to come out wrong",
+            "UNKNOWN: too few operations were acknowledged to reveal a violation",
         ),
         ({"verdict": "unknown", "error": "an actor died"}, 70, "HARNESS FAILED: an actor died"),
     ],
@@ -175,7 +175,7 @@ def test_a_live_run_shows_its_floor_and_what_could_bias_it(bench, runs):
 
 
 @pytest.mark.parametrize(
-    ("nodes", "note"), [(3, "1 of 3 servers lied, and pbft withstands none among so many"), (4, "")]
+    ("nodes", "note"), [(3, "1 of 3 servers lied, and pbft withstands none at this cluster size"), (4, "")]
 )
 def test_more_liars_than_a_protocol_withstands_are_named(bench, runs, nodes, note):
     lied = FaultRecord(kind="byzantine", targets=("n2",), start=0, end=1)
@@ -214,7 +214,10 @@ class TestNothingIsStarted:
             (("raft", "--nodez", "3"), "'--nodez'"),
             (("raft", "--json", "none/out.json"), "bench: none/out.json cannot be written: there is no folder none"),
             (("raft", "--json", "."), "bench: . is a folder: give the name of a file"),
-            (("raft", "--address", "127.0.0.1:6379"), "bench: --address is of a live cluster: give --runtime ray too"),
+            (
+                ("raft", "--address", "127.0.0.1:6379"),
+                "bench: --address applies only to a live cluster: give --runtime ray too",
+            ),
             (("raft", "--runtime", "ray", "--address", "here"), "bench: address 'here' is malformed"),
             ((), "bench: missing argument 'PROTOCOL'"),
         ],
@@ -259,7 +262,7 @@ class TestEndings:
         monkeypatch.setattr(execute, "run_trial", interrupted)
         done = bench("run", "raft")
         assert done.exit_code == 130
-        assert done.stderr.splitlines()[-1] == "bench: interrupted: the trial was not finished, nothing was kept"
+        assert done.stderr.splitlines()[-1] == "bench: interrupted: the trial was not finished, nothing was stored"
         assert list(tmp_path.iterdir()) == []
 
     def test_the_harness_fails(self, bench, monkeypatch):

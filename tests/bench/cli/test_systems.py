@@ -31,7 +31,7 @@ Bench = Callable[..., Result]
         (("zookeeper", "--param", "election_timeout_s=0"), "0 of zookeeper is out of range: a time above 0"),
         (("serf", "--param", "profile=van"), "unknown value of parameter profile 'van': did you mean 'wan'?"),
         (("postgres", "--param", "isolation=snapshot"), "unknown value of parameter isolation 'snapshot'"),
-        (("redis", "--mutant", "x"), "--mutant means nothing to redis, which is a real server"),
+        (("redis", "--mutant", "x"), "--mutant does not apply to redis, which is a real server"),
     ],
 )
 def test_what_cannot_be_is_refused_before_anything_starts(bench: Bench, words: tuple[str, ...], says: str) -> None:

@@ -42,7 +42,7 @@ class TestTune:
         out = tmp_path / "out"
         done = bench("tune", str(script), "--out", str(out), "--jobs", "1", "--plain")
         assert done.exit_code == 0, done.stderr
-        assert "Choose x " in done.stdout or "cannot tell the candidates apart" in done.stdout
+        assert "Choose x " in done.stdout or "cannot distinguish the candidates" in done.stdout
         assert f"report: {out}/report.html" in done.stdout
         found = json.loads((out / "study.json").read_text())
         assert found["finished"] and found["schema_version"] == 1
@@ -188,7 +188,7 @@ class TestBaseline:
     def test_what_is_of_a_comparison_needs_a_baseline(self, bench, option):
         done = bench("run", "raft", *FAST, *option)
         assert done.exit_code == 2
-        assert f"{option[0]} is of a comparison: give --baseline RUN too" in done.stderr
+        assert f"{option[0]} applies only to a comparison: give --baseline RUN too" in done.stderr
 
     def test_a_baseline_that_is_none_ends_before_the_run(self, bench, tmp_path):
         done = bench("run", "raft", "--baseline", "nothing")

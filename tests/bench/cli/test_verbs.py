@@ -151,7 +151,7 @@ class TestList:
         assert "`" not in shown
 
     def test_how_many_may_lie(self, bench):
-        assert "lie with every promise kept: 0 of 3, 1 of 4, 2 of 7." in bench("list", "pbft").stdout
+        assert "servers that it tolerates: 0 of 3, 1 of 4, 2 of 7." in bench("list", "pbft").stdout
 
     def test_faults(self, bench):
         shown = " ".join(bench("list", "faults").stdout.split())
@@ -426,7 +426,7 @@ class TestReport:
         assert "'raft' could be any of 2 runs" in bench("report", "raft").stderr
         assert "there is no folder none" in bench("report", keep(), "--out", "none/r.html").stderr
         assert "which RUN?" in bench("report").stderr
-        assert "--index goes alone" in bench("report", "x", "--index").stderr
+        assert "--index takes no other argument" in bench("report", "x", "--index").stderr
         Path("no.json").write_text("{}")
         assert "neither the folder of a sweep nor the JSON of a result" in bench("report", "no.json").stderr
 

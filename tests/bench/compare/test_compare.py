@@ -183,7 +183,7 @@ def test_too_few_trials_say_so() -> None:
     rng = np.random.default_rng(3)
     before, after = drawn(rng, 3, 0.03), drawn(rng, 3, 0.03, slower=3.0)
     found = compare(before, after)
-    assert found.exit_code() == 3 and conclusion(found)[1] == "UNKNOWN: too few trials to tell"
+    assert found.exit_code() == 3 and conclusion(found)[1] == "UNKNOWN: too few trials to decide"
     assert any("not even a complete separation" in text for _, text in lines(found))
     told = compare(before, after, tolerated={"p99_s": 0.5})
     assert told.exit_code() == 4, "by the medians alone, as it was asked for"

@@ -271,7 +271,7 @@ def test_durations_beyond_the_last_bucket_are_not_lost(tmp_path):
         ("time,stall_s\n1,120\n2,340\n3,95\n", "9.25 min of stalls within 3 s"),
         ("1714557600s\n", "more than 24 h cannot be true"),
         ("1\n-2\n", "cannot be negative"),
-        ("stall_ms\n1e999\n", "line 2: stall_ms '1e999' is no duration"),
+        ("stall_ms\n1e999\n", "line 2: stall_ms '1e999' is not a duration"),
         ("time,stall_ms\n1,7.25\n900.25,1,250.5\n", "line 3: there are 3 cells"),
         ("stall_ms\n7\n1,250\n", "line 3: stall_ms '1,250' is ambiguous"),
         ("time,duration\n1,7\n", "line 2: duration 7 has no unit"),

@@ -64,9 +64,9 @@ LINE = '{"name": "Delivered", "node": "n1", "at": %s, "fields": {"message": "a"}
 @pytest.mark.parametrize(
     ("text", "unit", "says"),
     [
-        (LINE % "0.5", None, r"line 1: time 0.5 is no whole number of ns: give --time-unit"),
+        (LINE % "0.5", None, r"line 1: time 0.5 is not a whole number of ns: give --time-unit"),
         (LINE % 5 + LINE % 4, None, r"line 2: time runs backwards: node n1 is at 4 ns, and was at 5 ns in line 1"),
-        (LINE % 5 + "{}", None, r"line 2: this is no event of a node: .*missing required field `at`"),
+        (LINE % 5 + "{}", None, r"line 2: this is not an event of a node: .*missing required field `at`"),
         (LINE % 1e12, "s", r"line 1: time 1000000000000.0 is out of range"),
     ],
 )

@@ -80,11 +80,11 @@ TOTALS = "--- db.example ping statistics ---\n5 packets transmitted, 5 received,
     ("text", "says"),
     [
         ("rtt\n1.8\n", "line 2: rtt '1.8' has no unit: 1.8 ms, 1.8 s or 1.8 us?"),
-        ("when,rtt_ms\n1,2\n2,3\n3,4\nTotal,9\n", "line 5: 'Total' is no measurement"),
-        ("host,rtt_ms\na,2\na,3\nGesamtergebnis,5\n", "line 4: 'Gesamtergebnis' is no measurement"),
-        ("rtt_ms,note\n1 012 500,a\n0 10,b\n", "line 3: rtt_ms '0 10' is no number"),
-        ("second,rtt_ms\n1,2\n2,3\n3,4\nAltogether,9\n", "line 5: 'Altogether' is no time, as the others are"),
-        ("rtt_ms\n1.8\n2.1\n2.2\n6.1\n", "line 5: the sum of the lines above is no measurement"),
+        ("when,rtt_ms\n1,2\n2,3\n3,4\nTotal,9\n", "line 5: 'Total' is not a measurement"),
+        ("host,rtt_ms\na,2\na,3\nGesamtergebnis,5\n", "line 4: 'Gesamtergebnis' is not a measurement"),
+        ("rtt_ms,note\n1 012 500,a\n0 10,b\n", "line 3: rtt_ms '0 10' is not a number"),
+        ("second,rtt_ms\n1,2\n2,3\n3,4\nAltogether,9\n", "line 5: 'Altogether' is not a time, unlike the others"),
+        ("rtt_ms\n1.8\n2.1\n2.2\n6.1\n", "line 5: the sum of the lines above is not a measurement"),
         ("second,rtt_ms\n0,5,20\n", "line 2: there are 3 cells under a header of 2: are decimals written with commas?"),
         ('rtt_ms\n"1,800"\n', "line 2: rtt_ms '1,800' it could be 1.800 or 1800"),
         ("rtt_ms,note\n,a\n-,b\n", "has no ping that was answered"),
@@ -269,7 +269,7 @@ def test_the_command_line_takes_loss_from_pings_unless_told(tmp_path: Path) -> N
     clients = build_trial(RunOptions(protocol="raft", client_latency=str(path))).network
     assert clients.client_latency is not None
     assert (clients.latency, loss_of(clients.client_latency)) == (Constant(0), loss_of(network.latency))
-    with pytest.raises(UsageError, match="--trace-order is of a measured trace"):
+    with pytest.raises(UsageError, match="--trace-order applies only to a measured trace"):
         build_trial(RunOptions(protocol="raft", latency="2ms", trace_order="random"))
     with pytest.raises(UsageError, match="unknown order of a trace 'tme': did you mean 'time'"):
         build_trial(RunOptions(protocol="raft", latency=str(path), trace_order="tme"))

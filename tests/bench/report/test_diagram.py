@@ -90,7 +90,7 @@ def test_shows_what_happened() -> None:
     for expected in ("two leaders in term 4", "n1", "n2", "n3", "time (ms)", "RequestVote (3)", "Vote (2)", "lost"):
         assert expected in words
     joined = " ".join(words)
-    for expected in ("elected term 4", "crash", "boot", "violation: election_safety", "still under way", "down"):
+    for expected in ("elected term 4", "crash", "boot", "violation: election_safety", "still in flight", "down"):
         assert expected in joined
     assert "not drawn" not in joined
     assert "RequestVote n1 → n2, sent 100.00 ms, handled 102.00 ms" in svg

@@ -124,7 +124,7 @@ def test_the_projection_stands_beside_what_was_measured_and_says_what_it_is() ->
     assert texts(live.projection_table(sweep(outcome(costs=idle))))[0][-1].startswith("too low: no node was busy")
     words = text(page(single(outcome(), Path("run")), _kept()))
     assert "A projection, not a measurement." in words
-    assert "one core a node, the load generator elsewhere, and neither network nor disk in the way" in words
+    assert "one core per node, the load generator elsewhere, and neither network nor disk in the way" in words
 
 
 def test_what_is_beyond_its_threshold_is_marked() -> None:
@@ -181,17 +181,17 @@ def test_trials_over_links_of_actor_calls_have_a_row_with_the_null_protocol_over
 
 def test_each_machine_with_what_lies_under_its_logs() -> None:
     assert texts(mislead.machine_table(sweep(outcome(), outcome(seed=2)).rows)) == [
-        ["10.0.0.1", "2", "8", "0.1%", "not available", "ext4", "/dev/sda1", "depends on what is below"],
-        ["10.0.0.2", "1", "8", "not available", "4", "tmpfs", "–", "means nothing"],
+        ["10.0.0.1", "2", "8", "0.1%", "not available", "ext4", "/dev/sda1", "depends on the layer below"],
+        ["10.0.0.2", "1", "8", "not available", "4", "tmpfs", "–", "is not durable"],
     ]
 
 
 def test_simulated_sweeps_say_whence_their_service_times_are() -> None:
     usual = sweep(result(Trial(protocol="raft")))
-    assert live.service_text(usual).startswith("default: 15 µs of CPU a message")
+    assert live.service_text(usual).startswith("default: 15 µs of CPU per message")
     times = ServiceTimes(message=20_000, wakeup=0, fsync=400_000)
     changed = sweep(result(Trial(protocol="raft", service=times)))
-    assert live.service_text(changed).startswith("not the default: 20 µs of CPU a message, 0 µs to wake up")
+    assert live.service_text(changed).startswith("not the default: 20 µs of CPU per message, 0 µs to wake up")
     measured = Calibration(machine="m", measured="2026-01-02T03:04:05+00:00", message=20_000, wakeup=0, fsync=400_000)
     description = Description(name="t", question="?", points=({"nodes": 3},), calibration=measured)
     calibrated = SweepResult(changed.folder, description, changed.rows)

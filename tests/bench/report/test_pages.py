@@ -202,8 +202,8 @@ def test_recovery_is_told_fault_by_fault(tmp_path: Path) -> None:
     [
         ({"unavailable_s": 0.25}, "Its longest outage lasted 250 ms. No violation was found."),
         ({"unavailable_s": 0.25, "unavailable_censored": True}, "when the load ended, after an outage of 250 ms"),
-        ({"unavailable_s": 0.0}, "No outage longer than chance was seen."),
-        ({"trial": "void", "void_reason": "only 7 operations"}, "The trial is void and its figures mean nothing"),
+        ({"unavailable_s": 0.0}, "No outage was detected."),
+        ({"trial": "void", "void_reason": "only 7 operations"}, "The trial is void and its metrics are meaningless"),
         ({"error": "HarnessError: n2 is gone"}, "failed: HarnessError: n2 is gone"),
         ({"verdict": "unknown"}, "Whether it is correct could not be decided."),
     ],

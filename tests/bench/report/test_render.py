@@ -196,7 +196,7 @@ def test_a_figure_that_cannot_be_drawn_leaves_the_rest(folder: Path, tmp_path: P
 
     bad = Conclusion("Yes.", panels=[Panel("Outage", "", broken)])
     words = text(render(folder, tmp_path / "report.html", bad).read_text())
-    assert "This figure could not be drawn: ValueError: no data" in words
+    assert "This plot could not be drawn: ValueError: no data" in words
     assert "Results" in words
 
 
@@ -210,7 +210,7 @@ def test_a_single_result_is_a_report_too(tmp_path: Path) -> None:
     file = tmp_path / "out.json"
     file.write_bytes(msgspec.json.encode(result(Trial(protocol="raft"))))
     words = text(render(file, tmp_path / "report.html").read_text())
-    assert "Raft on 3 nodes, simulated, served 101 operations a second, 99 of 100 within 10.0 ms." in words
+    assert "Raft on 3 nodes, simulated, served 101 operations per second, 99 of 100 within 10.0 ms." in words
     assert "Its longest outage lasted 301 ms. 1 simulated trial ✓ no violation found" in words
     assert "Nothing ran live" in words
 

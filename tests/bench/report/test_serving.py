@@ -109,7 +109,7 @@ def test_the_index_lists_every_run_and_what_came_out(client: Client) -> None:
         "44 trials",
         "1 violation",
         "raft, 3 nodes, seed 1",
-        "served 101 operations a second",
+        "served 101 operations per second",
         "It cannot be shown",
     ):
         assert part in words, part
@@ -125,7 +125,7 @@ def test_a_report_that_was_not_written_is_made_and_nothing_is_written(client: Cl
     assert "Violations" in text(sweep.body)
     assert '<a href="/">all runs</a>' in sweep.body
     single = client.ask("/20260101T000000-raft-1234/")
-    assert "served 101 operations a second" in text(single.body)
+    assert "served 101 operations per second" in text(single.body)
     assert client.ask("/20260101T000000-raft-1234/report.html").body == single.body
     assert sorted(str(path) for path in client.root.rglob("*")) == before
 

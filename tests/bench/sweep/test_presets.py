@@ -178,4 +178,4 @@ def test_a_dry_run_says_what_follows_the_grid(capsys: pytest.CaptureFixture[str]
     printed = capsys.readouterr().out
     assert "2 cells, 40 simulated trials" in printed
     assert "20 more up to 200 where the interval of p99 is wider than +-5.0%" in printed
-    assert "then a search for the highest rate with p99 at most 10 ms, 5 trials a step, to 5%" in printed
+    assert "then a search for the highest rate with p99 at most 10 ms, 5 trials per step, to 5%" in printed

@@ -68,7 +68,7 @@ def test_the_recommendation_lies_on_the_front_and_names_what_to_set(result: Stud
 def test_defaults_are_compared_and_a_broken_one_is_no_choice(result: StudyResult) -> None:
     assert {each.default for each in result.comparisons} >= {"bold"}
     bold = next(each for each in result.comparisons if each.default == "bold")
-    assert "a breakage in " in bold.text and "so it is no choice here" in bold.text
+    assert "a breakage in " in bold.text and "so it is ruled out" in bold.text
     assert of(result, "bold").constraints["a breakage"].word == "broken"
     shy = next(each for each in result.comparisons if each.default == "shy")
     assert shy.told_apart["cost"] and shy.ratios["cost"] is not None and shy.ratios["cost"] > 1
@@ -89,7 +89,7 @@ def test_the_winner_is_less_lucky_on_fresh_seeds(tmp_path: Path) -> None:
     )
     found = done(noise, tmp_path)
     assert found.undecided
-    assert found.answer[0].startswith("These trials cannot tell the candidates apart: ")
+    assert found.answer[0].startswith("These trials cannot distinguish the candidates: ")
     for each in found.finalists:
         assert each.searched is not None and isinstance(each.searched["cost"], float)
         assert each.objectives["cost"].number > each.searched["cost"]
@@ -100,7 +100,7 @@ def test_where_nothing_keeps_the_constraints_it_says_so(tmp_path: Path) -> None:
     study = studies.study(constraints=[Constraint("too dear", "cost", at_most=0.5)], candidates=12)
     found = done(study, tmp_path)
     assert found.recommended is None and exit_code(found) == 4
-    assert found.answer[0] == "No candidate keeps the constraints."
+    assert found.answer[0] == "No candidate meets the constraints."
     assert "too dear in 20 of 20 trials" in "\n".join(found.answer)
 
 

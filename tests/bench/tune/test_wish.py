@@ -127,8 +127,8 @@ def answered(study: Study, out: Path, want: str | None) -> StudyResult:
 def test_the_answer_says_whether_it_is_met_by_what_and_what_a_weaker_one_saves(tmp_path: Path) -> None:
     found = answered(study_of(), tmp_path, "breakages <= 1/year, then delay")
     text = "\n".join(found.answer)
-    assert "Your wish (breakages <= 1/year, then delay) is met" in text
-    assert "breakages <= 10/year, the next weaker wish" in text
+    assert "Your goal (breakages <= 1/year, then delay) is met" in text
+    assert "breakages <= 10/year, the next weaker constraint" in text
     best = next(each for each in found.finalists if each.name == found.recommended)
     assert 0.1 < best.point["x"] < 0.9, "not the slowest, and none that breaks every few months"
     assert found.want == StudyResult.load(tmp_path).want == "breakages <= 1/year, then delay"
@@ -139,7 +139,7 @@ def test_the_answer_says_whether_it_is_met_by_what_and_what_a_weaker_one_saves(t
 def test_none_seen_is_told_with_the_rule_of_three(tmp_path: Path) -> None:
     never = study_of(parameters={"x": replace(studies.study().parameters["x"], low=0.98)})  # type: ignore[type-var]
     text = "\n".join(answered(never, tmp_path, "breakages <= 1/month, then delay").answer)
-    assert "no breakages seen, so at most 0.075 a month (3/T of what was simulated)" in text
+    assert "no breakages seen, so at most 0.075 per month (3/T of what was simulated)" in text
 
 
 def test_a_wish_that_nothing_meets_is_said_to_be_so(tmp_path: Path) -> None:

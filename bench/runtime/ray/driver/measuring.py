@@ -306,7 +306,7 @@ def _null_rate(
 ) -> float:
     """Messages/s of the null protocol over links of one kind; ``exchanges``: requests an operation."""
     over = " over actor calls" if link == "ray" else ""
-    over += f", {exchanges} requests an operation" if exchanges > 1 else ""
+    over += f", {exchanges} requests per operation" if exchanges > 1 else ""
     say(f"the null protocol{over}, {clients} client{'s' if clients > 1 else ''}")
     trial = Trial(
         protocol="null",

@@ -160,7 +160,9 @@ class LocalNode:
         """
         assert self.engine is None
         if self._former is not None and not self._former.join(FORMER_S):
-            raise OSError(f"{self.name}: the disk has not ended a write of the last life within {FORMER_S:g} s")
+            raise OSError(
+                f"{self.name}: the disk has not finished a write of the previous incarnation within {FORMER_S:g} s"
+            )
         self._former = None
         life = self.counters[LIVES] = self.counters[LIVES] + 1
         self.turns_before = self.counters[TURNS]

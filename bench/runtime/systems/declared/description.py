@@ -185,7 +185,7 @@ class Description(ABC, Generic[S]):
         allows: For some settings and a kind of workload, why each harm that they allow breaks no promise.
         notes: For some settings and a kind of workload, each way in which the servers then differ from stock ones.
             ``bench run`` prints them before it starts.
-        failover_s: The longest time that it should take to serve again after its leader is lost. Default durations
+        failover_s: The longest time that it should take to recover after its leader is lost. Default durations
             are at least long enough for it.
         blocked_s: For some settings and a kind of workload, the time for which a fault can block clients after any
             failover, as the lock of a dead holder does. The default time for liveness covers it.

@@ -16,7 +16,7 @@ T = TypeVar("T")
 
 
 class Pool(Generic[K]):
-    """One connection for each request under way: an open loop sends the next request before the last has ended.
+    """One connection for each request in flight: an open loop sends the next request before the last has ended.
 
     Args:
         connect: an ``async`` function that opens a connection to a member.

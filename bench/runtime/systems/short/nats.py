@@ -76,7 +76,7 @@ def acknowledged(answer: bytes) -> int | Exception:
             return ApiError(error.get("err_code", 0), error.get("description", "an error of JetStream"))
         return int(told["seq"])
     except (msgspec.DecodeError, KeyError):
-        return Unsure("the answer is no acknowledgement")
+        return Unsure("the answer is not an acknowledgement")
 
 
 class Publisher(ShortPath):

@@ -67,7 +67,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         fencing: what stops a primary that is cut off. lease (default): it demotes itself before a successor can be
             elected. majority: it steps down after failover_timeout_s, which may be too late. none: nothing does.
         successor: which replica may be promoted. synchronous (default): only one that provably has every acknowledged
-            write. advanced: maximum number of advanced one that is reachable.
+            write. advanced: the most advanced one that is reachable.
         max_promotion_lag: number of writes by which a replica may be behind the primary's last heartbeat and still be
             promoted. Default: any number.
         zones: zone of each server in the order of their numbers; the list repeats if it is shorter. If it is given,

@@ -266,7 +266,7 @@ def test_registers_with_versions(tmp_path: Path) -> None:
 
 def test_reads_of_all_that_was_written_are_of_no_register(tmp_path: Path) -> None:
     events: list[Event] = [*STALE[:5], ("ok", 1, "read", [1, 2])]
-    with pytest.raises(UsageError, match=r"line 5: this read saw a list, .* that is no register"):
+    with pytest.raises(UsageError, match=r"line 5: this read saw a list, .* that is not a register"):
         model_of(recorded(tmp_path, jsonl(events)).history)
     told = jsonl(events).replace("write", "broadcast")
     assert model_of(recorded(tmp_path, told).history) == "set-full", "as Maelstrom has it"
@@ -301,7 +301,8 @@ def test_objects_in_any_layout(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "words"),
     [
-        (jsonl(STALE).replace('"process": 0', '"process": null', 1), "line 1: it does not say which process it is of"),
+        (jsonl(STALE).replace('"process": 0', '"process": null', 1),
+         "line 1: it does not say which process it belongs to"),
         (jsonl(STALE).replace('"f": "write"', '"f": ""', 1), "line 1: it does not say what was begun (f)"),
         ("client,key,value,start_ms,end_ms\n1,x,1,0,10\n", "no column says what was done (op): 'client', 'key'"),
         ("client,op,key,value\n1,write,x,1\n", "line 1: this is a table, and no column says when it began and ended"),

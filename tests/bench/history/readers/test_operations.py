@@ -131,7 +131,7 @@ class TestJsonl:
             (jsonl('invoke true read'), 1, "Expected `int | float | str | null`, got `bool` - at `$.process`"),
             (jsonl("invoke -3 read"), 1, "process -3 is out of range"),
             (jsonl('invoke ":p1" read'), 1, "process ':p1' is neither a number nor the nemesis"),
-            (jsonl("invoke 0 read @1.5"), 1, "time 1.5 is no whole number of ns; give its unit"),
+            (jsonl("invoke 0 read @1.5"), 1, "time 1.5 is not a whole number of ns; give its unit"),
             ('{"process": 0, "f": "read"}', 1, "missing required field `type`"),
             ("[1, 2]", 1, "Expected `object`, got `int`"),
             ("hello", 1, "this is not JSON"),

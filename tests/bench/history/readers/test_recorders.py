@@ -202,5 +202,5 @@ def test_no_client_is_named(tmp_path: Path) -> None:
 def test_steps_of_a_transaction_are_no_operations(tmp_path: Path) -> None:
     rows = ("1,7,write,x,1,1,2", "2,8,read,x,,3,4", "1,7,write,y,1,5,6")
     text = table(*rows, head="client,txn,op,key,value,start,end")
-    assert "line 4: it is of the transaction 7, as line 2 is" in refusal(tmp_path, text)
+    assert "line 4: it belongs to the transaction 7, as line 2 does" in refusal(tmp_path, text)
     assert verdict(tmp_path, text.replace("1,7,write,y", "1,9,write,y")) == "invalid"

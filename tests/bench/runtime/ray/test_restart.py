@@ -156,7 +156,7 @@ def test_the_option_makes_the_trial_and_is_part_of_its_command() -> None:
     [
         ("ray", "supervisr", r"unknown restart 'supervisr': did you mean 'supervisor'\?"),
         ("ray", "", "unknown restart ''"),
-        ("sim", "ray", "--restart is of live trials: give --runtime ray too"),
+        ("sim", "ray", "--restart applies only to live trials: give --runtime ray too"),
     ],
 )
 def test_what_the_option_cannot_be(runtime: str, restart: str, sentence: str) -> None:
@@ -171,5 +171,5 @@ def test_a_trial_made_by_hand_is_checked_too() -> None:
 
 @pytest.mark.parametrize("target", ["host:n9", "host:c1", "host:minority", "host:"])
 def test_a_process_is_named_by_one_server(target: str) -> None:
-    with pytest.raises(UsageError, match="after host: comes one server"):
+    with pytest.raises(UsageError, match="host: must be followed by one server"):
         build_trial(RunOptions(protocol="raft", runtime="ray", fault=(f"crash {target} at 1s",)))

@@ -156,4 +156,5 @@ def test_a_ballot_that_is_asked_for_in_two_lives_is_found() -> None:
     assert check.step("n1", view(first), {}) is None, "it asks still"
     check.restarted("n1")
     assert check.step("n1", view(Ballot(1, "n1", 2)), {}) is None, "another life, another ballot"
-    assert check.step("n1", view(first), {}) == "n1 asks under ballot 1, which another has promised to its earlier life"
+    found = check.step("n1", view(first), {})
+    assert found == "n1 asks under ballot 1, which another has promised to its earlier incarnation"

@@ -77,7 +77,10 @@ def test_everybody_is_infected_in_a_logarithmic_number_of_rounds() -> None:
     [
         ({"seeds": 4}, "seeds 4 is out of range: 1 to the servers, 3, or 0 for all"),
         ({"probe_timeout_s": 1.0}, "probe_timeout_s 1 is out of range: below the probe interval 1"),
-        ({"seeds": 1, "push_pull_s": 0.0}, "push_pull_s 0 is out of range with seeds 1: above 0, or whoever misses"),
+        (
+            {"seeds": 1, "push_pull_s": 0.0},
+            "push_pull_s 0 is out of range with seeds 1: above 0, or a member that misses",
+        ),
         ({"suspicion_mult": 0}, "suspicion_mult 0 is out of range: 1 to 1000"),
     ],
 )
