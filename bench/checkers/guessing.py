@@ -37,7 +37,7 @@ def model_of(history: Read | Events, path: Path | str = "history", *, test: str 
     content = Content({operation.function for operation in history}, history, test)
     found = _best(content, events=False)
     if content.steps and (not found or found[0] in _REGISTERS):
-        raise UsageError(f"{path}: transactions that only read do not tell their model: give --model")
+        raise UsageError(f"{path}: transactions that only read do not reveal their model: give --model")
     if found:
         if found[0] in _REGISTERS:
             _refuse_lists(content, path)

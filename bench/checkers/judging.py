@@ -66,7 +66,7 @@ def judge(
         return [_judged_events(history, chosen, budget_s, path)]
     if isinstance(history, History) and (idle := [name for name in told.told() if name in _MEANINGS]):
         words = "in a run recorded here keys begin as nil, and every answer says what it saw"
-        raise UsageError(f"{path}: {flag(idle[0])} says nothing: {words}")
+        raise UsageError(f"{path}: {flag(idle[0])} has no effect: {words}")
     history = _unpacked(history, chosen)
     if chosen.kind == "plug-in":
         history = shaped(history, model, path)
@@ -90,10 +90,10 @@ def _judged_events(log: Read | Events, model: Model, budget_s: float, path: Path
     from .logs import judging as events
 
     if not isinstance(log, Events):
-        raise UsageError(f"{path} tells what clients saw, and model {model.name} judges what nodes emitted")
+        raise UsageError(f"{path} records what clients saw, but model {model.name} checks what nodes emitted")
     if model.kind != "events":
         raise UsageError(
-            f"{path} tells what nodes emitted, and model {model.name} judges what clients saw "
+            f"{path} records what nodes emitted, but model {model.name} checks what clients saw "
             f"(of events: {', '.join(events.MODELS)})"
         )
     return events.judge(log, model.name, model.asked, budget_s, path)
@@ -161,7 +161,7 @@ def _without_doubt(
         return msgspec.structs.replace(verdict, verdict="valid", reason=_IMPLIED)
     if verdict.verdict == "unknown":
         return verdict
-    reason = "what unanswered and refused compare-and-sets saw is not known; but for them it would be valid"
+    reason = "what unanswered and refused compare-and-sets saw is not known; without them the history would be valid"
     return msgspec.structs.replace(verdict, verdict="unknown", reason=reason, satisfied=())
 
 
@@ -293,7 +293,7 @@ def _isolated(transactions: Transactions, kind: str, budget_s: float, level: str
     if kind == "rw-register":
         transactions = begun(transactions, options.initial, nil_is_unknown=options.nil_reads == "unknown")
     elif options.initial is not None:
-        raise UsageError("--initial says nothing to lists, which begin empty")
+        raise UsageError("--initial does not apply to lists, which begin empty")
     return check(
         transactions, budget_s, kind=kind, level=level, closed=options.closed, unwritten=options.unwritten
     )  # fmt: skip

@@ -120,5 +120,5 @@ def refuse_idle(names: Iterable[str], model: str, *, guessed: bool = False) -> N
     for name in names:
         if name not in model_named(model).options:
             having = ", ".join(each.name for each in MODELS.values() if name in each.options)
-            which = f"{model}, as which this history was taken" if guessed else model
-            raise UsageError(f"{flag(name)} says nothing to model {which} (it does to {having})")
+            which = f"{model}, which was detected for this history" if guessed else model
+            raise UsageError(f"{flag(name)} does not apply to model {which} (it does to {having})")

@@ -69,7 +69,7 @@ def judge_recorded(
         raise UsageError(f"{path} does not say which client did what, and model {name} is about what each one saw")
     timed = {each: getattr(options, each) for each in _TIMED if getattr(options, each) is not None}
     if timed and not recorded.clock:
-        raise UsageError(f"{path} has no times: {flag(next(iter(timed)))} says nothing to it")
+        raise UsageError(f"{path} has no times: {flag(next(iter(timed)))} does not apply to it")
     operations = recorded.history if isinstance(recorded.history, list | tuple | Packed) else ()
     if not recorded.names_clients:
         _refuse_anonymous(recorded, operations, chosen, options)

@@ -178,7 +178,7 @@ def refuse_misshapen(operations: Sequence[Operation], model: str, path: Path | s
         if known and model == "multi-register" and operation.function == "txn":
             asked = [each[:2] for each in operation.argument]
             if [each[:2] for each in operation.result] != asked:
-                words = f"the answer {shown(operation.result)} is to something else than {shown(operation.argument)}"
+                words = f"the answer {shown(operation.result)} does not match {shown(operation.argument)}"
                 _refuse(path, operation, row, words)
 
 

@@ -52,7 +52,7 @@ class Placement:
                 raise UsageError(f"a node is twice among those {when} the change")
             strange = np.setdiff1d(keys, nodes)
             if len(strange):
-                raise UsageError(f"a key lies on node {strange[0]} {when} the change: there is no such node then")
+                raise UsageError(f"a key is on node {strange[0]} {when} the change: there is no such node then")
 
 
 def _check_load(load: Floats | None) -> None:

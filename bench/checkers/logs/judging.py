@@ -97,7 +97,7 @@ class Told:
             return msgspec.convert(each.fields, kind)
         except msgspec.ValidationError as error:
             place = f"line {self.log.lines[row]}" if self.log.lines else f"event {row + 1}"
-            raise UsageError(f"{self.path}, {place}: this is no {each.name}: {error}") from None
+            raise UsageError(f"{self.path}, {place}: this is not a valid {each.name}: {error}") from None
 
     def events(self, *kinds: type[msgspec.Struct]) -> Iterator[tuple[int, int, str, Any]]:
         """(row, ns, node, event) of these kinds; BOOTED and CRASHED stand for themselves."""

@@ -270,8 +270,8 @@ class _Lists:
                 expected = " ".join([*([] if whole else ["..."]), *(c.say(each) for each in state)])
                 self._once(
                     "internal",
-                    f"{c.name(row)} read {key} = {c.seen(mop)}, but by what it did before to this key "
-                    f"it had to be [{expected}]",
+                    f"{c.name(row)} read {key} = {c.seen(mop)}, but its own earlier operations on this key "
+                    f"require [{expected}]",
                     row,
                 )
             state, whole = seen, True

@@ -104,8 +104,8 @@ class _Registers:
             mop = int(order[place])
             self.out.note(
                 "internal",
-                f"{c.name(c.of[mop])} read {c.say_key(c.key[mop])} = {c.say(c.value[mop])}, but by what it did before "
-                f"to this key it had to be {c.say(c.value[order[place - 1]])}",
+                f"{c.name(c.of[mop])} read {c.say_key(c.key[mop])} = {c.say(c.value[mop])}, but its own earlier "
+                f"operations on this key require {c.say(c.value[order[place - 1]])}",
                 (c.of[mop],),
                 int(wrong.sum()),
             )

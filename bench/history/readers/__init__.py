@@ -162,7 +162,7 @@ def read(
     if len(history) > limits.OPERATIONS.most:
         raise limits.OPERATIONS.exceeded(f"{found} has {len(history):,} operations")
     if time_unit is not None and not clock:
-        raise UsageError(f"{found} has no times: --time-unit says nothing to it")
+        raise UsageError(f"{found} has no times: --time-unit does not apply to it")
     run = folders.run_of(found)
     notes += source.notes
     if run.verdict:

@@ -28,7 +28,10 @@ COMMITTING = (
     ),
     Mutant(
         name="small-fast-quorum",
-        why="With one replica less, what was committed on the fast path cannot be told after failures (section 4.4).",
+        why=(
+            "With one replica less, what was committed on the fast path cannot be recovered after failures (section "
+            "4.4)."
+        ),
         file="quorum",
         edits=(("    return n - spare(n)\n", "    return n - spare(n) - 1\n"),),
         caught_by=("consistency", "visibility", "execution_consistency", "linearizable"),
@@ -136,7 +139,7 @@ FORGETTING = (
     ),
     Mutant(
         name="states-without-decisions",
-        why="Who gets states does not learn what is in them, and takes part in deciding it otherwise.",
+        why="A replica does not learn which instances a state transfer covers, and helps to decide them differently.",
         file="transfer",
         edits=(("for instance, known in self._decisions(message.after):", "for instance, known in ():"),),
         caught_by=("consistency", "visibility", "execution_consistency", "linearizable"),
@@ -144,7 +147,7 @@ FORGETTING = (
     ),
     Mutant(
         name="older-state-taken",
-        why="Who gets states takes them all, and loses what it has executed of a key and the sender has not.",
+        why="A replica adopts all of a state transfer, and loses commands that it has executed and the sender has not.",
         file="transfer",
         edits=(("if mine is None or mine.writes < theirs.writes:", "if mine is None or theirs:"),),
         caught_by=("execution_consistency", "linearizable"),

@@ -130,7 +130,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="successor-without-promises",
-        why="Whom the leader has named leads at once, as if the leader's word were a quorum's promises (2.2, phase 1).",
+        why="The named successor leads at once, as if the leader's word were a quorum's promises (2.2, phase 1).",
         file="proposer",
         edits=(
             (

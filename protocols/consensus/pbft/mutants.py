@@ -49,7 +49,9 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="state-from-one",
-        why="Who lags behind takes the state that one replica sends, and it may be made up (4.3: f + 1 vouch for it).",
+        why=(
+            "A lagging replica takes the state that one replica sends, and it may be made up (4.3: f + 1 vouch for it)."
+        ),
         file="checkpoints",
         edits=(("self._holders(snapshot.sequence, snapshot.digest()) <= self.faults:", "not snapshot.sequence:"),),
         caught_by=("states_agree",),

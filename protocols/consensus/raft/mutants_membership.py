@@ -53,7 +53,7 @@ MEMBERSHIP: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="learner-counted-in-quorum",
-        why="Who does not vote helps to commit: a learner, or a leader that removes itself (4.2.1, 4.2.2).",
+        why="A non-voter helps to commit: a learner, or a leader that removes itself (4.2.1, 4.2.2).",
         file="quorum",
         edits=(
             (

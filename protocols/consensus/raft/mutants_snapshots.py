@@ -12,7 +12,7 @@ _ALWAYS = {"snapshot_entries": 1, "snapshot_trailing": 0, "max_entries": 4}
 SNAPSHOTS: tuple[Mutant, ...] = (
     Mutant(
         name="snapshot-drops-sessions",
-        why="Who takes a snapshot over forgets which commands ran, and runs a retry again (section 5.3, 6.3).",
+        why="A server that installs a snapshot forgets which commands ran, and runs a retry again (section 5.3, 6.3).",
         file="snapshots",
         edits=(
             (

@@ -65,7 +65,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="cut-before-state-transfer",
-        why="Who hears of a later view cuts its log back before it has the new one, as in the paper's section 5.2.",
+        why=(
+            "A replica that hears of a later view truncates its log before it has the new one, as in the paper's "
+            "section 5.2."
+        ),
         file="normal",
         edits=(
             (
@@ -78,7 +81,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="own-tail-kept",
-        why="Who enters a later view appends to all of its log, though what is not final may differ there (5.2).",
+        why="A replica enters a later view with its whole log, although the uncommitted part may differ there (5.2).",
         file="transfer",
         edits=(
             ("arrival.ask(ctx, self.commit, self.log.spans(self.commit))", "arrival.ask(ctx, self.log.last, ())"),
@@ -106,7 +109,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="lost-disk-taken-for-new",
-        why="A replica whose disk is gone takes itself for new, and part in view changes, without recovery (4.3).",
+        why="A replica whose disk is gone acts as a new one, and joins view changes without recovery (4.3).",
         file="core",
         edits=(("if durable.lost or durable.corrupt or (promise", "if (promise"),),
         caught_by=("views_rise", "survival", "agreement", "linearizable"),
@@ -130,7 +133,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="checkpoint-without-client-table",
-        why="Who continues from a checkpoint forgets what clients have had done, and does it again (4.1, 5.1).",
+        why="A replica that restores a checkpoint forgets which requests ran, and runs them again (4.1, 5.1).",
         file="core",
         edits=(
             (
@@ -152,7 +155,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="later-view-entered-with-half-its-log",
-        why="Who has the first page of a later view's log takes part in that view, and speaks for what it lacks (5.2).",
+        why="A replica joins a later view after the first page of its log, and vouches for what it lacks (5.2).",
         file="transfer",
         edits=(("if arrival.last < arrival.goal:", "if arrival.last < 0:"),),
         caught_by=("survival", "agreement", "one_request_a_viewstamp", "linearizable"),

@@ -130,7 +130,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="snapshot-drops-sessions",
-        why="Who continues from a snapshot forgets which commands ran, and runs a retry again.",
+        why="A server that restores a snapshot forgets which commands ran, and runs a retry again.",
         file="core",
         edits=(
             (

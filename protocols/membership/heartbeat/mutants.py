@@ -15,7 +15,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="variance-of-one-sample",
-        why="The first gap alone is taken for a distribution, whose deviation is nothing.",
+        why="The first gap alone is taken for a distribution, whose deviation is zero.",
         file="estimators",
         edits=(("for gap in (first - first // 4, first + first // 4):", "for gap in (first,):"),),
         caught_by=("two_samples",),
@@ -23,7 +23,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="no-floor-of-sigma",
-        why="On a steady network the deviation tends to nothing, and any hiccup is infinitely suspicious.",
+        why="On a steady network the deviation tends to zero, and any hiccup is infinitely suspicious.",
         file="estimators",
         edits=(("deviation = max(self.window.sigma, self.config.floor)", "deviation = self.window.sigma"),),
         caught_by=("patient",),
@@ -54,7 +54,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="outages-count-as-gaps",
-        why="A pause enters the window as if it were a gap like others, and the next crash is noticed ever so late.",
+        why="A pause enters the window as if it were a gap like others, and the next crash is noticed far too late.",
         file="estimators",
         edits=(("if self.last and gap <= self.config.cap and not suspected:", "if self.last:"),),
         caught_by=("timely",),

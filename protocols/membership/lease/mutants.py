@@ -56,7 +56,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="timer-trusted",
-        why="A read is served as long as the timer has not rung, which it does late after a pause.",
+        why="A read is served as long as the timer has not fired, which it does late after a pause.",
         file="server",
         edits=(("and ctx.monotonic() < self.until\n", "\n"),),
         caught_by=("one_holder", "linearizable"),

@@ -28,7 +28,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="incarnation-not-persisted",
-        why="After a restart a member says less of itself than is said of it, and is not believed.",
+        why="A restarted member announces a lower incarnation than the others know, and is ignored.",
         file="server",
         edits=(
             (
@@ -42,7 +42,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="incarnation-not-compared",
-        why="Old news override new ones, so that what was refuted is believed again (section 4.2).",
+        why="Old updates override new ones, so that what was refuted is believed again (section 4.2).",
         file="server",
         edits=(("if (update.incarnation, update.status) < known:", "if update.incarnation < 0:"),),
         caught_by=("precedence",),
@@ -50,7 +50,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="alive-overrides-at-the-same-incarnation",
-        why="Old news that a member is alive override a suspicion, which then never ends in death (section 4.2).",
+        why="An old alive message overrides a suspicion, which then never ends in death (section 4.2).",
         file="server",
         edits=(
             (
@@ -81,7 +81,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="suspicion-always-shortest",
-        why="A suspect whom only one member accuses has no longer to refute than one whom many do (Lifeguard, IV-B).",
+        why=(
+            "A suspect whom only one member accuses gets no more time to refute than one whom many do (Lifeguard, "
+            "IV-B)."
+        ),
         file="server",
         edits=(("most = least * config.suspicion_max_mult\n", "most = least\n"),),
         caught_by=("time_to_refute",),
@@ -109,7 +112,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="piggyback-starves",
-        why="What was told most is told first, so that later news wait for the end of a burst (section 4.1).",
+        why="The most gossiped update is sent first, so that newer ones wait for the end of a burst (section 4.1).",
         file="news",
         edits=(("key=told.__getitem__)", "key=lambda subject: -told[subject])"),),
         caught_by=("least_told_first",),

@@ -17,7 +17,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="old-global-entry-stays",
-        why="The same of a global index: nobody tells the old attribute's partition that the record has left it.",
+        why="In a global index, nobody tells the old attribute's partition that the record has left it.",
         file="server",
         edits=(
             (

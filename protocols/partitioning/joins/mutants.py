@@ -21,7 +21,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="both-tables-everywhere",
-        why="Both tables are broadcast, so that every worker finds every pair: each is in the answer once a worker.",
+        why="Both tables are broadcast, so that every worker finds every pair: each is in the answer once per worker.",
         file="worker",
         edits=(
             (

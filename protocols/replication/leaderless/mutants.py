@@ -71,7 +71,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="stand-in-counted-as-replica",
-        why="A sloppy quorum is taken for a strict one: who keeps a hint is asked by no read (section 4.6).",
+        why="A sloppy quorum is taken for a strict one: no read asks the server that holds the hint (section 4.6).",
         file="coordinator",
         edits=(
             (

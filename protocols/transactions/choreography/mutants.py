@@ -7,7 +7,7 @@ from ...family import Mutant
 MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         name="event-beside-the-transaction",
-        why="An event is told, and not on disk with what caused it: a crash or a lost message, and nobody goes on.",
+        why="An event is sent but not stored with its cause, so a crash or a lost message stops the saga.",
         file="server",
         edits=(('            ctx.persist(f"event:{job.number}/{event}/{name}", self.events[told])\n', ""),),
         caught_by=("liveness", "shop", "conserved"),

@@ -22,7 +22,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="told-before-decided",
-        why="The decision is told while it is being written: a coordinator that crashes then presumes the opposite.",
+        why="The decision is sent while it is being written: a coordinator that crashes then presumes the opposite.",
         file="coordinator",
         edits=(
             (
@@ -35,7 +35,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="decides-alone",
-        why="Who has voted yes and waits for too long aborts by itself: XA calls that a heuristic decision.",
+        why="A participant that has voted yes and waits too long aborts by itself: XA calls that a heuristic decision.",
         file="participant",
         edits=(
             (
@@ -112,7 +112,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="readers-leave-too-early",
-        why="Who has only read gives its locks up while others are still asked for: the transaction is not isolated.",
+        why="A read-only participant releases its locks while others are still being acquired, which breaks isolation.",
         file="participant",
         edits=(('if not held.writes and self.config.readers == "leave":', "if not held.writes:"),),
         caught_by=("list-append",),

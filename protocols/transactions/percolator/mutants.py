@@ -7,7 +7,10 @@ from ...family import Mutant
 MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         name="stale-lock",
-        why="What comes again after the commit locks the primary, and its expiry undoes it (TiDB, issue 43540).",
+        why=(
+            "A request that is repeated after the commit locks the primary, and its expiry undoes it (TiDB, issue "
+            "43540)."
+        ),
         file="server",
         edits=(
             (

@@ -7,7 +7,7 @@ from ...family import Mutant
 MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         name="recovered-decides-alone",
-        why="Who has crashed in doubt decides by what it knew before, while the others went on.",
+        why="A participant that crashed in doubt decides by what it knew before, while the others went on.",
         file="server",
         edits=(("        self.recovered[name] = {}\n", ""),),
         caught_by=("atomic-commitment", "one_decision_if_synchronous", "split_only_by_timeout", "list-append"),

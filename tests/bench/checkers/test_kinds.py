@@ -180,7 +180,7 @@ OPTIONS = {
 def test_an_option_that_says_nothing_to_the_model_is_refused(tmp_path: Path, option: str) -> None:
     flag = "--complete" if option == "closed" else f"--{option.replace('_', '-')}"
     for model in MODELS.values():
-        refused = f"{flag} says nothing to model {model.name} " in check(
+        refused = f"{flag} does not apply to model {model.name} " in check(
             tmp_path, "0 write 1", f"--model {model.name} {flag} {OPTIONS[option]}"
         )[1]  # fmt: skip
         assert refused == (option not in model.options), model.name
@@ -233,4 +233,4 @@ def test_times_that_are_not_there_bound_nothing(tmp_path: Path) -> None:
     text = written("0 write 1\n0 write 2\n1 read nil -> 1").replace(":time", ":at")
     code, output = check(tmp_path, text, "--model bounded-staleness --stale-s 1")
     assert code == REFUSED
-    assert "has no times: --stale-s says nothing to it" in output
+    assert "has no times: --stale-s does not apply to it" in output

@@ -212,7 +212,7 @@ class TestWrongInput:
             (("--format", "awdit"), "line 1: "),
             (("--model", "queue"), "line 1: unknown function 'write' for model queue (allowed: enqueue, dequeue)"),
             (("--model", "list-append"), "line 1: 'write' with 1 is not a transaction"),
-            (("--model", "queue", "--initial", "1"), "--initial says nothing to model queue (it does to register"),
+            (("--model", "queue", "--initial", "1"), "--initial does not apply to model queue (it does to register"),
             (("--nil-reads", "maybe"), "unknown --nil-reads 'maybe'"),
             (("--lease", "-1"), "--lease -1 is out of range"),
             (("--model", "rw-register", "--level", "seriazable"), "line 1: "),

@@ -166,5 +166,5 @@ def test_from_python(tmp_path, caplog):
     assert "read from" in caplog.text
     with pytest.raises(UsageError, match="unknown option 'leas': did you mean 'lease'"):
         check_history(file, "auto", leas=1)
-    with pytest.raises(UsageError, match="--lease says nothing to model register"):
+    with pytest.raises(UsageError, match="--lease does not apply to model register"):
         check_history(file, "auto", lease=1)

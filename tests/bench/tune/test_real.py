@@ -10,12 +10,13 @@ import pytest
 from bench.trial import Trial
 from bench.tune import Choice, Objective, Study, StudyResult, TuneOptions, tune
 from bench.tune.page import opening, page
-from bench.units import SECOND
+from bench.units import nanoseconds
 from bench.workload.spec import Workload
 
 
 def trial(protocol: str, keys: int) -> Trial:
-    return Trial(protocol=protocol, nodes=1, duration=SECOND // 2, workload=Workload(clients=2, rate=400, keys=keys))
+    workload = Workload(clients=2, rate=400, keys=keys)
+    return Trial(protocol=protocol, nodes=1, duration=nanoseconds(0.5), workload=workload)
 
 
 def studied(protocol: str, folder: Path) -> StudyResult:

@@ -115,7 +115,7 @@ def test_one_node_more_takes_its_share_from_all() -> None:
 
 
 def test_a_placement_that_is_none_is_refused() -> None:
-    with pytest.raises(UsageError, match="a key lies on node 7 after the change"):
+    with pytest.raises(UsageError, match="a key is on node 7 after the change"):
         Placement(np.array([0]), np.array([7]), np.array([0]), np.array([0, 1]))
     with pytest.raises(UsageError, match="not the same keys"):
         Placement(np.array([0]), np.array([0, 0]), np.array([0]), np.array([0]))

@@ -184,9 +184,9 @@ def test_effects() -> None:
 
 
 def test_what_cannot_be_judged_is_refused_in_a_sentence() -> None:
-    with pytest.raises(UsageError, match=r"event 2: this is no Delivered: .*missing required field `message`"):
+    with pytest.raises(UsageError, match=r"event 2: this is not a valid Delivered: .*missing required field `message`"):
         judge(Events([Emitted(0, "n1", BOOTED), Emitted(0, "n1", "Delivered")]), "broadcast")
-    with pytest.raises(UsageError, match="tells what nodes emitted, and model register judges what clients saw"):
+    with pytest.raises(UsageError, match="records what nodes emitted, but model register checks what clients saw"):
         judge(log(*GROUP), "register")
-    with pytest.raises(UsageError, match="tells what clients saw, and model fencing judges what nodes emitted"):
+    with pytest.raises(UsageError, match="records what clients saw, but model fencing checks what nodes emitted"):
         judge([], "fencing")
