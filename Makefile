@@ -7,7 +7,7 @@ STAMP := $(VENV)/.installed
 # Tests start hundreds of processes, each of which would compile the whole package anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup demo test quick lint results long near bench fast lowest clean
+.PHONY: setup demo test quick lint results docs long near bench fast lowest clean
 
 setup: $(STAMP)
 
@@ -31,6 +31,11 @@ lint: setup
 # Reruns a few trials of each published result, regenerates the stale ones and refreshes the pages (docs/results.md).
 results: setup
 	$(BIN)/python -m bench.refresh $(ARGS)
+
+# The manual as a static site with a search, in build/site. It needs no network and no server.
+docs: setup
+	@$(BIN)/python -m pip install --quiet --disable-pip-version-check -c constraints.txt -e ".[docs]"
+	$(BIN)/python -m bench.refresh.site
 
 # What starts real processes runs after the rest: the tests that share a Ray on one worker, a file at a time on the other.
 # What holds real time against a bound runs last, with nothing beside it. A machine that others use can hold up both

@@ -110,6 +110,8 @@ _TUNING = (
         type=click.Path(path_type=Path),
         help="Folder of the study; a begun one is resumed.  [default: a new one in runs/]",
     ),
+    option("Output", "--publish", is_flag=True, help="Write the table and the plots to results/SECTION/STUDY/."),
+    option("Output", "--publish-as", metavar="LABEL", help="Publish a variant as STUDY-LABEL.  [default: none]"),
     option("Output", "--dry-run", is_flag=True, help="Print what would be tried, run nothing."),
     option("Output", "--plain", is_flag=True, help="Plain lines instead of one that changes in place."),
 )

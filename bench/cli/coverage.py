@@ -63,9 +63,11 @@ RANGES = {
 @option(RUNNING, "--jobs", type=int, help="Processes that run at once.  [default: one per core]")
 @option(RUNNING, "--out", default="runs/coverage", show_default=True, metavar="FOLDER", help="Where trials are stored.")
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write the results as JSON; - for standard output.")
+@option(OUTPUT, "--publish", is_flag=True, help="Replace these protocols' entries in results/torture/coverage/.")
 @option(OUTPUT, "--quiet", is_flag=True, help="Print only the final table.")
 def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | None, quiet: bool, **given: Any) -> int:
     """Validate everything, then measure and print one protocol after another."""
+    from ..hunt.strength import published
     from ..hunt.strength.measure import Settings, measure, plan
     from . import covered
     from .progress import progress
@@ -78,6 +80,8 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
         raise UsageError("give either the names of protocols or --all ('bench list' shows the names)")
     if json_to not in (None, "-"):
         check_writable(Path(json_to))
+    if publish := given.pop("publish"):
+        published.read(published.FILE)  # a damaged file is refused before the work
     jobs = given.pop("jobs") or len(os.sched_getaffinity(0))
     settings = Settings(**given)
     plans = plan(protocols or _loadable(), settings)
@@ -92,6 +96,8 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
                 click.echo(covered.details(results[-1], settings))
     except KeyboardInterrupt:
         raise Interrupted(f"the finished trials are stored in {folder}; run the same command to resume") from None
+    if publish:
+        published.publish(results, settings)
     if json_to == "-":
         click.echo(covered.as_json(results, settings), nl=False)
     else:

@@ -33,9 +33,9 @@ def regenerate(folder: Path, jobs: int | None) -> None:
 
 
 def unmoved(results: Path) -> int:
-    """How many entries of ``results/`` are neither a section with published results nor ``local``."""
+    """How many entries of ``results/`` are neither a section with published results, the index nor ``local``."""
     sections = {path.parent.parent for path in results.glob(f"*/*/{PROVENANCE}")}
-    return sum(path not in sections and path.name != "local" for path in results.glob("[!.]*"))
+    return sum(path not in sections and path.name not in ("local", "README.md") for path in results.glob("[!.]*"))
 
 
 @click.command(context_settings={"help_option_names": ["-h", "--help"]})

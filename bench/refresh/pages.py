@@ -18,7 +18,7 @@ from ..errors import UsageError, unknown_name
 from ..literal import from_cell, markdown_row
 
 MARKER = "[[[cog"
-INCLUDES = ("result", "answer", "details", "table", "cells", "incidents", "decision")
+INCLUDES = ("result", "answer", "details", "table", "cells", "listing", "incidents", "decision", "coverage", "index")
 SKIPPED = ("runs", "build", "dist", "results", "node_modules", "venv")
 Columns = Sequence[str] | Mapping[str, str]
 
@@ -85,6 +85,25 @@ class Includes:
         places = [_place("column", each, head) for each in names]
         titles = list(columns.values()) if isinstance(columns, Mapping) else names
         return self._table(name, titles, [[_shown(head[at], row[at]) for at in places] for row in body])
+
+    def listing(self, name: str, file: str) -> str:
+        """A further CSV file that the script's ``conclude`` wrote, whole."""
+        head, *body = csv.reader(io.StringIO(self._read(name, file)))
+        rows = [[re.sub(r"([*<\[])", r"\\\1", from_cell(text)) for text in row] for row in body]
+        return self._table(name, head, rows)
+
+    def coverage(self) -> str:
+        """What ``bench coverage --publish`` has measured."""
+        from ..hunt.strength import published
+
+        file = self.results.parent / published.FILE
+        return f"{published.table(published.read(file))}\n\nFrom [`bench coverage --publish`]({self._link(file)})."
+
+    def index(self) -> str:
+        """Every published result, by section."""
+        from .index import index
+
+        return index(self.results, self._link)
 
     def incidents(self, section: str) -> str:
         """The incidents of a folder of ``experiments/``, each with its fix."""
@@ -188,6 +207,7 @@ def filled(root: Path, page: Path, text: str) -> str:
 
 
 def _pages(root: Path) -> Iterator[Path]:
+    yield root / "results" / "README.md"
     for folder, below, files in os.walk(root):
         below[:] = sorted(name for name in below if name not in SKIPPED and not name.startswith("."))
         yield from (Path(folder, name) for name in sorted(files) if name.endswith(".md"))

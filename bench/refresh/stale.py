@@ -6,6 +6,8 @@ import math
 from dataclasses import dataclass
 from pathlib import Path
 
+import msgspec
+
 from ..errors import UsageError
 from ..report.results.grid import frozen
 from ..sweep import scripts
@@ -39,6 +41,8 @@ def examine(folder: Path) -> Finding:
     """
     record = Published.read(folder)
     commit = f"commit {record.commit[:10]}" if record.commit else "an unknown commit"
+    if record.words[1] == "tune":
+        return _examine_study(folder, record, commit)
     if not any(cell.seeds for cell in record.cells):
         return Finding("unchecked", f"live, measured at {commit}")
     if record.calibrated:
@@ -77,6 +81,26 @@ def examine(folder: Path) -> Finding:
     notes += [f"not compared, as they vary from run to run: {', '.join(sorted(timings))}"] * bool(timings)
     notes += [f"its live trials, measured at {commit}, are unchecked"] * any(cell.live for cell in record.cells)
     return Finding("current", "; ".join(notes))
+
+
+def _examine_study(folder: Path, record: Published, commit: str) -> Finding:
+    from ..tune import asking, command, log, publishing
+    from ..tune import scripts as studies
+
+    if not (folder / publishing.REFERENCE).is_file():
+        return Finding("unchecked", f"live, measured at {commit}")
+    script = scripts.find(record.words[2], "study")
+    if script_digest(script, "study") != record.script_digest:
+        return Finding("stale", f"the code of {script.name} has changed")
+    try:
+        stored = msgspec.json.decode((folder / publishing.REFERENCE).read_bytes(), type=list[log.Measurement])
+    except msgspec.MsgspecError:
+        return Finding("stale", f"{publishing.REFERENCE} is damaged")
+    study = asking.resolve(studies.load(script), command.parse(record.words[3:]))
+    for before, now in zip(stored, publishing.measured_again(study, stored), strict=True):
+        if changed := differences(publishing.row_of(before), publishing.row_of(now)):
+            return Finding("stale", f"{study.described(before.point)}: {', '.join(changed[:SHOWN])} changed")
+    return Finding("current", f"{plural(len(stored), 'trial')} compared")
 
 
 def differences(stored: dict[str, str], now: dict[str, str]) -> list[str]:

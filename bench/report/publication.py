@@ -14,7 +14,7 @@ from .downloads import cells_frame
 from .model import groups
 from .render import draw_png
 from .results.answer import Comparison
-from .results.result import Conclusion, SweepResult
+from .results.result import Conclusion, Panel, SweepResult
 
 COLOURS = 128
 """A plot with a palette of this size looks the same and takes a third of the bytes."""
@@ -26,23 +26,37 @@ def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> No
     Raises:
         UsageError: a plot cannot be drawn.
     """
-    from PIL import Image
-
     from .panels import general_panels
 
     for own in (*result.folder.glob("*.csv"), *result.folder.glob("*.png")):  # what the script's conclude wrote
         shutil.copyfile(own, folder / own.name)
     answer = [*advice.violated(result), *conclusion.answer.splitlines(), *advice.harmed(result)]
-    texts = {
-        "answer.md": "\n\n".join(_prose(answer)),
-        "details.md": "\n".join(f"- {each}" for each in _prose([*conclusion.details, *result.uncounted()])),
-        "table.md": "" if conclusion.table is None else table_markdown(conclusion.table),
-        "cells.csv": _cells(result),
-    }
-    for name, text in texts.items():
-        if text:
-            (folder / name).write_text(text.rstrip() + "\n", encoding="utf-8", errors="backslashreplace")
-    for number, panel in enumerate(conclusion.panels or general_panels(result, curves=True)[:1], 1):
+    write_texts(answer, conclusion.table, [*conclusion.details, *result.uncounted()], folder)
+    _write(folder / "cells.csv", _cells(result))
+    write_plots(conclusion.panels or general_panels(result, curves=True)[:1], folder)
+
+
+def write_texts(answer: Iterable[str], table: Comparison | None, details: Iterable[str], folder: Path) -> None:
+    """Write the paragraphs of an answer, its table and its details as Markdown."""
+    _write(folder / "answer.md", "\n\n".join(_prose(answer)))
+    _write(folder / "details.md", "\n".join(f"- {each}" for each in _prose(details)))
+    _write(folder / "table.md", "" if table is None else table_markdown(table))
+
+
+def _write(file: Path, text: str) -> None:
+    if text:
+        file.write_text(text.rstrip() + "\n", encoding="utf-8", errors="backslashreplace")
+
+
+def write_plots(panels: Iterable[Panel], folder: Path) -> None:
+    """Write ``plot-1.png`` and so on.
+
+    Raises:
+        UsageError: a plot cannot be drawn.
+    """
+    from PIL import Image
+
+    for number, panel in enumerate(panels, 1):
         file = folder / f"plot-{number}.png"
         if not draw_png(panel, file):
             raise UsageError(f"nothing is published, as the plot {panel.title!r} cannot be drawn: the report says why")

@@ -36,13 +36,13 @@ def _default(field: msgspec.structs.FieldInfo) -> Any:
     return field.default if field.default_factory is msgspec.NODEFAULT else field.default_factory()
 
 
-def script_digest(script: Path) -> str:
-    """A hash of the script's ``sweep`` and of all in the script that it uses, such as ``conclude`` and its helpers.
+def script_digest(script: Path, name: str = "sweep") -> str:
+    """A hash of the script's sweep or study and of all in the script that it uses, such as ``conclude``.
 
     Comments, docstrings, layout, imports and help texts are left out.
     """
     body = [each for each in ast.parse(script.read_bytes()).body if "__name__" not in _names(each) or _defined(each)]
-    reached, used = {"sweep"}, set[int]()
+    reached, used = {name}, set[int]()
     while more := {at for at, each in enumerate(body) if (_defined(each) or _names(each)) & reached} - used:
         used |= more
         reached.update(*(_names(body[at]) for at in more))
@@ -73,7 +73,7 @@ def _syntax(node: Any, of_sweep: bool = False) -> Any:
         return None
     if of_sweep and isinstance(node, ast.keyword) and node.arg in HELP_ONLY:
         return None
-    of_sweep = isinstance(node, ast.Call) and _names(node.func) == {"Sweep"}
+    of_sweep = isinstance(node, ast.Call) and _names(node.func) in ({"Sweep"}, {"Study"})
     fields = ((name, _syntax(value, of_sweep)) for name, value in ast.iter_fields(node))
     return type(node).__name__, [(name, value) for name, value in fields if value]
 

@@ -37,7 +37,7 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         commit, dirty, code_version, time, machine, versions: of the run; see :func:`bench.provenance.provenance`.
         calibrated: the simulated service times were those of that machine.
         script_digest, grid_digest: see :mod:`bench.sweep.digests`.
-        cells: in the order of the grid, followed by those that a search added.
+        cells: in the order of the grid, followed by those that a search added. A study has none.
     """
 
     command: str
@@ -61,8 +61,8 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         """
         try:
             found = msgspec.json.decode(json_text(folder / PROVENANCE), type=cls)
-            if found.words[:2] != ["bench", "sweep"] or len(found.words) < 3:
-                raise ValueError("its command is not bench sweep SCRIPT")
+            if found.words[:2] not in (["bench", "sweep"], ["bench", "tune"]) or len(found.words) < 3:
+                raise ValueError("its command is not bench sweep SCRIPT or bench tune SCRIPT")
         except (msgspec.MsgspecError, OSError, ValueError) as error:
             raise UsageError(f"{PROVENANCE} cannot be read: {error}") from None
         return found

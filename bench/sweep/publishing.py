@@ -7,7 +7,8 @@ import re
 import shlex
 import shutil
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -46,7 +47,7 @@ def target_of(script: Path | None, options: Options) -> Target:
         UsageError: the result would have no name of its own, replace other files, or need a path of this machine.
     """
     if script is None or not script.is_file():
-        raise UsageError("--publish needs a sweep that is declared in a script file")
+        raise UsageError("--publish needs a sweep or a study that is declared in a script file")
     script, base = script.resolve(), Path.cwd().resolve()
     in_section = script.parent.parent.name == "experiments"
     if script.parent.parent == ROOT / "experiments":
@@ -191,19 +192,30 @@ def publish(sweep: Sweep, options: Options, result: SweepResult, target: Target)
     simulated = [
         (cell.index, trials[cell.index, "sim"]) for cell in sample([c for c in cells if trials[c.index, "sim"]])
     ]
-    beside = target.folder.with_name(f".{target.folder.name}.{os.getpid()}")
-    try:
-        beside.mkdir(parents=True)
-        write_files(result, conclusion, beside)
+    with replacing(target.folder) as new:
+        write_files(result, conclusion, new)
         if simulated:
             # The seeds take turns, so that the check does not rest on the faults that one seed happens to draw.
-            write_reference(beside, [(cell, own[at % len(own)].result) for at, (cell, own) in enumerate(simulated)])
-        record.write(beside)
-        if target.folder.exists():
-            shutil.rmtree(target.folder)
-        beside.rename(target.folder)
+            write_reference(new, [(cell, own[at % len(own)].result) for at, (cell, own) in enumerate(simulated)])
+        record.write(new)
+    return record
+
+
+@contextmanager
+def replacing(folder: Path) -> Iterator[Path]:
+    """An empty folder that takes the place of ``folder`` once it is filled.
+
+    Raises:
+        UsageError: it cannot be written to.
+    """
+    beside = folder.with_name(f".{folder.name}.{os.getpid()}")
+    try:
+        beside.mkdir(parents=True)
+        yield beside
+        if folder.exists():
+            shutil.rmtree(folder)
+        beside.rename(folder)
     except OSError as error:
-        raise UsageError(f"the result cannot be written to {target.folder}: {error.strerror}") from None
+        raise UsageError(f"the result cannot be written to {folder}: {error.strerror}") from None
     finally:
         shutil.rmtree(beside, ignore_errors=True)
-    return record

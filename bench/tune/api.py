@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 from dataclasses import replace
 from pathlib import Path
@@ -227,8 +228,9 @@ def dry_run(study: Study, options: TuneOptions) -> None:
 
 
 @escaped_output()
-def execute(study: Study, options: TuneOptions, script: str = "") -> int:
+def execute(study: Study, options: TuneOptions, script: str = "", path: Path | None = None) -> int:
     """Run, report, and print the answer; the exit code of DESIGN.md, 4 where nothing keeps the constraints."""
+    from . import publishing
     from .page import opening, render
 
     stop_on_sigterm()
@@ -236,6 +238,7 @@ def execute(study: Study, options: TuneOptions, script: str = "") -> int:
     if options.dry_run:
         dry_run(study, options)
         return EXIT_VALID
+    target = None if options.publish is None else publishing.target_of(study, options, path)
     finished = _finished(study, options)
     if finished is None:
         if options.out is None or not options.out.exists():
@@ -274,6 +277,9 @@ def execute(study: Study, options: TuneOptions, script: str = "") -> int:
         heading = f"for {result.system}" if result.system else "configuration"
         print(f"{heading}:\n{result.paste}\n")
     print(f"report: {report}")
+    if target is not None:
+        publishing.publish(study, options, result, folder, target)
+        print(f"published: {os.path.relpath(target.folder)}")
     return worst_exit([exit_code(result), EXIT_VIOLATION if live is not None and live.violations else EXIT_VALID])
 
 
@@ -286,8 +292,10 @@ def _warn(study: Study, options: TuneOptions) -> None:
 
 
 def _finished(study: Study, options: TuneOptions) -> tuple[StudyResult, Path] | None:
-    """The study of the folder, where only live trials are asked of it: a search is not repeated for their sake."""
-    if not options.live or options.out is None or (before := begun(study, options)) is None or not before.finished:
+    """The study of the folder, if it has ended: a search is not repeated to add live trials or to publish it."""
+    if not options.live and options.publish is None:
+        return None
+    if options.out is None or (before := begun(study, options)) is None or not before.finished:
         return None
     asked = resolve(study, options)
     if (asked.candidates, asked.confirm) != (before.candidates, before.confirm):

@@ -45,6 +45,7 @@ class TuneOptions:
         dry_run: print what would be done, and run nothing.
         plain: plain lines even on a terminal.
         seeds: trials of each candidate in the search, exactly; a worse one is not given up early.
+        publish: write the result to ``results/``: empty for the script's own name, or a label to append to that name.
     """
 
     settings: Sequence[str] = ()
@@ -61,6 +62,7 @@ class TuneOptions:
     system: str | None = None
     want: str | None = None
     seeds: int | None = None
+    publish: str | None = None
 
 
 def resolve(study: Study, options: TuneOptions) -> Study:

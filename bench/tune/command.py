@@ -20,7 +20,28 @@ from .study import Study
 def options_of(settings: Sequence[str], given: dict[str, Any]) -> TuneOptions:
     """From what click found."""
     given["plain"] = True if given["plain"] else None
-    return TuneOptions(settings=tuple(settings), **given)
+    label, asked = given.pop("publish_as", None), given.pop("publish", False)
+    return TuneOptions(settings=tuple(settings), publish="" if asked and label is None else label, **given)
+
+
+def parse(arguments: Sequence[str]) -> TuneOptions:
+    """The options of a command line, after the name of the study.
+
+    Raises:
+        UsageError: they are malformed.
+    """
+
+    @click.command(cls=SectionedCommand)
+    @click.argument("settings", nargs=-1)
+    @tune_options
+    def command(settings: tuple[str, ...], **given: Any) -> TuneOptions:
+        return options_of(settings, given)
+
+    try:
+        found: TuneOptions = command.main(list(arguments), standalone_mode=False)
+    except click.ClickException as error:
+        raise UsageError(error.format_message()) from None
+    return found
 
 
 @escaped_output()
@@ -33,7 +54,8 @@ def main(study: Study, argv: Sequence[str] | None = None) -> int:
     @click.argument("settings", nargs=-1, metavar="[KEY=VALUE]...")
     @tune_options
     def command(settings: tuple[str, ...], **given: Any) -> int:
-        return execute(study, options_of(settings, given), script_name(Path(sys.argv[0])))
+        script = Path(sys.argv[0])
+        return execute(study, options_of(settings, given), script_name(script), script)
 
     try:
         return int(command.main(list(sys.argv[1:] if argv is None else argv), standalone_mode=False) or 0)

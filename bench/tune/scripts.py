@@ -38,4 +38,4 @@ def cli_run(name: str | Path, options: TuneOptions) -> int:
         UsageError: no such script, it cannot be loaded, or an option cannot be.
     """
     path = find_script(name, "study")
-    return execute(load(path), options, script_name(path))
+    return execute(load(path), options, script_name(path), path)

@@ -1,6 +1,6 @@
 """How the time for judging grows with the length of a history, as a table and a figure.
 
-``python -m tests.benchmarks.growth`` writes ``results/checkers/growth.csv`` and ``growth.png``.
+``python -m tests.benchmarks.growth`` writes ``runs/checkers/growth.csv`` and ``growth.png``.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from tests.bench.checkers.histories import columnar
 from . import objects
 
 SIZES = (1_000, 3_000, 10_000, 30_000, 100_000, 300_000, 1_000_000)
-FOLDER = Path(__file__).parents[2] / "results" / "checkers"
+FOLDER = Path(__file__).parents[2] / "runs" / "checkers"
 ROUNDS = 3
 
 

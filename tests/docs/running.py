@@ -6,11 +6,14 @@ import os
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
+import tempfile
 import tomllib
+import urllib.request
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 import pytest
@@ -20,6 +23,7 @@ from bench import plugins
 from bench.cli import main
 from bench.errors import EXIT_USAGE
 from protocols.registry import MODULES
+from tests.bench.runtime.ray.raylets import Raylets
 from tests.docs.pages import ROOT, Block, blocks
 
 _CODE = re.compile(r"# exits with (\d+)")
@@ -54,10 +58,15 @@ def install(folder: Path, into: Path) -> None:
     (info / "entry_points.txt").write_text("\n".join(lines) + "\n")
 
 
-def run_page(page: Path, folder: Path) -> str:
-    """Run everything in a folder, in order; what was printed. Fails at the first thing that is not as the page says."""
-    with _at_home(folder):
-        return _run(page, folder)
+def run_page(page: Path, folder: Path, *, in_process: bool = False) -> str:
+    """Run everything in a folder, in order; what was printed. Fails at the first thing that is not as the page says.
+
+    ``in_process`` saves the second that ``bench`` takes to start, on a page that starts no processes.
+    """
+    with ExitStack() as stack:
+        if in_process:
+            stack.enter_context(_at_home(folder))
+        return _run(page, Shell(folder, stack, in_process))
 
 
 @contextmanager
@@ -79,15 +88,66 @@ def _at_home(folder: Path) -> Iterator[None]:
         plugins._found.cache_clear()
 
 
-def _invoke(command: str, folder: Path, env: dict[str, str]) -> tuple[int, str]:
-    """The command's exit code and what it printed; ``bench`` runs in this process, for its start takes a second."""
-    words = shlex.split(command, comments=True)
-    if words[0] == "bench" and not set(command) & set("*$|"):
-        plugins._found.cache_clear()
-        ended = CliRunner().invoke(main, words[1:])
-        return ended.exit_code, ended.output
-    done = subprocess.run(["bash", "-c", command], cwd=folder, env=env, capture_output=True, text=True, check=False)
-    return done.returncode, done.stdout + done.stderr
+class Shell:
+    """A reader's terminal in a folder, with ``bench`` and ``python`` on the path."""
+
+    def __init__(self, folder: Path, stack: ExitStack, in_process: bool) -> None:
+        self.folder, self.stack, self.in_process = folder, stack, in_process
+        (folder / ".bin").mkdir()
+        for name, module in (("python", ""), ("bench", " -m bench")):
+            (folder / ".bin" / name).write_text(f'#!/bin/sh\nexec {sys.executable}{module} "$@"\n')
+            (folder / ".bin" / name).chmod(0o755)
+        path = os.pathsep.join(map(str, (folder / ".site", folder, ROOT)))
+        programs = f"{folder / '.bin'}{os.pathsep}{os.environ['PATH']}"
+        self.env = {**os.environ, "PATH": programs, "PYTHONPATH": path, "COLUMNS": "100"}
+        self.ray: Raylets | None = None
+
+    def start_ray(self) -> None:
+        """Run ``ray start --head`` with options of the tests: its own ports, and no connection to the outside."""
+        if self.ray is None:
+            home = Path(self.stack.enter_context(tempfile.TemporaryDirectory()))  # the path of a socket must be short
+            self.ray = Raylets(Path(sys.executable), home)
+            self.ray.cpus = 2
+            self.stack.callback(self.ray.stop)
+            self.ray.start("127.0.0.1")
+            self.env |= {**self.ray.variables, "RAY_ADDRESS": self.ray.address}
+
+    def type(self, command: str) -> tuple[int, str]:
+        """The command's exit code and what it printed."""
+        words = shlex.split(command, comments=True)
+        if words[:2] == ["pip", "install"]:
+            install(self.folder, self.folder / ".site")  # as pip would, without a build
+        elif words[:3] == ["ray", "start", "--head"]:
+            self.start_ray()
+        elif words[:2] == ["bench", "serve"]:
+            return self._serve(words)
+        elif self.in_process and words[0] == "bench" and not set(command) & set("*$|"):
+            plugins._found.cache_clear()
+            ended = CliRunner().invoke(main, words[1:])
+            return ended.exit_code, ended.output
+        elif words[:2] != ["ray", "stop"]:  # that would also stop the Ray of other tests; ours ends with the page
+            assert words[0] not in ("ray", "make", "sudo"), f"{command}: say why it is not run"
+            done = subprocess.run(
+                ["bash", "-c", command], cwd=self.folder, env=self.env, capture_output=True, text=True, check=False
+            )
+            return done.returncode, done.stdout + done.stderr
+        return 0, ""
+
+    def _serve(self, words: list[str]) -> tuple[int, str]:
+        """Open the first page, then press Ctrl-C. Pages are tested side by side, so any free port is taken."""
+        command = [sys.executable, "-m", *words, "--port", "0"]
+        with subprocess.Popen(
+            command, cwd=self.folder, env=self.env, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        ) as server:
+            assert server.stdout is not None
+            said = server.stdout.readline()
+            try:
+                if address := re.search(r"http://127\.0\.0\.1:\d+", said):
+                    urllib.request.build_opener(urllib.request.ProxyHandler({})).open(address[0], timeout=60).close()
+            finally:
+                server.send_signal(signal.SIGINT)
+            said += server.communicate(timeout=60)[0]
+        return server.returncode, said
 
 
 def commands(block: Block) -> list[str]:
@@ -107,18 +167,8 @@ def _shown(block: Block) -> list[str]:
     return [line for line in block.text.splitlines() if not line.startswith("$ ") and line.strip() != "..."]
 
 
-def _environment(folder: Path) -> dict[str, str]:
-    (folder / ".bin").mkdir()
-    for name, module in (("python", ""), ("bench", " -m bench")):
-        (folder / ".bin" / name).write_text(f'#!/bin/sh\nexec {sys.executable}{module} "$@"\n')
-        (folder / ".bin" / name).chmod(0o755)
-    path = os.pathsep.join(map(str, (folder / ".site", folder, ROOT)))
-    programs = f"{folder / '.bin'}{os.pathsep}{os.environ['PATH']}"
-    return {**os.environ, "PATH": programs, "PYTHONPATH": path, "COLUMNS": "100"}
-
-
-def _run(page: Path, folder: Path) -> str:
-    env = _environment(folder)
+def _run(page: Path, shell: Shell) -> str:
+    folder = shell.folder
     for name, text in FILES.items():
         (folder / name).write_text(text)
     printed = recent = ""
@@ -127,17 +177,16 @@ def _run(page: Path, folder: Path) -> str:
         where = f"{page.relative_to(ROOT)}:{block.line}"
         if block.note.startswith("not run"):
             continue
+        if block.note == "needs ray":
+            shell.start_ray()
         if block.saved:
             (folder / block.saved).parent.mkdir(parents=True, exist_ok=True)
             (folder / block.saved).write_text(block.text)
         if lines := commands(block):
             recent = ""
         for command in lines:
-            if command.startswith("pip install"):
-                install(folder, folder / ".site")  # as pip would, without a build
-                continue
             wanted = _CODE.search(command)
-            code, output = _invoke(command, folder, env)
+            code, output = shell.type(command)
             recent += output
             printed += output
             if code == EXIT_USAGE and (absent := _MISSING.search(output)):

@@ -16,7 +16,7 @@ DOCS = ROOT / "docs"
 
 
 def test_the_tutorial(tmp_path: Path) -> None:
-    printed = run_page(DOCS / "tutorial.md", tmp_path)
+    printed = run_page(DOCS / "tutorial.md", tmp_path, in_process=True)
     medians = dict(re.findall(r"^(\d)\s+([\d.]+)$", printed, re.MULTILINE))
     assert abs(float(medians["2"]) - 7.5) < 0.5
     assert abs(float(medians["9"]) - 12) < 0.5
@@ -45,13 +45,3 @@ def test_every_how_to_is_of_a_verb() -> None:
 def test_the_reference_is_up_to_date(page: str) -> None:
     written = (ROOT / reference.FOLDER / page).read_text()
     assert written == reference.pages()[page], "docstrings have changed: python -m bench.reference"
-
-
-FOLDERS = ("docs", "experiments", "protocols", "bench", "results")
-PAGES = [ROOT / "README.md", *sorted(page for folder in FOLDERS for page in (ROOT / folder).rglob("*.md"))]
-
-
-@pytest.mark.parametrize("page", PAGES, ids=lambda page: str(page.relative_to(ROOT)))
-def test_links_between_pages_lead_somewhere(page: Path) -> None:
-    for target in re.findall(r"\]\(([^)#:]+)(?:#[^)]*)?\)", page.read_text()):
-        assert (page.parent / target).exists(), f"{page.name}: {target}"

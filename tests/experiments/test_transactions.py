@@ -68,9 +68,9 @@ def test_backward_recovery_gives_up_the_orders_before_their_pivot() -> None:
 
 
 def test_the_drawing_of_three_phase_commit_is_that_of_its_schedule() -> None:
-    folder = ROOT / "results" / "threephase-scenarios"
+    folder = ROOT / "tests" / "protocols" / "transactions" / "scenarios"
     drawn = runpy.run_path(str(folder / "draw.py"))["drawing"]()
-    assert drawn == (folder / "one-late-message.svg").read_text(), "run results/threephase-scenarios/draw.py"
+    assert drawn == (folder / "one-late-message.svg").read_text(), f"run {folder / 'draw.py'}"
 
 
 @pytest.mark.long

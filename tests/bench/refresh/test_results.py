@@ -234,3 +234,17 @@ def test_a_changed_protocol_regenerates_its_result_and_the_page() -> None:
 def test_the_published_results_are_current() -> None:
     done = python("-m", "bench.refresh", "--check", cwd=ROOT)
     assert done.returncode == 0, f"run make results:\n{done.stdout}{done.stderr}"
+
+
+def test_pages_include_a_whole_result_and_a_decision_table() -> None:
+    publish(*run())
+    (FOLDER / "answer.md").write_text("Take a.\n\nThere was harm in 1 of 18 trials. Affected: kind b.\n")
+    Path("docs/adr").mkdir(parents=True)
+    row = "| [a](../../toy.py) | [b](#context) | [c](https://c.org) |"
+    Path("docs/adr/0042-toy.md").write_text(f"# Toy\n\n## Context\n\nWhy.\n\n## Decision table\n\n{row}\n")
+    includes = pages.Includes(Path(), Path("docs/page.md"))
+    shown = includes.result("toy", "Cost by kind")
+    assert shown.startswith("Take a.\n\nThere was harm in 1 of 18 trials.\n\n| kind |")
+    assert "\n\n![Cost by kind](../results/scripts/toy/plot-1.png)\n\nFrom [`bench sweep toy.py" in shown
+    assert includes.decision("0042") == "| [a](../toy.py) | [b](adr/0042-toy.md#context) | [c](https://c.org) |"
+    assert "| [toy](../results/scripts/toy) |  | 18 simulated or computed trials |" in includes.index()

@@ -141,7 +141,7 @@ def test_what_cannot_be_is_refused(protocol: str, params: dict[str, Any], senten
 
 def test_the_shortest_schedule_that_breaks_three_phase_commit() -> None:
     """As ``bench explore`` found it: nobody crashes, and one message is late."""
-    scenario = load_script(str(ROOT / "results/threephase-scenarios/one-late-message.py"))
+    scenario = load_script(str(ROOT / "tests/protocols/transactions/scenarios/one-late-message.py"))
     schedule = scenario.schedule()
     assert not any(step.kind == "crash" for step in schedule.steps)
     cluster, verdict = play(schedule.trial, schedule.steps, scenario.fails, seeded=schedule.seeded)

@@ -1,4 +1,4 @@
-"""Each mutant's scenario in ``results/raft-scenarios`` still fails as it says, and the real protocol passes it."""
+"""Each mutant's scenario in ``scenarios/`` still fails as it says, and the real protocol passes it."""
 
 from dataclasses import replace
 from pathlib import Path
@@ -10,7 +10,7 @@ from bench.hunt.shrink.untimed import play
 from bench.run import run_trial
 from protocols.consensus.raft.mutants import MUTANTS
 
-FOLDER = Path(__file__).parents[4] / "results" / "raft-scenarios"
+FOLDER = Path(__file__).with_name("scenarios")
 SCRIPTS = sorted(FOLDER.glob("*.py"))
 
 

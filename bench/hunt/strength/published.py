@@ -1,0 +1,77 @@
+"""``bench coverage --publish``: one file with the latest measurement of each protocol, and its tables."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from pathlib import Path
+
+import msgspec
+
+from ...errors import UsageError
+from ...history.readers.text import json_text
+from ...literal import markdown_row
+from ...provenance import provenance
+from .measure import Measured, Score, Settings, score
+
+FILE = Path("results/torture/coverage/coverage.json")
+
+
+class Entry(msgspec.Struct, frozen=True):
+    """The measurement of one protocol. All of them take hours, so each has a commit of its own."""
+
+    commit: str | None
+    settings: Settings
+    measured: Measured
+
+
+def read(file: Path) -> list[Entry]:
+    """The entries of a file; none if it does not exist.
+
+    Raises:
+        UsageError: it cannot be read.
+    """
+    try:
+        return msgspec.json.decode(json_text(file), type=list[Entry]) if file.exists() else []
+    except (msgspec.MsgspecError, OSError) as error:
+        raise UsageError(f"{file} cannot be read: {error}") from None
+
+
+def publish(results: Sequence[Measured], settings: Settings, file: Path = FILE) -> None:
+    """Replace the entries of these protocols, and keep the others.
+
+    Raises:
+        UsageError: the file cannot be read or written.
+    """
+    entries = {each.measured.protocol: each for each in read(file)}
+    commit = provenance()["commit"]
+    entries |= {each.protocol: Entry(commit, settings, each) for each in results}
+    text = msgspec.json.format(msgspec.json.encode([entries[name] for name in sorted(entries)]), indent=1)
+    try:
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(text + b"\n")
+    except OSError as error:
+        raise UsageError(f"the result cannot be written to {file}: {error.strerror}") from None
+
+
+def _row(name: str, results: Sequence[Measured], found: Score) -> list[str]:
+    reached, total = (sum(getattr(each.branches, field) for each in results) for field in ("reached", "total"))
+    counted, seeds = (sum(getattr(each.campaign, field) for each in results) for field in ("counted", "seeds"))
+    return [
+        name,
+        f"{reached:,} of {total:,} ({reached / max(total, 1):.1%})",
+        f"{found.caught} of {found.tested}",
+        str(found.only_by_crash + found.only_by_hang),
+        str(found.harmless),
+        f"{counted:,} of {seeds:,}",
+        str(sum(len(each.real_not_valid) for each in results)),
+    ]
+
+
+def table(entries: Sequence[Entry]) -> str:
+    """A row for all protocols together, then one for each, as Markdown."""
+    results = [each.measured for each in entries]
+    head = ["protocol", "branches reached", "mistakes caught", "only by a crash or a hang", "harmless survivors"]
+    head += ["seeds that count", "seeds that failed"]
+    rows = [_row("**all**", results, score([tried for each in results for tried in each.mistakes]))]
+    rows += [_row(each.protocol, [each], each.score) for each in results]
+    return "\n".join(map(markdown_row, [head, ["---"] * len(head), *rows]))

@@ -1,0 +1,115 @@
+"""``bench tune --publish``: the answer, finalists and plots of a study in ``results/``, and trials to check them."""
+
+from __future__ import annotations
+
+import shlex
+import tempfile
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import msgspec
+
+from ..errors import UsageError
+from ..report.publication import write_plots, write_texts
+from ..report.results.result import Options
+from ..sweep.digests import script_digest
+from ..sweep.published import Published
+from ..sweep.publishing import Target, replacing
+from ..sweep.publishing import target_of as sweep_target
+from .asking import TuneOptions, resolve
+from .log import Log, Measurement, read, same_point
+from .measuring import Measuring
+from .outcome import StudyResult, fresh_seeds
+from .page import opening
+from .panels import panels
+from .study import Study
+
+REFERENCE = "reference.json"
+"""The first fresh trial of some finalists. A study of real servers has none."""
+COMPARED = 3
+
+
+def target_of(study: Study, options: TuneOptions, script: Path | None) -> Target:
+    """Decide on the folder before anything runs.
+
+    Raises:
+        UsageError: the result would have no name of its own, or the folder of the run began with other settings.
+    """
+    if not options.publish and (options.settings or options.system or options.want):
+        raise UsageError(
+            "--publish is for the study's own settings: with other values, --for or --want, give --publish-as LABEL"
+        )
+    if options.live:
+        raise UsageError("--publish does not include --live trials: run those without it")
+    typed, begun = resolve(study, replace(options, out=None)), resolve(study, options)
+    if any(getattr(typed, name) != getattr(begun, name) for name in ("settings", "system", "current", "want")):
+        raise UsageError(f"the study in {options.out} has other settings: give those that it ran with")
+    return sweep_target(script, Options(overrides=tuple(options.settings), out=options.out, publish=options.publish))
+
+
+def _command(study: Study, options: TuneOptions, result: StudyResult, target: Target) -> str:
+    given = {
+        "--for": options.system,
+        "--want": options.want,
+        "--candidates": result.candidates,
+        "--seeds": result.looks[0] if result.looks != tuple(study.looks) else None,
+        "--confirm": result.confirm,
+        "--sampler": result.sampler if result.sampler != study.sampler else None,
+        "--seed": result.seed if result.seed != study.seed else None,
+    }
+    flags = [str(word) for flag, value in given.items() if value is not None for word in (flag, value)]
+    label = ["--publish-as", options.publish] if options.publish else ["--publish"]
+    return shlex.join(["bench", "tune", target.typed, *options.settings, *flags, *label])
+
+
+def _reference(study: Study, result: StudyResult, folder: Path) -> list[Measurement]:
+    seed = fresh_seeds(study)[0]
+    points = [each.point for each in result.finalists[:COMPARED]]
+    if study.trial is not None and study.build(points[0], seed).runtime != "sim":
+        return []
+    first = [each for each in reversed(Log(folder).kept.values()) if each.seed == seed]
+    found = [next(each for each in first if same_point(each.point, point)) for point in points]
+    return [msgspec.structs.replace(each, key="", took_s=0.0) for each in found]
+
+
+def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Path, target: Target) -> None:
+    """Replace the published result with that of the finished study in ``folder``.
+
+    Raises:
+        UsageError: a trial or a plot failed, or the folder cannot be written to. The earlier result is left as it was.
+    """
+    if result.failed or not result.finalists:
+        raise UsageError(f"nothing is published, as {'trials failed' if result.failed else 'there is no finalist'}")
+    origin, top = result.sittings[-1], opening(result)
+    record = Published(
+        command=_command(study, options, result, target),
+        **{name: origin[name] for name in ("commit", "dirty", "code_version", "time", "machine", "versions")},
+        calibrated=False,
+        script_digest=script_digest(target.script, "study"),
+        grid_digest="",
+        cells=(),
+    )
+    reference = _reference(resolve(study, replace(options, out=folder)), result, folder)
+    with replacing(target.folder) as new:
+        write_texts([top.lead, *top.warnings], top.whole or top.table, [*top.rest, *result.steps], new)
+        write_plots(panels(result), new)
+        if reference:
+            (new / REFERENCE).write_bytes(msgspec.json.encode(reference) + b"\n")
+        record.write(new)
+
+
+def measured_again(study: Study, stored: Sequence[Measurement]) -> list[Measurement]:
+    """The same trials with today's code."""
+    with tempfile.TemporaryDirectory() as folder:
+        measuring = Measuring(study, Log(Path(folder)), jobs=1)
+        try:
+            return measuring.measure([(each.point, each.seed) for each in stored])
+        finally:
+            measuring.close()
+
+
+def row_of(found: Measurement) -> dict[str, str]:
+    """The verdict and the metrics of a trial as text."""
+    metrics = {name: f"{read(value):.9g}" for name, value in found.figures.items()}
+    return {"verdict": found.verdict, "trial": found.trial, **metrics}

@@ -1,0 +1,67 @@
+"""Publishing a study, and noticing that it is stale."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from bench.errors import UsageError
+from bench.refresh.stale import examine
+from bench.sweep import functions
+from bench.sweep.published import Published
+from bench.tune import TuneOptions, page, publishing
+from bench.tune.scripts import cli_run
+
+SCRIPT = """
+from pathlib import Path
+
+from bench.tune import Choice, Objective, Study
+
+
+def cost(x, offset, seed):
+    return {"cost": (x - offset) ** 2 + float(Path("base").read_text()) + seed % 3 / 100}
+
+
+study = Study(
+    name="toy", question="Which x?", parameters={"x": Choice((1, 2, 3))}, settings={"offset": 2}, function=cost,
+    objectives=[Objective("cost", "cost", unit="")], looks=(2,), confirm=8,
+)
+"""
+FOLDER = Path("results/scripts/toy")
+
+
+@pytest.fixture(autouse=True)
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "dont_write_bytecode", True)
+    for module in (page, publishing):
+        monkeypatch.setattr(module, "panels", lambda _: [])  # drawing is slow, and tested elsewhere
+    Path("toy.py").write_text(SCRIPT)
+    Path("base").write_text("1")
+    yield
+    functions.find.cache_clear()
+
+
+def test_a_finished_study_is_published_and_found_stale() -> None:
+    assert cli_run("toy.py", TuneOptions(jobs=1, out=Path("run"), confirm=9)) == 0
+    assert cli_run("toy.py", TuneOptions(jobs=1, out=Path("run"), publish="")) == 0
+    assert Published.read(FOLDER).command == "bench tune toy.py --candidates 96 --confirm 9 --publish"
+    assert "| **x 2 " in (FOLDER / "table.md").read_text()
+    assert examine(FOLDER).state == "current"
+    Path("base").write_text("2")
+    assert (examine(FOLDER).state, examine(FOLDER).reason) == ("stale", "x 2: cost changed")
+    Path("toy.py").write_text(SCRIPT.replace("** 2", "** 4"))
+    assert examine(FOLDER).reason == "the code of toy.py has changed"
+
+
+def test_other_settings_never_replace_the_main_result() -> None:
+    with pytest.raises(UsageError, match="--publish-as LABEL"):
+        cli_run("toy.py", TuneOptions(settings=["offset=3"], publish=""))
+    assert cli_run("toy.py", TuneOptions(settings=["offset=3"], jobs=1, out=Path("run"), publish="far")) == 0
+    with pytest.raises(UsageError, match="has other settings"):
+        cli_run("toy.py", TuneOptions(out=Path("run"), publish=""))
+    assert [path.name for path in FOLDER.parent.iterdir()] == ["toy-far"]
+    assert examine(FOLDER.with_name("toy-far")).state == "current"

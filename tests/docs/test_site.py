@@ -1,0 +1,47 @@
+"""``make docs``: what is copied for MkDocs, and that the site can be searched from a file without a network."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from bench.refresh import site
+from tests.browser import browsing, chromium
+from tests.docs.pages import PAGES, ROOT
+
+FIND = """
+new Promise((resolve) => {
+  const box = document.querySelector("[data-md-component=search-query]");
+  new MutationObserver(() => {
+    const links = [...document.querySelectorAll(".md-search-result__link")].map((link) => link.href);
+    if (links.length) resolve(links);
+  }).observe(document.body, { childList: true, subtree: true });
+  box.focus();
+  box.value = "charged twice";
+  box.dispatchEvent(new KeyboardEvent("keyup"));
+})
+"""
+
+
+def test_every_page_can_be_reached_from_the_readme(tmp_path: Path) -> None:
+    site.stage(ROOT, tmp_path)
+    missing = [page.relative_to(ROOT) for page in PAGES if not (tmp_path / page.relative_to(ROOT)).is_file()]
+    assert missing == [Path("docs/description.md")]  # it is what a package index shows
+    result = (tmp_path / "results/distributed-locking/lock_ttl/README.md").read_text()
+    assert "](plot-1.png)" in result and "](cells.csv.txt)" in result
+
+
+@pytest.mark.long
+def test_the_site_is_searched_without_a_network(tmp_path: Path) -> None:
+    pytest.importorskip("material", reason="make docs installs MkDocs")
+    if chromium() is None:
+        pytest.skip("Chromium is not installed")
+    assert site.build(ROOT, tmp_path) == 0
+    with browsing() as running:
+        page = running.page()
+        page.look()
+        page.open((tmp_path / "index.html").as_uri())
+        assert any("exactly-once" in link for link in page.run(FIND))
+        assert all(address.startswith(("file:", "data:")) for address in page.seen.requests), page.seen.requests
+        assert not page.seen.complaints
