@@ -76,10 +76,11 @@ def _seeds(listed: pd.DataFrame) -> Figure:
         figure = Figure(figsize=(WIDTH, 2.8))
         axes = figure.subplots()
         names = [*SEEDS, NONE]
-        bars = axes.bar(names, [bins.count(name) for name in names], color=[palette[0]] * len(SEEDS) + [palette[1]])
+        bars = axes.barh(names, [bins.count(name) for name in names], color=[palette[0]] * len(SEEDS) + [palette[1]])
         axes.bar_label(bars, padding=2)
-        axes.margins(y=0.12)
-        axes.set(xlabel="seed that is noted as catching the mutant", ylabel="mutants")
+        axes.invert_yaxis()
+        axes.grid(visible=False)
+        axes.set(xlabel="mutants", ylabel="seed that catches it")
         return figure
 
 
@@ -88,7 +89,8 @@ def conclude(result: SweepResult) -> Conclusion:
     df = result.complete()
     if df.empty:
         return Conclusion(answer="No trial was complete.")
-    listed = matrix(df)
+    # The column "protocol" is that of the trial, and a computed cell has none.
+    listed = matrix(df.assign(protocol=[result.description.points[cell]["protocol"] for cell in df["cell"]]))
     if result.folder.is_dir():
         (result.folder / "matrix.csv").write_text(to_csv(listed), encoding="utf-8")
     rows = []

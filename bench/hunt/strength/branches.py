@@ -88,8 +88,9 @@ def branch_coverage(functions: Sequence[Function], reports: Mapping[str, FileRep
             if missed:
                 source = function.source.split("\n")[line - 1].strip()
                 unreached[function.file, line] = Unreached(
-                    file=function.file, line=line, function=function.name, source=source, what=what, branches=missed
-                )
+                    file=function.file, line=line, function=function.name, source=source, what=what,
+                    branches=int(missed),
+                )  # fmt: skip
     reached = total - sum(each.branches for each in unreached.values())
     listed = [unreached[place] for place in sorted(unreached)]
     return Branches(total=total, reached=reached, share=reached / total if total else None, unreached=listed)
