@@ -15,6 +15,7 @@ from click.testing import CliRunner
 from bench.cli import main
 from bench.errors import HarnessError, UsageError
 from bench.hunt.strength import measure as measuring
+from bench.hunt.strength import published
 from bench.hunt.strength.branches import analyze, branch_coverage, tracer
 from bench.hunt.strength.harmless import read_arguments
 from bench.hunt.strength.journal import CAMPAIGN, REAL, Journal, Run
@@ -24,6 +25,7 @@ from bench.hunt.strength.pool import run_tasks
 from bench.hunt.strength.scope import Function, handler_code
 from bench.hunt.strength.sources import version_of
 from bench.hunt.strength.worker import Task
+from bench.provenance import ROOT
 from protocols.registry import MODULES
 
 SOURCE = '''\
@@ -267,3 +269,13 @@ def test_an_edit_restarts_only_the_protocols_that_run_the_edited_code(monkeypatc
     read = Path.read_bytes
     monkeypatch.setattr(Path, "read_bytes", lambda path: read(path) + b"#" * path.match("raft/election.py"))
     assert [version_of(name) != old for name, old in zip(names, before, strict=True)] == [True, True, False]
+
+
+def test_publishing_replaces_only_the_protocols_that_were_measured(tmp_path, monkeypatch):
+    (abd,) = [each for each in published.read(ROOT / published.FILE) if each.measured.protocol == "abd"]
+    monkeypatch.chdir(tmp_path)
+    published.publish([abd.measured], abd.settings)
+    assert bench("null", "--seeds", 2, "--sample", 0, "--jobs", 1, "--publish").exit_code == 0
+    entries = published.read(published.FILE)
+    assert [(each.measured.protocol, each.settings.seeds) for each in entries] == [("abd", 200), ("null", 2)]
+    assert "| **all** | " in published.table(entries) and " of 1,002 | 0 |" in published.table(entries)
