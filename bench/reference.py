@@ -9,7 +9,7 @@ import importlib
 import inspect
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -85,6 +85,15 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
     ),
 }
 """Page -> (title, modules)."""
+DEFINITIONS = {
+    "`etcd`": "object.revisions",
+    "Final reads": "convergent.finals",
+    "`add-wins-set` and `two-phase-set`": "convergent.sets",
+    "`broadcast`": "logs.broadcast",
+    "`virtual-synchrony`": "logs.membership",
+    "`atomic-commitment`": "logs.commitment",
+}
+"""Heading -> the module of :mod:`bench.checkers` whose docstring defines that model."""
 SECTIONS = ("Args", "Attributes", "Class attributes", "Returns", "Raises", "Yields")
 _ROLE = re.compile(r":\w+:`~?\.*([^`]+)`")
 _ENTRY = re.compile(r"^([\w*][\w*, .]*?): (.*)$")
@@ -98,7 +107,9 @@ def pages() -> dict[str, str]:
         lines.append(f"- [{title}]({name}.md): {', '.join(f'`{module}`' for module in modules)}")
     lines.append("- [Questions](questions.md): the inputs of each question of `bench ask`")
     lines.append("- [Limits](limits.md): the largest files, trials, sweeps and studies, and how to raise a limit")
-    return {"README.md": "\n".join(lines) + "\n", **found, "questions.md": _questions(), "limits.md": _limits()}
+    lines.append("- [Models and formats](models.md): what `bench check` can judge and read")
+    found |= {"questions.md": _questions(), "limits.md": _limits(), "models.md": _models()}
+    return {"README.md": "\n".join(lines) + "\n", **found}
 
 
 def _questions() -> str:
@@ -116,6 +127,28 @@ def _limits() -> str:
         for each in group:
             raised = f"nothing: {each.fixed}" if each.fixed else f"`{each.variable}`"
             lines.append(f"| {each.about} | {each.shown(each.default)} | {raised} |")
+    return "\n".join(lines) + "\n"
+
+
+def _models() -> str:
+    from .checkers.table import MODELS
+    from .history.readers import FORMATS
+
+    def code(names: Iterable[str]) -> str:
+        return ", ".join(f"`{name}`" for name in names)
+
+    def cell(text: str) -> str:
+        return text.replace("|", "&#124;")
+
+    lines = ["# Models and formats", "", "Written from their tables by `python -m bench.reference`; do not edit."]
+    lines += ["", "## Models", "", "| `--model` | checks | functions |", "|---|---|---|"]
+    for model in MODELS.values():
+        lines.append(f"| {code((model.name, *model.aliases))} | {cell(model.about)} | {code(model.functions)} |")
+    lines += ["", "## Formats", "", "| `--format` | content |", "|---|---|"]
+    lines += [f"| `{name}` | {cell(about)} |" for name, about in FORMATS.items()]
+    lines += ["", "## Definitions"]
+    for heading, name in DEFINITIONS.items():
+        lines += ["", f"### {heading}", "", *_text(importlib.import_module(f"bench.checkers.{name}"))]
     return "\n".join(lines) + "\n"
 
 

@@ -9,8 +9,8 @@ import pytest
 
 from bench import reference
 from bench.cli import VERBS
-from tests.docs.pages import ROOT, blocks
-from tests.docs.running import run_page
+from tests.docs.pages import ROOT, WRITTEN, blocks
+from tests.docs.running import commands, run_page
 
 DOCS = ROOT / "docs"
 
@@ -29,16 +29,9 @@ def test_the_tutorials_protocol_is_short() -> None:
     assert len(lines) <= 60
 
 
-@pytest.mark.long
-def test_the_how_tos(tmp_path: Path) -> None:
-    run_page(DOCS / "howto.md", tmp_path)
-
-
-def test_every_how_to_is_of_a_verb() -> None:
-    """And every verb that needs neither Ray nor a study has one."""
-    named = re.findall(r"^## .*`bench (\w+)`", (DOCS / "howto.md").read_text(), re.MULTILINE)
-    assert set(named) <= set(VERBS)
-    assert {"list", "run", "sweep", "check", "replay", "report", "shrink", "explore"} <= set(named)
+def test_every_verb_is_in_a_command_of_some_page() -> None:
+    lines = [line for page in WRITTEN for block in blocks(page) for line in commands(block)]
+    assert set(VERBS) - set(re.findall(r"^bench (\w+)", "\n".join(lines), re.MULTILINE)) == set()
 
 
 @pytest.mark.parametrize("page", sorted(reference.pages()))

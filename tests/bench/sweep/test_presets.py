@@ -151,12 +151,12 @@ def test_the_same_block_of_parameters_is_in_no_two_scripts() -> None:
             assert "Workload(" not in text and "Trial(\n" not in text, path
 
 
-def test_the_document_s_script_is_one(tmp_path: Path) -> None:
+def test_the_document_s_script_is_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
     text = (ROOT / "docs" / "sweeps.md").read_text()
-    examples = re.findall(r"^```python\n(.*?)^```", text, re.S | re.M)
-    for name, example, cells in zip(("distance.py", "by_hash.py"), examples, (8, 6), strict=True):
-        (tmp_path / name).write_text(example)
-        assert len(load(tmp_path / name).cells()) == cells
+    (example,) = re.findall(r"^```python\n(.*?)^```", text, re.S | re.M)
+    (tmp_path / "distance.py").write_text(example)
+    assert len(load(tmp_path / "distance.py").cells()) == 8
     for line in re.findall(r"^bench sweep (\S+)((?: \w+=\S+)*)", text, re.M):
         load(find(line[0])).cells(line[1].split())
 
