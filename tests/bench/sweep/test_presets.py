@@ -154,9 +154,10 @@ def test_the_same_block_of_parameters_is_in_no_two_scripts() -> None:
 def test_the_document_s_script_is_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     text = (ROOT / "docs" / "sweeps.md").read_text()
-    (example,) = re.findall(r"^```python\n(.*?)^```", text, re.S | re.M)
-    (tmp_path / "distance.py").write_text(example)
-    assert len(load(tmp_path / "distance.py").cells()) == 8
+    examples = re.findall(r"^```python\n(.*?)^```", text, re.S | re.M)
+    for name, example, cells in zip(("distance.py", "by_hash.py"), examples, (8, 6), strict=True):
+        (tmp_path / name).write_text(example)
+        assert len(load(tmp_path / name).cells()) == cells
     for line in re.findall(r"^bench sweep (\S+)((?: \w+=\S+)*)", text, re.M):
         load(find(line[0])).cells(line[1].split())
 
