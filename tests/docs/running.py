@@ -109,7 +109,7 @@ class Shell:
             self.ray = Raylets(Path(sys.executable), home)
             self.ray.cpus = 2
             self.stack.callback(self.ray.stop)
-            self.ray.start("127.0.0.1")
+            self.ray.start("127.0.0.2")  # Ray replaces 127.0.0.1 by the address of the machine
             self.env |= {**self.ray.variables, "RAY_ADDRESS": self.ray.address}
 
     def type(self, command: str) -> tuple[int, str]:
