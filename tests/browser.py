@@ -63,6 +63,39 @@ class Page:
         assert "exceptionDetails" not in answer, answer["exceptionDetails"]
         return answer["result"].get("value")
 
+    def until(self, condition: str) -> None:
+        """Wait until an expression is true in this page."""
+        self.run(
+            f"new Promise((done) => {{ const look = () => ({condition}) ? done() : setTimeout(look, 50); look(); }})"
+        )
+
+    def type(self, selector: str, text: str) -> None:
+        """Replace the text of a field as a user does by pasting."""
+        self.run(f"{{ const field = document.querySelector({json.dumps(selector)}); field.focus(); field.select(); }}")
+        self.call("Input.insertText", text=text)
+
+    def click(self, selector: str) -> None:
+        """Click with the mouse, so an element that is hidden or covered gets no click."""
+        x, y = self.run(f"""(() => {{
+          const element = document.querySelector({json.dumps(selector)});
+          element.scrollIntoView({{ block: "center" }});
+          const box = element.getClientRects()[0];
+          return [box.x + box.width / 2, box.y + box.height / 2];
+        }})()""")
+        for kind in ("mousePressed", "mouseReleased"):
+            self.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+
+    def follow(self, selector: str) -> None:
+        """Click a link, and load its page to the end."""
+        self._browser.fired.clear()
+        self.click(selector)
+        self._browser.wait_for("Page.loadEventFired", self._session)
+
+    def upload(self, selector: str, file: Path) -> None:
+        """Choose a file in a file field."""
+        found = self.call("Runtime.evaluate", expression=f"document.querySelector({json.dumps(selector)})")
+        self.call("DOM.setFileInputFiles", files=[str(file)], objectId=found["result"]["objectId"])
+
     def look(self, *, width: int = 1280, height: int = 900, dark: bool = False, medium: str = "screen") -> None:
         """Size of the window in CSS px, colour scheme, and medium (``screen``, ``print``)."""
         self.call(

@@ -1,4 +1,4 @@
-"""``bench serve``: the runs of a folder in a browser."""
+"""``bench serve``: the questions as forms, and the runs of a folder, in a browser."""
 
 from __future__ import annotations
 
@@ -8,10 +8,11 @@ import click
 
 from ..options import option, verb
 
-HELP = """Show the runs of FOLDER (default: runs) in a browser: a list of all, and the report of each.
+HELP = """Ask questions in a browser, and read the runs of FOLDER (default: runs) and their reports.
 
-It listens on this machine only (127.0.0.1), changes nothing, and reaches nothing outside FOLDER. Reports that were not
-written yet are made as they are opened, and those of a sweep that still runs show what there is. Ctrl-C ends it.
+Each question of bench ask has a form, whose answer is stored in FOLDER. The server listens on this machine only
+(127.0.0.1) and shows no file outside FOLDER. A missing report is made when it is opened, and that of a running sweep
+shows the trials so far. Ctrl-C ends the server and the questions that it is answering.
 
 \b
 Examples:
@@ -23,24 +24,28 @@ Examples:
 @verb("serve", HELP)
 @click.argument("folder", required=False, type=click.Path(path_type=Path))
 @option("Options", "--port", type=int, default=8750, show_default=True, help="Of loopback; 0: any that is free.")
-def command(folder: Path | None, port: int) -> int:
+@option("Options", "--read-only", is_flag=True, help="Show only the runs: no forms, and nothing is written.")
+def command(folder: Path | None, port: int, read_only: bool) -> int:
     """Bind, say where, serve until Ctrl-C."""
     from ..errors import UsageError
     from ..report.index import is_run
     from ..report.serving import Server, Site
+    from ..serve.server import AskingServer, AskingSite
     from . import store
     from .command import command_of
     from .report import load, study_page
 
     root = store.RUNS if folder is None else folder
-    if not root.is_dir():
+    # The first answer creates the default folder, so that a new user can begin in the browser.
+    if not root.is_dir() and (folder is not None or read_only or root.exists()):
         made = "'bench run' and 'bench sweep' make it" if folder is None else "give a folder with runs in it"
         raise UsageError(f"there is no folder {root}: {made}")
     if is_run(root):
         raise UsageError(f"{root} is one run: give the folder it is in, {root.resolve().parent.name}")
     if not 0 <= port <= 65535:
         raise UsageError(f"--port {port} is out of range: 0 to 65535")
-    with Server(Site(root, load, command_of, study_page), port) as server:
+    shown = (root, load, command_of, study_page)
+    with Server(Site(*shown), port) if read_only else AskingServer(AskingSite(*shown), port) as server:
         click.echo(f"{root} at {server.address} (Ctrl-C ends)")
         try:
             server.serve_forever(poll_interval=0.2)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import itertools
 import math
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 import msgspec
@@ -44,6 +44,7 @@ def answer(
     out: Path | None = None,
     began: float | None = None,
     quiet: bool = False,
+    watch: Callable[[int, int], None] | None = None,
 ) -> Answer:
     """Answer a question, and store the answer with its page and its trials.
 
@@ -52,6 +53,7 @@ def answer(
         typed: (input, value) pairs.
         budget_s, live, jobs, out, quiet: the options of ``bench ask``.
         began: the monotonic time from which the budget counts; None for now.
+        watch: is called after each trial, with the number that are done and the size of their batch.
 
     Raises:
         UsageError: the question, an input or an option is invalid.
@@ -73,6 +75,7 @@ def answer(
     folder, new = _create(question.name, given, out)
     version = xxhash.xxh3_64_hexdigest(path.read_bytes() + repr([each.note for each in given]).encode())
     trials = Trials(folder, budget_s=budget_s, live=live, jobs=jobs, began=began, version=version, quiet=quiet)
+    trials.watch = watch
     try:
         decision = question.decide(situation, trials)
     except KeyboardInterrupt:

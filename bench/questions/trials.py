@@ -66,6 +66,7 @@ class Trials:
         """``version`` changes with the script and the user's files, so that trials of other ones are not resumed."""
         self.scale = budget_s / BUDGET_S
         self.live = live
+        self.watch: Callable[[int, int], None] | None = None
         self.untried = "this answer has no trial for a real server"
         self._folder, self._version, self._quiet = folder, version, quiet
         self._jobs = jobs or len(os.sched_getaffinity(0))
@@ -164,7 +165,7 @@ class Trials:
         total = len(same) * (description.seeds + description.live)
         jobs = min(total, self._lanes) if together else self._jobs
         options = replace(options, jobs=jobs, out=self._folder / name, resolved=True)
-        progress = _Progress(total, self._started, self._quiet)
+        progress = _Progress(total, self._started, self._quiet, self.watch)
         if description.live:
             progress.expect(
                 [cell.template for cell in same.values()] * description.live, jobs if together else 1, together
@@ -239,8 +240,8 @@ class _Batch(Runner):
 class _Progress:
     """A line on standard error every few seconds, so that standard output holds the answer alone."""
 
-    def __init__(self, total: int, began: float, quiet: bool) -> None:
-        self.total, self.began, self.quiet = total, began, quiet
+    def __init__(self, total: int, began: float, quiet: bool, watch: Callable[[int, int], None] | None = None) -> None:
+        self.total, self.began, self.quiet, self.watch = total, began, quiet, watch
         self.done = 0
         self.last = time.monotonic() - EVERY_S
         self._closed = threading.Event()
@@ -273,6 +274,8 @@ class _Progress:
 
     def finished(self, cell: Cell, result: Result) -> None:
         self.done += 1
+        if self.watch is not None:
+            self.watch(self.done, self.total)
         if time.monotonic() - self.last >= EVERY_S and result.runtime == "sim":
             self.last = time.monotonic()
             self.note(f"{self.done:,} of {plural(self.total, 'trial')} simulated")

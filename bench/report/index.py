@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 
 from .. import limits
-from ..checkers.harm import Harm
+from ..checkers.harm import Harm, told
 from ..errors import UsageError
 from ..history.parquet import read_table
 from ..history.readers.text import json_text
@@ -44,6 +44,7 @@ class Entry:
         trouble: why it cannot be shown; its report cannot be either.
         report: address of its report, empty where there is none.
         caveat: why it is amber although no check failed: ``harm`` or ``unchecked``; else empty.
+        harm: what was lost, ``none``, or ``not measured``; empty for a run that has no harm of its own.
     """
 
     name: str
@@ -56,6 +57,23 @@ class Entry:
     trouble: str = ""
     report: str = ""
     caveat: str = ""
+    harm: str = ""
+
+    @property
+    def verdict(self) -> str:
+        """How it ended, in a few words."""
+        if self.trouble:
+            return "unreadable"
+        notable = [text.lstrip("✗?▲ ") for text, look in self.badges if look in ("invalid", "unknown")]
+        if not any(look == "invalid" for _, look in self.badges) and self.word:
+            notable.insert(0, "safety not checked" if self.caveat == "unchecked" else self.word)
+        plain = "answered" if self.kind == "answer" else "safety not checked" if self.caveat == "unchecked" else "ended"
+        return ", ".join(notable) or plain
+
+    @property
+    def size(self) -> str:
+        """``44 trials``; empty for a single trial and for an answer."""
+        return next((text for text, look in self.badges[:1] if not look and text[0].isdigit()), "")
 
 
 class Study(msgspec.Struct, frozen=True):
@@ -101,8 +119,17 @@ def entries(root: Path) -> list[Entry]:
         try:
             found.append(entry(folder))
         except (UsageError, OSError, msgspec.MsgspecError, ValueError) as error:
-            found.append(Entry(folder.name, when=_changed(folder), trouble=" ".join(str(error).split())))
+            trouble = " ".join(without_root(str(error), root).split())
+            found.append(Entry(folder.name, when=_changed(folder), trouble=trouble))
     return sorted(found, key=lambda each: (each.when, each.name), reverse=True)
+
+
+def without_root(message: str, root: Path) -> str:
+    """The message with its files named from the folder of the runs on, so that a page does not say where that is."""
+    for spelled in (root.resolve(), root.absolute(), root):
+        if spelled.name:
+            message = message.replace(f"{spelled}/", "")
+    return message
 
 
 def entry(folder: Path) -> Entry:
@@ -135,6 +162,7 @@ def entry(folder: Path) -> Entry:
             word=result.verdict,
             badges=tuple(badges),
             caveat=_caveat(result.verdict, harmed),
+            harm=_harm(harmed),
         )
     trial = msgspec.json.decode(json_text(folder / TRIAL), type=Trial)
     return Entry(
@@ -151,6 +179,12 @@ def _caveat(word: str, harmed: Harmed) -> str:
     if word in ("invalid", "unknown"):
         return ""
     return "harm" if harmed.harmful else "unchecked" if harmed.unchecked else ""
+
+
+def _harm(harmed: Harmed) -> str:
+    if harmed.harmful:
+        return told(harmed.total) or f"in {harmed.harmful:,} of {plural(harmed.trials, 'trial')}"
+    return "none" if harmed.total else "not measured"
 
 
 def _trial_title(trial: Trial) -> str:
@@ -188,13 +222,14 @@ def _sweep(folder: Path) -> Entry:
         word=word,
         badges=tuple(badges),
         caveat=_caveat(word, harmed),
+        harm=_harm(harmed),
     )
 
 
 def _study(folder: Path) -> Entry:
     study = msgspec.json.decode(json_text(folder / STUDY), type=Study)
     badges = [(plural(study.trials, "trial"), "")]
-    badges += [("candidates that broke a safety property", "invalid")] * bool(study.violations)
+    badges += [(f"✗ {plural(study.violations, 'violation')}", "invalid")] * bool(study.violations)
     harmed = Harmed(study.trials, study.harmful, study.unchecked, {})
     badges += harmed.badges()
     badges += [("not ended", "unknown")] * (not study.finished)
@@ -205,6 +240,8 @@ def _study(folder: Path) -> Entry:
         title=study.question,
         answer=split(study.answer)[0].replace("\n", " "),
         kind="study",
+        word="invalid" if study.violations else "",
+        harm=_harm(harmed) if study.harmful else "",
         caveat=_caveat("invalid" if study.violations else "", harmed),
         badges=tuple(badges),
     )
@@ -257,11 +294,8 @@ def page(root: Path, listed: list[Entry]) -> str:
     """The HTML of the index. ``listed``: with the addresses of the reports."""
     from .render import environment
 
-    return str(
-        environment()
-        .get_template("index.html")
-        .render(root=root.name or str(root), entries=listed, kinds=sorted({each.kind for each in listed if each.kind}))
-    )
+    del root  # a page does not say where its files are
+    return str(environment().get_template("index.html").render(entries=listed))
 
 
 def write(root: Path) -> Path:

@@ -3,8 +3,8 @@
 What keeps it so:
 
 - The socket is bound to 127.0.0.1. A page elsewhere that makes its name resolve to it (DNS rebinding) is refused by its
-  ``Host`` header.
-- ``GET`` and ``HEAD`` only; nothing on disk changes.
+  ``Host`` header, and any other by ``Origin`` and ``Sec-Fetch-Site``.
+- ``GET`` and ``HEAD`` only; nothing on disk changes. :mod:`bench.serve` adds the forms, which write answers.
 - An address is split and unquoted once; ``..``, hidden names and anything with a backslash or a NUL are refused. Files
   are opened part by part below the folder without following links.
 - Nothing of a response may load from elsewhere (``Content-Security-Policy``), nor be framed or read by other sites. Of
@@ -19,8 +19,9 @@ import hashlib
 import os
 import stat
 import threading
+import traceback
 from collections import OrderedDict
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -43,6 +44,7 @@ TYPES = {
 }
 """What is handed out of a run's folder, by the end of its name; its report comes as the page of the run."""
 HTML = "text/html; charset=utf-8"
+TEXT = "text/plain; charset=utf-8"
 KEPT = 8
 """Reports kept in memory."""
 SCRIPTS = (
@@ -72,8 +74,13 @@ def scripts() -> tuple[bytes, ...]:
 
 @functools.cache
 def policy() -> str:
-    """The ``Content-Security-Policy`` of every response."""
-    known = " ".join(f"'sha256-{base64.b64encode(hashlib.sha256(each).digest()).decode()}'" for each in scripts())
+    """The ``Content-Security-Policy`` of the list of runs, of reports and of files."""
+    return policy_for(scripts())
+
+
+def policy_for(allowed: Iterable[bytes]) -> str:
+    """A ``Content-Security-Policy`` under which these scripts run, and nothing is loaded."""
+    known = " ".join(f"'sha256-{base64.b64encode(hashlib.sha256(each).digest()).decode()}'" for each in allowed)
     return (
         f"default-src 'none'; style-src 'unsafe-inline'; script-src {known}; img-src 'self' data:; base-uri 'none'; "
         "form-action 'none'; frame-ancestors 'none'"
@@ -165,6 +172,9 @@ class Site:
         study: makes the HTML of a study from its folder.
     """
 
+    home = "/"
+    """Where a report links to the list of runs."""
+
     def __init__(
         self, root: Path, load: Load, again: violations.Again | None = None, study: Callable[[Path], str] | None = None
     ) -> None:
@@ -175,12 +185,15 @@ class Site:
         self._one_at_a_time = threading.Lock()  # matplotlib is not made for threads
         self._kept: OrderedDict[str, tuple[object, bytes]] = OrderedDict()
 
-    def index(self) -> bytes:
-        """The list of runs."""
-        listed = [
+    def entries(self) -> list[index.Entry]:
+        """The runs, with the addresses of their reports."""
+        return [
             each if each.trouble else replace(each, report=f"/{quote(each.name)}/") for each in index.entries(self.root)
         ]
-        return index.page(self.root, listed).encode()
+
+    def index(self) -> bytes:
+        """The list of runs."""
+        return index.page(self.root, self.entries()).encode()
 
     def report(self, name: str) -> bytes:
         """The report of a run: the one in its folder if it is newer than all else and of this version, or a new one.
@@ -202,8 +215,9 @@ class Site:
                 while len(self._kept) > KEPT:
                     self._kept.popitem(last=False)
         except UsageError as error:
-            raise Refused(HTTPStatus.NOT_FOUND, f"The run cannot be shown: {error}.") from None
-        return kept[1].replace(HOME.encode(), b'<a href="/">all runs</a> \xc2\xb7 ', 1)
+            why = index.without_root(str(error), self.root)
+            raise Refused(HTTPStatus.NOT_FOUND, f"The run cannot be shown: {why}.") from None
+        return kept[1].replace(HOME.encode(), f'<a href="{self.home}">all runs</a> · '.encode(), 1)
 
     @staticmethod
     def _written(folder: Path, state: tuple[tuple[str, int, int], ...]) -> bytes | None:
@@ -239,11 +253,11 @@ class Handler(BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         """A page, or a file."""
-        self._answer()
+        self._answer(self._get)
 
     def do_HEAD(self) -> None:
         """The same without its body."""
-        self._answer()
+        self._answer(self._get)
 
     def __getattr__(self, name: str) -> Any:
         if name.startswith("do_"):  # any other method
@@ -253,24 +267,30 @@ class Handler(BaseHTTPRequestHandler):
     def _refuse_method(self) -> None:
         self.close_connection = True  # its body is not read
         refused = Refused(HTTPStatus.METHOD_NOT_ALLOWED, "This is for reading: GET and HEAD only.")
-        self._send(refused.status, "text/plain; charset=utf-8", f"{refused}\n".encode(), {"Allow": "GET, HEAD"})
+        self._send(refused.status, TEXT, f"{refused}\n".encode(), {"Allow": "GET, HEAD"})
 
-    def _answer(self) -> None:
+    def _get(self, names: list[str], folder: bool) -> None:
+        self._send(HTTPStatus.OK, *self._found(names, folder))
+
+    def _answer(self, respond: Callable[[list[str], bool], None]) -> None:
+        if "Content-Length" in self.headers or "Transfer-Encoding" in self.headers:
+            self.close_connection = True  # a body that is left unread must not be taken for the next request
         try:
             self._check_host()
-            names, folder = parts_of(self.path)
-            self._send(HTTPStatus.OK, *self._found(names, folder))
+            self._check_origin()
+            respond(*parts_of(self.path))
         except _Moved as moved:
             self._send(HTTPStatus.MOVED_PERMANENTLY, HTML, b"", {"Location": moved.to})
         except Refused as refused:
-            self._send(refused.status, "text/plain; charset=utf-8", f"{refused}\n".encode())
+            self._send(refused.status, TEXT, f"{refused}\n".encode())
         except (BrokenPipeError, ConnectionResetError):
             self.close_connection = True
         except (OSError, ValueError):  # a name that no file can have, a file that went away meanwhile
-            self._send(HTTPStatus.NOT_FOUND, "text/plain; charset=utf-8", f"{not_found()}\n".encode())
+            self._send(HTTPStatus.NOT_FOUND, TEXT, f"{not_found()}\n".encode())
         except Exception as error:  # one broken run takes down no other
-            text = f"The page could not be made: {type(error).__name__}: {error}\n"
-            self._send(HTTPStatus.INTERNAL_SERVER_ERROR, "text/plain; charset=utf-8", text.encode())
+            traceback.print_exc()  # its text may name paths, so it stays out of the page
+            text = f"The page could not be made ({type(error).__name__}). The terminal of bench serve says why.\n"
+            self._send(HTTPStatus.INTERNAL_SERVER_ERROR, TEXT, text.encode())
 
     def _check_host(self) -> None:
         address: Any = self.server.server_address
@@ -282,6 +302,17 @@ class Handler(BaseHTTPRequestHandler):
             raise Refused(
                 HTTPStatus.MISDIRECTED_REQUEST, f"This server answers to http://{LOOPBACK}:{port} only, from here."
             )
+
+    def _check_origin(self) -> None:
+        """Another site may link to a page, since opening one changes nothing. It may ask for nothing else."""
+        ours = [f"http://{self.headers['Host'].strip().lower()}"]
+        reading = self.command in ("GET", "HEAD")
+        purpose = (self.headers["Sec-Fetch-Mode"], self.headers["Sec-Fetch-Dest"])
+        linked = reading and purpose == ("navigate", "document")
+        own = self.headers.get("Sec-Fetch-Site", "none") in ("same-origin", "none")
+        # Browsers name the origin of every POST, so one without it comes from no page of ours.
+        if self.headers.get_all("Origin", ours if reading else []) != ours or not (own or linked):
+            raise Refused(HTTPStatus.FORBIDDEN, "Requests from other origins are refused.")
 
     def _found(self, names: list[str], folder: bool) -> tuple[str, bytes]:
         if not names:
@@ -299,8 +330,10 @@ class Handler(BaseHTTPRequestHandler):
 
     def _send(self, status: HTTPStatus, kind: str, body: bytes, more: dict[str, str] | None = None) -> None:
         self.send_response(status)
-        self.send_header("Content-Security-Policy", policy())
-        for name, value in (HEADERS | {"Content-Type": kind, "Content-Length": str(len(body))} | (more or {})).items():
+        own = {"Content-Security-Policy": policy(), "Content-Type": kind, "Content-Length": str(len(body))}
+        if self.close_connection:
+            own["Connection"] = "close"
+        for name, value in (HEADERS | own | (more or {})).items():
             self.send_header(name, value)
         self.end_headers()
         if self.command != "HEAD":
@@ -321,15 +354,14 @@ class Server(ThreadingHTTPServer):
 
     daemon_threads = True
 
-    def __init__(self, site: Site, port: int) -> None:
+    def __init__(self, site: Site, port: int, handler: type[Handler] = Handler) -> None:
         """``port``: 0 takes any that is free.
 
         Raises:
             UsageError: the port is taken, or not for everybody.
         """
-        handler = type("SiteHandler", (Handler,), {"site": site})
         try:
-            super().__init__((LOOPBACK, port), handler)
+            super().__init__((LOOPBACK, port), type("SiteHandler", (handler,), {"site": site}))
         except OSError as error:
             why = (
                 "is taken" if isinstance(error, OSError) and error.errno == 98 else f"cannot be used: {error.strerror}"

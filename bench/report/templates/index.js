@@ -1,20 +1,20 @@
 // Runs by kind, by verdict, and by words they contain.
 const form = document.getElementById("find");
 if (form) {
-  const runs = [...document.querySelectorAll(".runs > li")];
+  const runs = [...document.querySelectorAll(".runs tbody tr")];
   const apply = () => {
     const { kind, word, words } = Object.fromEntries(new FormData(form));
     const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);
     let shown = 0;
     for (const run of runs) {
-      const text = run.textContent.toLowerCase();
-      const fits = (!kind || run.dataset.kind === kind) && (!word || run.dataset.word === word)
+      const text = `${run.textContent} ${run.dataset.name}`.toLowerCase();
+      const fits = (!kind || run.dataset.kind === kind) && (!word || run.dataset.word.split(" ").includes(word))
         && wanted.every((each) => text.includes(each));
       run.hidden = !fits;
       shown += fits;
     }
-    form.querySelector("output").textContent =
-      shown === runs.length ? `${runs.length} runs` : `${shown} of ${runs.length} runs`;
+    const all = `${runs.length} ${runs.length === 1 ? "run" : "runs"}`;
+    form.querySelector("output").textContent = shown === runs.length ? all : `${shown} of ${all}`;
   };
   form.addEventListener("input", apply);
   form.addEventListener("submit", (event) => event.preventDefault());

@@ -348,7 +348,7 @@ def test_the_index_and_what_is_served(tab: Page, sweep_page: Path, trial_page: P
               form.words.value = 'half-is-a-majority';
               form.dispatchEvent(new Event('input'));
             })()""")
-            shown = "[...document.querySelectorAll('.runs > li')].filter(li => li.offsetHeight > 0).length"
+            shown = "[...document.querySelectorAll('.runs tbody tr')].filter(row => row.offsetHeight > 0).length"
             assert tab.run(shown) == 1
         finally:
             server.shutdown()

@@ -232,6 +232,25 @@ def test_a_name_that_is_not_ours_is_refused(client: Client, host: str) -> None:
     assert "raft" not in answer.body
 
 
+def test_another_origin_may_link_to_a_page_and_fetch_nothing(client: Client) -> None:
+    link = {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": "navigate", "Sec-Fetch-Dest": "document"}
+    assert client.ask("/", **link).status == 200
+    for headers in (link | {"Sec-Fetch-Dest": "iframe"}, {"Sec-Fetch-Site": "same-site"}, {"Origin": "http://a.example"}):
+        assert client.ask(f"/{RUN}/result.json", **headers).status == 403
+
+
+def test_a_run_is_one_row_with_its_verdict_and_harm(client: Client, tmp_path: Path) -> None:
+    (tmp_path / "study").mkdir()
+    study = index.Study("Which timeout?", ("Take 1 s.", *["A line."] * 10), True, 40, harmful=3)
+    (tmp_path / "study" / "study.json").write_bytes(msgspec.json.encode(study))
+    listed = [index.entry(tmp_path / "study"), index.entry(client.root / RUN), index.entry(client.root / "a sweep")]
+    assert [each.size for each in listed] == ["40 trials", "", "44 trials"]
+    assert [each.harm for each in listed] == ["in 3 of 40 trials", "not measured", "not measured"]
+    assert [each.verdict.split(",")[0] for each in listed] == ["ended", "valid", "1 violation"]
+    html = index.page(tmp_path, listed)
+    assert html.count("<tr data-kind") == 3 and "<h1>All runs</h1>" in html
+
+
 def test_localhost_is_ours(client: Client) -> None:
     assert client.ask("/", host=f"localhost:{client.port}").status == 200
     assert client.ask("/", host=f"LOCALHOST:{client.port}").status == 200
@@ -297,4 +316,4 @@ def test_the_index_as_a_file_links_only_what_was_written(tmp_path: Path) -> None
     html = index.write(root).read_text()
     assert 'href="t%23o/report.html"' in html
     assert "one/report.html" not in html
-    assert html.count("<li data-kind") == 2
+    assert html.count("<tr data-kind") == 2

@@ -1,0 +1,1 @@
+"""``bench serve`` asks: a form per question, the process that answers it, and the guards between the two."""

@@ -1,0 +1,134 @@
+// Sends the form, and shows its progress and its end. The page is never left, so nothing typed or chosen is lost.
+{
+  const POLL_MS = 400;
+  const [form, result, stop, progress, general] = ["ask", "result", "stop", "progress", "wrong"].map((id) => document.getElementById(id));
+  const fields = [...form.querySelectorAll(".field")], submit = form.querySelector("[type=submit]");
+  const system = document.getElementById("input-system");
+  let job = form.dataset.job;
+
+  // A system has its own defaults and inputs, and a measurement replaces the typed value.
+  const update = () => {
+    for (const field of fields) {
+      const declared = JSON.parse(field.dataset.default), value = field.querySelector(".value");
+      const fallback = typeof declared === "string" ? declared : declared[system.value];
+      field.hidden = fallback === undefined;
+      const text = field.querySelector("textarea"), file = field.querySelector("[type=file]");
+      if (text) {
+        text.disabled = file.files.length > 0;
+        value.disabled = text.disabled || text.value.trim() !== "";
+        field.querySelector(".clear").hidden = !value.disabled;
+      }
+      if (value === system || field.hidden) continue;
+      if (value.options) value.options[0].text = `default: ${fallback}`;
+      else value.placeholder = value.disabled ? "from the measurement" : `default: ${fallback}`;
+    }
+  };
+
+  const base64 = (blob) => new Promise((resolve, reject) => {
+    const reader = new FileReader();
+    reader.onload = () => resolve(blob.size ? reader.result.slice(reader.result.lastIndexOf(",") + 1) : "");
+    reader.onerror = () => reject(new Error(`${blob.name} has changed or cannot be read: choose it again.`));
+    reader.readAsDataURL(blob);
+  });
+
+  const send = async (address, body) => {
+    const options = body === undefined ? {} : { method: "POST", headers: { "Content-Type": "application/json" }, body };
+    const reply = await fetch(address, options).catch(() => { throw new Error("The server does not answer. Is bench serve still running?"); });
+    if (!reply.ok) throw new Error(await reply.text());
+    return reply.json();
+  };
+
+  const start = async () => {
+    const values = {}, files = {};
+    for (const field of fields.filter((each) => !each.hidden)) {
+      const name = field.dataset.name, value = field.querySelector(".value");
+      if (!value.disabled) {
+        values[name] = value.value;
+        continue;
+      }
+      const blob = field.querySelector("[type=file]").files[0] ?? new Blob([field.querySelector("textarea").value]);
+      if (blob.size > form.dataset.fileBytes) return { state: "wrong", messages: { [name]: form.dataset.tooLarge } };
+      const [part, over] = [".part", ".over"].map((which) => field.querySelector(which)?.value ?? "");
+      files[name] = { name: blob.name ?? "", data: await base64(blob), part, over };
+    }
+    const body = JSON.stringify({ values, files });
+    if (body.length > form.dataset.requestBytes) return { state: "wrong", messages: { "": form.dataset.tooLarge } };
+    return send(form.dataset.start, body);
+  };
+
+  const complain = (messages) => {
+    const wrong = fields.filter((field) => field.dataset.name in messages);
+    for (const field of fields) {
+      const said = field.querySelector(".wrong");
+      said.textContent = messages[field.dataset.name] ?? "";
+      said.hidden = !wrong.includes(field);
+      field.querySelector(".value").setAttribute("aria-invalid", wrong.includes(field));
+    }
+    general.textContent = messages[""] ?? (wrong.length ? `Check ${wrong.map((field) => field.querySelector("label").textContent).join(", ")}.` : "");
+    general.hidden = !general.textContent;
+    wrong[0]?.querySelector(".value").focus({ preventScroll: true });
+    wrong[0]?.scrollIntoView({ block: "center" });
+  };
+
+  const show = (status) => {
+    const running = status.state === "running", bar = progress.querySelector("progress");
+    form.dataset.state = status.state;
+    submit.disabled = running;
+    progress.hidden = !running;
+    stop.hidden = !running || !status.address;
+    if (status.address && status.address !== job) history.replaceState(null, "", job = status.address);
+    if (running) {
+      progress.querySelector("span").textContent = status.text;
+      if (status.share) bar.value = status.share; else bar.removeAttribute("value");
+      return;
+    }
+    stop.disabled = false;
+    complain(status.messages ?? {});
+    if (!status.html) return;
+    result.innerHTML = status.html;  // escaped by the server's templates
+    result.hidden = false;
+    result.classList.remove("stale");
+    document.dispatchEvent(new Event("toggle"));  // table.js fits the table to a phone
+    result.focus({ preventScroll: true });
+    result.scrollIntoView();
+  };
+
+  const follow = async (first) => {
+    complain({});
+    result.classList.add("stale");
+    show({ state: "running", text: "Reading the inputs" });
+    try {
+      let status = await first();
+      for (; status.state === "running"; status = await send(`${job}/status`)) {
+        show(status);
+        await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      }
+      show(status);
+    } catch (error) {
+      show({ state: "wrong", messages: { "": error.message } });
+    }
+  };
+
+  form.addEventListener("input", update);
+  form.addEventListener("submit", (event) => {
+    event.preventDefault();
+    follow(start);
+  });
+  form.addEventListener("click", ({ target }) => {
+    if (!target.matches(".clear")) return;
+    for (const each of target.closest("details").querySelectorAll("input, textarea")) each.value = "";
+    update();
+  });
+  stop.addEventListener("click", () => {
+    stop.disabled = true;
+    send(`${job}/stop`, "{}").catch(() => { stop.disabled = false; });  // the next status says what became of it
+  });
+  result.addEventListener("click", ({ target }) => {
+    if (target.id !== "copy") return;
+    const command = document.getElementById("command");
+    navigator.clipboard.writeText(command.textContent)
+      .then(() => { target.textContent = "Copied"; }, () => getSelection().selectAllChildren(command));
+  });
+  update();
+  if (job) follow(() => send(`${job}/status`));
+}

@@ -1,0 +1,133 @@
+"""The forms in Chromium, on a phone and on a desktop, as a user goes through them.
+
+Set ``QUORUMBENCH_SCREENSHOTS`` to a folder to get a picture of each step.
+"""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from bench.questions import catalog
+
+from ...browser import Page, browsing, chromium
+from ..report.test_harm import LOST, NONE, made
+from .served import GC_LOG, SLOW, alive, answering, serving, until
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.external,
+    pytest.mark.skipif(chromium() is None, reason="there is no Chromium here (apt-get install chromium)"),
+]
+PAUSES = "[data-name=pauses]"
+
+
+def shown(tab: Page, selector: str) -> list[str]:
+    return list(
+        tab.run(f"[...document.querySelectorAll('{selector}')].filter(e => e.offsetHeight).map(e => e.innerText)")
+    )
+
+
+def choose(tab: Page, selector: str, value: str) -> None:
+    tab.run(f"""{{ const select = document.querySelector('{selector}'); select.value = '{value}';
+      select.dispatchEvent(new Event('input', {{ bubbles: true }})); }}""")
+
+
+def ended(tab: Page) -> str:
+    tab.until("![undefined, 'running'].includes(document.getElementById('ask').dataset.state)")
+    return str(tab.run("document.getElementById('ask').dataset.state"))
+
+
+def sound(tab: Page, width: int, step: str = "") -> None:
+    assert tab.run("document.documentElement.scrollWidth") <= width, step
+    assert tab.seen.complaints == []
+    assert all(each.startswith(("http://127.0.0.1:", "data:")) for each in tab.seen.requests)
+    if step and (folder := os.environ.get("QUORUMBENCH_SCREENSHOTS")):
+        tab.screenshot(Path(folder) / f"{step}-{width}.png", whole=False)
+
+
+@pytest.mark.parametrize("width", [390, 1280])
+def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
+    root = tmp_path / "runs"
+    for name, harm in (("harmless", NONE), ("harmful", LOST)):
+        (root / name).mkdir(parents=True)
+        (root / name / "result.json").write_bytes(msgspec.json.encode(made(harm=harm)))
+    with serving(root) as (_, server), browsing() as browser:
+        tab = browser.page()
+        tab.look(width=width)
+        tab.open(server.address)
+        sound(tab, width, "start")
+        tab.type("#search input", "my consul flapping")
+        tab.until("document.querySelector('#search output').value.startsWith('1 of')")
+        tab.type("#search input", "ran twice")
+        choose(tab, "#search select", "Redisson")
+        tab.follow(".questions tr:not([hidden]) a")
+        assert "Lease time" in shown(tab, ".field > label") and "Skew" not in shown(tab, ".field > label")
+        choose(tab, "#input-system", "shedlock")
+        assert tab.run("document.getElementById('input-ttl').placeholder") == "default: 10m"
+        choose(tab, "#input-system", "redis")
+        sound(tab, width, "form")
+
+        tab.type("#input-job", "20s..90s")
+        tab.type("#input-ttl", "30")
+        tab.type("#input-workers", "<img>")
+        tab.click(f"{PAUSES} summary")
+        tab.type(f"{PAUSES} textarea", GC_LOG)
+        tab.click("[type=submit]")
+        assert ended(tab) == "wrong"
+        workers, ttl = shown(tab, ".field .wrong")
+        assert "'<img>'" in workers and "30s or 30ms?" in ttl
+        sound(tab, width, "wrong")
+
+        tab.type("#input-ttl", "30s")
+        tab.type("#input-workers", "3")
+        tab.click("[type=submit]")
+        tab.until("document.querySelector('#progress progress').value > 0")
+        assert "trials simulated" in shown(tab, "#progress")[0]
+        sound(tab, width, "running")
+        assert ended(tab) == "answered"
+        for _ in range(2):  # a reload shows the same
+            assert shown(tab, "#result .answer")[0].startswith("Unsafe") and shown(tab, "#result .recommended")
+            assert "7.9 s" in shown(tab, "#assumes")[0] and len(shown(tab, "#result .paste")) > 1
+            command = "bench ask lock-ttl system=redis job=20s..90s workers=3 pauses=pauses.txt ttl=30s"
+            assert shown(tab, "#command") == [command]
+            assert tab.run(f"document.querySelector('{PAUSES} textarea').value") == GC_LOG
+            sound(tab, width, "answer")
+            tab.open(tab.run("location.href"))
+            assert ended(tab) == "answered"
+        tab.follow("#report")
+        assert shown(tab, ".answer")[0].startswith("Unsafe")
+        sound(tab, width, "report")
+
+        tab.open(f"{server.address}ask/{SLOW}")
+        (tmp_path / "my <b>gc.log").write_text(GC_LOG)
+        tab.click("[data-name=stalls] summary")
+        tab.upload("[data-name=stalls] [type=file]", tmp_path / "my <b>gc.log")
+        tab.click("[type=submit]")
+        tab.until("document.querySelector('#progress progress').value > 0")
+        processes = answering()
+        sound(tab, width, "uploaded")
+        tab.click("#stop")
+        assert ended(tab) == "stopped" and processes
+        until(lambda: not alive(processes))
+        assert shown(tab, "#command") == ["bench ask gossip system=consul stalls='my <b>gc.log'"]
+        sound(tab, width, "stopped")
+
+        tab.follow("header a[href='/#runs']")
+        assert len(shown(tab, ".runs tbody tr")) == 3
+        assert tab.run("Math.max(...[...document.querySelectorAll('.runs td')].map(cell => cell.offsetHeight))") < 40
+        sound(tab, width, "runs")
+        choose(tab, "#find [name=word]", "harm")
+        assert shown(tab, ".runs td.harm") == ["32 of 58 updates lost"]
+        choose(tab, "#find [name=word]", "")
+        tab.type("#find input", "lock-ttl")
+        assert [each.split("?")[0] for each in shown(tab, ".runs .what")] == [
+            shown(tab, "[data-name=lock-ttl] a")[0][:-1]
+        ]
+
+        for name in catalog.paths():
+            tab.open(f"{server.address}ask/{name}")
+            sound(tab, width)
