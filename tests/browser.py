@@ -65,9 +65,10 @@ class Page:
 
     def until(self, condition: str) -> None:
         """Wait until an expression is true in this page."""
-        self.run(
-            f"new Promise((done) => {{ const look = () => ({condition}) ? done() : setTimeout(look, 50); look(); }})"
-        )
+        end = time.monotonic() + 4 * TIMEOUT_S
+        while not self.run(f"Boolean({condition})"):
+            assert time.monotonic() < end, f"never true: {condition}"
+            time.sleep(0.2)
 
     def type(self, selector: str, text: str) -> None:
         """Replace the text of a field as a user does by pasting."""

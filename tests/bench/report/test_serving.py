@@ -286,18 +286,8 @@ def test_pages_load_nothing_and_nobody_frames_them(client: Client) -> None:
 
 
 def test_it_listens_on_loopback_only(client: Client) -> None:
-    with pytest.raises(OSError), socket.create_connection((_own_address(), client.port), timeout=2):
-        pass
-
-
-def _own_address() -> str:
-    """An address of this machine that is not loopback; one that nobody has where there is none."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
-        try:
-            probe.connect(("192.0.2.1", 9))  # sends nothing
-            return str(probe.getsockname()[0])
-        except OSError:
-            return "192.0.2.1"
+    with Server(Site(client.root, load), 0) as server:
+        assert server.socket.getsockname()[0] == "127.0.0.1"
 
 
 def test_a_taken_port_says_so(client: Client) -> None:

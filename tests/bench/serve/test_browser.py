@@ -60,7 +60,7 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         tab.look(width=width)
         tab.open(server.address)
         sound(tab, width, "start")
-        tab.type("#search input", "my consul flapping")
+        tab.type("#search input", "my agents are flapping")
         tab.until("document.querySelector('#search output').value.startsWith('1 of')")
         tab.type("#search input", "ran twice")
         choose(tab, "#search select", "Redisson")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import json
 import os
 import shlex
@@ -44,6 +45,7 @@ def fixture_client(served: Served) -> Client:
     return served[0]
 
 
+@functools.cache
 def question(name: str) -> Question[Any]:
     return catalog.load(catalog.paths()[name])
 
@@ -91,7 +93,7 @@ def test_choices_are_selects_and_measurements_can_be_given() -> None:
 def test_the_start_page_offers_every_question_and_searches_as_bench_ask_does(client: Client) -> None:
     links = {each["href"] for tag, each in Tags(client.ask("/")[1]).found if tag == "a"}
     assert links >= {f"/ask/{name}" for name in catalog.paths()}
-    assert client.json("/ask/search?words=my+consul+flapping") == ["gossip"]
+    assert client.json("/ask/search?words=my+agents+are+flapping") == ["gossip"]
     assert client.json("/ask/search?words=zzzz") == []
 
 
@@ -161,10 +163,10 @@ def test_no_input_of_any_question_takes_a_path(tmp_path: Path) -> None:
     log = tmp_path / "gc.log"
     paths = [f"{log}", f" {log}", f"{log}#a", f"{log}@1h", f"@{log}", f"1s,{log}", f"±{log}", f"+/-{log}", "../gc.log"]
     paths += ["./gc.log", "a/../../gc.log", ".±./gc.log", "~", "~/gc.log", "*.log", "g?.log", ".@1h", "..#a", "a\0"]
-    for name, path in product(catalog.paths(), paths):
-        values = {each.name: path for each in fields_of(question(name))}
+    for asked, path in product(catalog.questions(), paths):
+        values = {each.name: path for each in fields_of(asked)}
         with pytest.raises(Wrong) as wrong:
-            accepted(name, values)
+            accept(asked, Sent(values), Bounds())
         assert wrong.value.messages.keys() == values.keys()
     with pytest.raises(Wrong):
         accepted("lock-ttl", pauses=Measurement(b"1s", part="/../../gc.log"))
