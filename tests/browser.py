@@ -71,9 +71,16 @@ class Page:
             time.sleep(0.2)
 
     def type(self, selector: str, text: str) -> None:
-        """Replace the text of a field as a user does by pasting."""
+        """Replace the text of a field as a user does."""
         self.run(f"{{ const field = document.querySelector({json.dumps(selector)}); field.focus(); field.select(); }}")
         self.call("Input.insertText", text=text)
+
+    def paste(self, selector: str, text: str) -> None:
+        """Send a field the event of pasting a text, for the page's script to handle."""
+        self.run(f"""{{ const clipboardData = new DataTransfer();
+          clipboardData.setData("text/plain", {json.dumps(text)});
+          document.querySelector({json.dumps(selector)})
+            .dispatchEvent(new ClipboardEvent("paste", {{ clipboardData, bubbles: true, cancelable: true }})); }}""")
 
     def click(self, selector: str) -> None:
         """Click with the mouse, so an element that is hidden or covered gets no click."""

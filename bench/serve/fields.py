@@ -18,6 +18,13 @@ SPELLED = {
     "insync": "in-sync replicas", "mult": "multiplier",
 }  # fmt: skip
 """Words of an input's name that a label writes differently."""
+LABELS = {
+    "job": "Job length", "poll": "Poll interval", "takeover": "Takeover time", "detection": "Detection time",
+    "down": "Down at once", "between": "Between data centres", "unclean": "Unclean elections", "skew": "Clock skew",
+    "jump": "Clock jump", "offsets": "Clock offsets", "at-least": "Held at least", "longest": "Longest transaction",
+    "missed": "Missed writes", "elsewhere": "Writes elsewhere", "w": "Write concern (w)", "p99": "p99 latency",
+}  # fmt: skip
+"""Of inputs whose name says too little. Each contains the name, because messages and the command use that."""
 HINTS = {
     "a duration": "a duration with its unit, such as 500ms, 30s or 5m",
     "durations": "a duration (8s), a range (2s..9s) or percentiles (p99:2s)",
@@ -70,7 +77,7 @@ def fields_of(question: Question[Any]) -> list[Field]:
 
 def _field(name: str, declared: Input) -> Field:
     label = " ".join(SPELLED.get(word, word) for word in name.split("-"))
-    label = label if len(name) < 2 or name == "p99" else label[0].upper() + label[1:]
+    label = LABELS.get(name, label[0].upper() + label[1:])
     form = declared.form
     if re.fullmatch(r"[\w-]+(, [\w-]+)+", form):
         return Field(name, label, declared.meaning, "", declared.default, tuple(form.split(", ")))

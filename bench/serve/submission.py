@@ -131,7 +131,7 @@ def _typed(each: Field, text: str, bounds: Bounds) -> str:
 def _invalid(each: Field, text: str) -> Wrong:
     wanted = each.hint or f"one of {', '.join(each.options)}"
     files = ". A form reads no file by its name: paste or upload it" * bool(each.pasted)
-    return Wrong({each.name: f"{each.name} {text!r} is invalid: write {wanted}{files}"})
+    return Wrong({each.name: f"{each.name} {text[:80]!r} is invalid: write {wanted}{files}"})
 
 
 def _measured(each: Field, given: Measurement, found: Submission, bounds: Bounds) -> tuple[str, str]:
@@ -149,7 +149,11 @@ def _measured(each: Field, given: Measurement, found: Submission, bounds: Bounds
         found.notes.append(f"Save the text that you pasted for {each.name} as {stored}.")
     elif not own:
         found.notes.append(f"Save the file that you chose for {each.name} as {stored}.")
-    part, over = _typed(each, given.part, bounds), _typed(each, given.over, bounds)
+    part, over = given.part.strip(), given.over.strip()
+    for text in (part, over):  # a column may be called "pause [ms]", and a label has quotes
+        if len(text) > bounds.characters or not TYPED.fullmatch(re.sub(r'[][{}"]', "_", text)):
+            wanted = "name a column or a metric, and how long the measurement ran, as in 24h"
+            raise Wrong({each.name: f"{each.name} {text[:80]!r} is invalid: {wanted}"})
     suffix = f"#{part}" * bool(part) + f"@{over}" * bool(over)
     return stored + suffix, (own or stored) + suffix
 

@@ -17,6 +17,7 @@
         text.disabled = file.files.length > 0;
         value.disabled = text.disabled || text.value.trim() !== "";
         field.querySelector(".clear").hidden = !value.disabled;
+        if (value.disabled) field.querySelector(".lost")?.remove();
       }
       if (value === system || field.hidden) continue;
       if (value.options) value.options[0].text = `default: ${fallback}`;
@@ -86,6 +87,9 @@
     complain(status.messages ?? {});
     if (!status.html) return;
     result.innerHTML = status.html;  // escaped by the server's templates
+    for (const cell of result.querySelectorAll(".answer p, tbody :is(th, td)")) {  // a number stays with its unit
+      if (cell.firstChild?.data) cell.firstChild.data = cell.firstChild.data.replace(/(?<=\d) (?=([mµn]?s|min|h)\b)/g, "\u00a0");
+    }
     result.hidden = false;
     result.classList.remove("stale");
     document.dispatchEvent(new Event("toggle"));  // table.js fits the table to a phone
@@ -117,6 +121,16 @@
   form.addEventListener("click", ({ target }) => {
     if (!target.matches(".clear")) return;
     for (const each of target.closest("details").querySelectorAll("input, textarea")) each.value = "";
+    update();
+  });
+  form.addEventListener("paste", (event) => {  // several lines in a field of one line are a measurement
+    const text = event.clipboardData.getData("text");
+    const area = event.target.matches(".value") && event.target.closest(".field").querySelector("textarea");
+    if (!area || !text.trim().includes("\n")) return;
+    event.preventDefault();
+    area.value = text;
+    area.closest("details").open = true;
+    area.focus();
     update();
   });
   stop.addEventListener("click", () => {

@@ -74,8 +74,8 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         tab.type("#input-job", "20s..90s")
         tab.type("#input-ttl", "30")
         tab.type("#input-workers", "<img>")
-        tab.click(f"{PAUSES} summary")
-        tab.type(f"{PAUSES} textarea", GC_LOG)
+        tab.paste("#input-pauses", GC_LOG)
+        assert len(shown(tab, "textarea:not(details:not([open]) *)")) == 1
         tab.click("[type=submit]")
         assert ended(tab) == "wrong"
         workers, ttl = shown(tab, ".field .wrong")
@@ -85,9 +85,7 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         tab.type("#input-ttl", "30s")
         tab.type("#input-workers", "3")
         tab.click("[type=submit]")
-        tab.until("document.querySelector('#progress progress').value > 0")
-        assert "trials simulated" in shown(tab, "#progress")[0]
-        sound(tab, width, "running")
+        assert shown(tab, "#progress") and not shown(tab, ".wrong")
         assert ended(tab) == "answered"
         for _ in range(2):  # a reload shows the same
             assert shown(tab, "#result .answer")[0].startswith("Unsafe") and shown(tab, "#result .recommended")
@@ -109,7 +107,8 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         tab.click("[type=submit]")
         tab.until("document.querySelector('#progress progress').value > 0")
         processes = answering()
-        sound(tab, width, "uploaded")
+        assert "trials simulated" in shown(tab, "#progress")[0]
+        sound(tab, width, "running")
         tab.click("#stop")
         assert ended(tab) == "stopped" and processes
         until(lambda: not alive(processes))
@@ -120,13 +119,12 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         assert len(shown(tab, ".runs tbody tr")) == 3
         assert tab.run("Math.max(...[...document.querySelectorAll('.runs td')].map(cell => cell.offsetHeight))") < 40
         sound(tab, width, "runs")
+        assert shown(tab, ".runs td[colspan]")[0].startswith("Unsafe")
         choose(tab, "#find [name=word]", "harm")
         assert shown(tab, ".runs td.harm") == ["32 of 58 updates lost"]
         choose(tab, "#find [name=word]", "")
         tab.type("#find input", "lock-ttl")
-        assert [each.split("?")[0] for each in shown(tab, ".runs .what")] == [
-            shown(tab, "[data-name=lock-ttl] a")[0][:-1]
-        ]
+        assert shown(tab, ".runs .what") == shown(tab, "[data-name=lock-ttl] a")
 
         for name in catalog.paths():
             tab.open(f"{server.address}ask/{name}")

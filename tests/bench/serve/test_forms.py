@@ -202,6 +202,11 @@ def test_an_upload_is_stored_in_the_folder_and_read_from_there(
     assert (pauses.longest, pauses.measured.observed_s) == (7.9, 86_400)
 
 
+def test_a_column_of_a_measurement_can_be_named() -> None:
+    found = accepted("lock-ttl", pauses=Measurement(b"", "a.csv", part="pause [ms]", over="2h"))
+    assert found.typed == [("pauses", "a.csv#pause [ms]@2h")]
+
+
 def test_the_command_is_quoted_and_names_the_users_files() -> None:
     found = accepted("lock-ttl", {"job": "lognormal(2s, 1)", "ttl": " "}, pauses=Measurement(b"", "it's $(my) gc.log"))
     assert shlex.split(found.command) == [

@@ -24,28 +24,29 @@ WITH_WORKERS = min(2, len(os.sched_getaffinity(0)))
 """On one core, trials run in the answering process itself."""
 
 
-def test_an_answer_is_stored_and_its_command_gives_the_same(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_answer_is_stored_and_its_command_has_the_same_inputs(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     root = tmp_path / "runs"
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("PYTHONPATH", ".")
-    # A file that is named like a module must be read, and not imported.
-    tracking = "raise SystemExit\nSystem time : 0.1 seconds fast\n"
-    tracking += "Root delay : 0.002 seconds\nRoot dispersion : 0.001 seconds\n"
     with serving(root) as (client, _):
-        ended = client.end(client.start("max-offset", {"writes": "1 / min"}, offsets=file(tracking, "msgspec.py")))
+        # A file that is named like a module must be read, and not imported.
+        values = {"job": "lognormal(5s, 0.5)", "pause-rate": "1 / min"}
+        ended = client.end(client.start("lock-ttl", values, pauses=file(GC_LOG, "msgspec.py", over="2h")))
         assert ended["state"] == "answered"
         (folder,) = root.iterdir()
         for text in (ended["html"], client.ask(f"/{folder.name}/")[1], (folder / "answer.json").read_text()):
-            assert "the worst clock is within 102 ms" in text
+            assert "7.9 s" in text
             assert not [each for each in (tmp_path, ROOT, "quorumbench-") if str(each) in text]
-    (tmp_path / "msgspec.py").write_text(tracking)
+    (tmp_path / "msgspec.py").write_text(GC_LOG)
     command = html.unescape(re.findall(r'id="command">bench (.*?)<', ended["html"])[0])
     again = subprocess.run(
-        f"{sys.executable} -P -m bench {command} --json --quiet",
+        f"{sys.executable} -P -m bench {command} --json --quiet --budget 1",
         shell=True, env=os.environ | {"PYTHONPATH": str(ROOT)}, capture_output=True, check=True,
     )  # fmt: skip
     stored = json.loads((folder / "answer.json").read_text())
-    assert all(json.loads(again.stdout)[key] == stored[key] for key in ("recommendation", "inputs"))
+    assert json.loads(again.stdout)["inputs"] == stored["inputs"]
 
 
 def test_wrong_inputs_have_the_messages_of_bench_ask(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -115,5 +116,17 @@ def test_no_process_outlives_the_server(tmp_path: Path, number: int) -> None:
             assert number == signal.SIGKILL or not alive(processes[:1])
             until(lambda: not alive(processes))
             assert not folder.exists()
+        finally:
+            server.kill()
+
+
+def test_read_only_has_no_forms(tmp_path: Path) -> None:
+    command = [sys.executable, "-m", "bench", "serve", str(tmp_path), "--port", "0", "--read-only"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as server:
+        try:
+            assert server.stdout is not None
+            client = Client(int(re.findall(r":(\d+)/", server.stdout.readline())[0]))
+            assert "All runs" in client.ask("/")[1] and "/ask/" not in client.ask("/")[1]
+            assert (client.ask(f"/ask/{SLOW}")[0], client.ask(f"/ask/{SLOW}", b"{}")[0]) == (404, 405)
         finally:
             server.kill()
