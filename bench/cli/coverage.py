@@ -52,20 +52,31 @@ RANGES = {
 
 @verb("coverage", HELP)
 @click.argument("protocols", nargs=-1, metavar="[PROTOCOL]...")
-@option(BRANCHES, "--seeds", type=int, default=200, show_default=True, help="Torture seeds, counted from 1.")
-@option(MISTAKES, "--sample", type=int, default=10, show_default=True, help="Mistakes per protocol; 0 for none.")
+@option(BRANCHES, "--seeds", type=int, default=200, show_default=True, help="Number of torture seeds, from seed 1.")
+@option(
+    MISTAKES, "--sample", type=int, default=10, show_default=True, help="Number of mistakes per protocol; 0 for none."
+)
 @option(MISTAKES, "--sample-seed", type=int, default=1, show_default=True, help="Seed that selects the mistakes.")
 @option(MISTAKES, "--mistake-seeds", type=int, default=40, show_default=True, help="Seeds that a mistake must survive.")
 @option(MISTAKES, "--mistake", multiple=True, metavar="ID", help="Test this mistake instead of a sample; repeatable.")
 @option(CAMPAIGN, "--campaign", type=int, default=0, show_default=True, help="Run the real protocol up to this seed.")
-@option(CAMPAIGN, "--campaign-minutes", type=int, default=10, show_default=True, help="CPU limit of it, per protocol.")
+@option(
+    CAMPAIGN,
+    "--campaign-minutes",
+    type=int,
+    default=10,
+    show_default=True,
+    help="CPU limit of --campaign, per protocol.",
+)
 @option(RUNNING, "--all", "every", is_flag=True, help="Measure every protocol, including those of plug-ins.")
 @option(RUNNING, "--jobs", type=int, help="Processes that run at once.  [default: one per core]")
 @option(RUNNING, "--out", default="runs/coverage", show_default=True, metavar="FOLDER", help="Where trials are stored.")
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write the results as JSON; - for standard output.")
+@option(OUTPUT, "--publish", is_flag=True, help="Replace these protocols' entries in results/torture/coverage/.")
 @option(OUTPUT, "--quiet", is_flag=True, help="Print only the final table.")
 def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | None, quiet: bool, **given: Any) -> int:
     """Validate everything, then measure and print one protocol after another."""
+    from ..hunt.strength import published
     from ..hunt.strength.measure import Settings, measure, plan
     from . import covered
     from .progress import progress
@@ -78,6 +89,8 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
         raise UsageError("give either the names of protocols or --all ('bench list' shows the names)")
     if json_to not in (None, "-"):
         check_writable(Path(json_to))
+    if publish := given.pop("publish"):
+        published.read(published.FILE)  # a damaged file is refused before the work
     jobs = given.pop("jobs") or len(os.sched_getaffinity(0))
     settings = Settings(**given)
     plans = plan(protocols or _loadable(), settings)
@@ -92,6 +105,8 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
                 click.echo(covered.details(results[-1], settings))
     except KeyboardInterrupt:
         raise Interrupted(f"the finished trials are stored in {folder}; run the same command to resume") from None
+    if publish:
+        published.publish(results, settings)
     if json_to == "-":
         click.echo(covered.as_json(results, settings), nl=False)
     else:
@@ -122,7 +137,7 @@ def _folder(out: str) -> Path:
         folder.mkdir(parents=True, exist_ok=True)
         tempfile.TemporaryFile(dir=folder).close()
     except OSError as error:
-        raise UsageError(f"--out {out} is no folder that can be written to: {error.strerror}") from None
+        raise UsageError(f"--out {out} is not a writable folder: {error.strerror}") from None
     return folder
 
 

@@ -74,7 +74,7 @@ class _Lists:
             other = int(longest[c.key[mop]])
             self.out.note(
                 "incompatible-order",
-                f"{c.name(c.of[mop])} read {c.say_key(c.key[mop])} = {c.seen(mop)}, which is no prefix of what "
+                f"{c.name(c.of[mop])} read {c.say_key(c.key[mop])} = {c.seen(mop)}, which is not a prefix of what "
                 f"{c.name(c.of[other])} read: {c.seen(other)}; no one order of appends explains both",
                 (c.of[mop], c.of[other]),
                 len(self.odd),
@@ -270,8 +270,8 @@ class _Lists:
                 expected = " ".join([*([] if whole else ["..."]), *(c.say(each) for each in state)])
                 self._once(
                     "internal",
-                    f"{c.name(row)} read {key} = {c.seen(mop)}, but by what it did before to this key "
-                    f"it had to be [{expected}]",
+                    f"{c.name(row)} read {key} = {c.seen(mop)}, but its own earlier operations on this key "
+                    f"require [{expected}]",
                     row,
                 )
             state, whole = seen, True

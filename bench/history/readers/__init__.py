@@ -31,7 +31,7 @@ FORMATS: Final[dict[str, str]] = {
     "jepsen-log": "lines of a Jepsen log: process, :invoke/:ok/:fail/:info, :read/:write/:cas, value",
     "porcupine-kv": 'Porcupine\'s key-value histories: {:process 0, :type :ok, :f :get, :key "0", :value "x"}',
     "awdit": "AWDIT's transactions: 'r|w KEY VALUE', ----- between transactions, ===== between sessions",
-    "operations": "one record an operation, as CSV or JSON: client, op, key, value, start_ms, end_ms, status",
+    "operations": "one record per operation, as CSV or JSON: client, op, key, value, start_ms, end_ms, status",
     "etcd-report": "a report of etcd's robustness tests: its folder with client-N/operations.json, or these joined",
     "node-events": 'what nodes emitted: {"at": 5, "node": "n1", "name": "Delivered", "fields": {...}} a line',
     "polysi": "PolySI's transactions: 'r|w(KEY,VALUE,SESSION,TRANSACTION)', or DBCop's history.bincode",
@@ -162,7 +162,7 @@ def read(
     if len(history) > limits.OPERATIONS.most:
         raise limits.OPERATIONS.exceeded(f"{found} has {len(history):,} operations")
     if time_unit is not None and not clock:
-        raise UsageError(f"{found} has no times: --time-unit says nothing to it")
+        raise UsageError(f"{found} has no times: --time-unit does not apply to it")
     run = folders.run_of(found)
     notes += source.notes
     if run.verdict:

@@ -19,7 +19,7 @@ QUICK: dict[str, Any] = {
 MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         name="refutation-ignored",
-        why="A suspect does not stand up for itself, and is buried alive (section 4.2).",
+        why="A suspect does not refute the suspicion, and is declared dead while it is alive (section 4.2).",
         file="server",
         edits=(("update.status != ALIVE and not self.leaving", "update.status < ALIVE and not self.leaving"),),
         caught_by=("opinions",),
@@ -28,7 +28,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="incarnation-not-persisted",
-        why="After a restart a member says less of itself than is said of it, and is not believed.",
+        why="A restarted member announces a lower incarnation than the others know, and is ignored.",
         file="server",
         edits=(
             (
@@ -42,7 +42,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="incarnation-not-compared",
-        why="Old news override new ones, so that what was refuted is believed again (section 4.2).",
+        why="Old updates override new ones, so that what was refuted is believed again (section 4.2).",
         file="server",
         edits=(("if (update.incarnation, update.status) < known:", "if update.incarnation < 0:"),),
         caught_by=("precedence",),
@@ -50,7 +50,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="alive-overrides-at-the-same-incarnation",
-        why="Old news that a member is alive override a suspicion, which then never ends in death (section 4.2).",
+        why="An old alive message overrides a suspicion, which then never ends in death (section 4.2).",
         file="server",
         edits=(
             (
@@ -71,7 +71,9 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="suspects-are-dead",
-        why="A suspect is declared dead at once, and has no time to refute (section 4.2): each lost message may bury.",
+        why=(
+            "A suspect is declared dead at once, and has no time to refute (section 4.2): lost messages can cause that."
+        ),
         file="server",
         edits=(("max(1, due - ctx.monotonic()), name)", "1, name)"),),
         caught_by=("time_to_refute",),
@@ -79,7 +81,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="suspicion-always-shortest",
-        why="A suspect whom only one member accuses has no longer to refute than one whom many do (Lifeguard, IV-B).",
+        why=(
+            "A suspect whom only one member accuses gets no more time to refute than one whom many do (Lifeguard, "
+            "IV-B)."
+        ),
         file="server",
         edits=(("most = least * config.suspicion_max_mult\n", "most = least\n"),),
         caught_by=("time_to_refute",),
@@ -88,7 +93,10 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="one-accuser-many-votes",
-        why="An accusation that is heard again counts as another member's, so one that is slow buries alone (IV-B).",
+        why=(
+            "An accusation that is heard again counts as another member's, so one slow member can have another "
+            "declared dead (IV-B)."
+        ),
         file="server",
         edits=(("if update.origin in suspicion.accusers or len(", "if len("),),
         caught_by=("time_to_refute",),
@@ -104,7 +112,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="piggyback-starves",
-        why="What was told most is told first, so that later news wait for the end of a burst (section 4.1).",
+        why="The most gossiped update is sent first, so that newer ones wait for the end of a burst (section 4.1).",
         file="news",
         edits=(("key=told.__getitem__)", "key=lambda subject: -told[subject])"),),
         caught_by=("least_told_first",),
@@ -113,7 +121,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="never-reconnects",
-        why="Two sides of a partition have buried each other, and neither looks again.",
+        why="Two sides of a partition have declared each other dead, and neither tries to reconnect.",
         file="server",
         edits=(("        if buried:\n", "        if not ctx.id:\n"),),
         caught_by=("opinions",),

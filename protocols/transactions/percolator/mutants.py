@@ -7,7 +7,10 @@ from ...family import Mutant
 MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         name="stale-lock",
-        why="What comes again after the commit locks the primary, and its expiry undoes it (TiDB, issue 43540).",
+        why=(
+            "A request that is repeated after the commit locks the primary, and its expiry undoes it (TiDB, issue "
+            "43540)."
+        ),
         file="server",
         edits=(
             (
@@ -20,7 +23,7 @@ MUTANTS: tuple[Mutant, ...] = (
     ),
     Mutant(
         name="secondary-decides",
-        why="Whoever finds an old lock rolls it back without asking the primary, which may have committed.",
+        why="A client that finds an old lock rolls it back without asking the primary, which may have committed.",
         file="server",
         edits=(("        if primary == ctx.id:\n", "        if primary:\n"),),
         caught_by=("atomic-commitment", "one_decision", "list-append"),

@@ -72,9 +72,9 @@ def test_of_throughput_more_is_better(tmp_path: Path) -> None:
 
 def test_cells_that_cannot_be_told_apart_are_said_so(tmp_path: Path) -> None:
     told = advice.answer(sweep(tmp_path, [0.1, 0.1001, 0.0999], spread=0.5))
-    assert told.startswith("This grid cannot tell these cells apart by unavailable")
+    assert told.startswith("This grid cannot distinguish these cells by unavailable")
     told = advice.answer(sweep(tmp_path, [0.1, 0.1001, 0.8], spread=0.5))
-    assert "and cannot be told from election timeout 150-300 ms; the rest are worse." in told
+    assert "and cannot be distinguished from election timeout 150-300 ms; the rest are worse." in told
 
 
 def test_a_cell_with_a_violation_is_never_the_best(tmp_path: Path) -> None:
@@ -202,8 +202,8 @@ def test_recovery_is_told_fault_by_fault(tmp_path: Path) -> None:
     [
         ({"unavailable_s": 0.25}, "Its longest outage lasted 250 ms. No violation was found."),
         ({"unavailable_s": 0.25, "unavailable_censored": True}, "when the load ended, after an outage of 250 ms"),
-        ({"unavailable_s": 0.0}, "No outage longer than chance was seen."),
-        ({"trial": "void", "void_reason": "only 7 operations"}, "The trial is void and its figures mean nothing"),
+        ({"unavailable_s": 0.0}, "No outage was detected."),
+        ({"trial": "void", "void_reason": "only 7 operations"}, "The trial is void and its metrics are meaningless"),
         ({"error": "HarnessError: n2 is gone"}, "failed: HarnessError: n2 is gone"),
         ({"verdict": "unknown"}, "Whether it is correct could not be decided."),
     ],

@@ -196,7 +196,7 @@ def test_a_figure_that_cannot_be_drawn_leaves_the_rest(folder: Path, tmp_path: P
 
     bad = Conclusion("Yes.", panels=[Panel("Outage", "", broken)])
     words = text(render(folder, tmp_path / "report.html", bad).read_text())
-    assert "This figure could not be drawn: ValueError: no data" in words
+    assert "This plot could not be drawn: ValueError: no data" in words
     assert "Results" in words
 
 
@@ -210,7 +210,7 @@ def test_a_single_result_is_a_report_too(tmp_path: Path) -> None:
     file = tmp_path / "out.json"
     file.write_bytes(msgspec.json.encode(result(Trial(protocol="raft"))))
     words = text(render(file, tmp_path / "report.html").read_text())
-    assert "Raft on 3 nodes, simulated, served 101 operations a second, 99 of 100 within 10.0 ms." in words
+    assert "Raft on 3 nodes, simulated, served 101 operations per second, 99 of 100 within 10.0 ms." in words
     assert "Its longest outage lasted 301 ms. 1 simulated trial ✓ no violation found" in words
     assert "Nothing ran live" in words
 
@@ -296,7 +296,7 @@ def test_trials_that_did_not_serve_again_are_counted_and_their_figures_are_beyon
     assert (cells["p50"].text, cells["p99"].text) == ("2.00 ms", "beyond")
     assert "40.00% of the operations were not acknowledged" in cells["p99"].title
     page = render(made, tmp_path / "report.html").read_text()
-    assert "Not drawn: 2 of 3 trials, of which it is beyond what was observed." in page
+    assert "Not drawn: 2 of 3 trials, whose p99 is longer than they could observe." in page
 
 
 def test_rates_that_a_sweep_measures_are_no_times(tmp_path: Path) -> None:
