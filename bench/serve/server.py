@@ -169,7 +169,7 @@ class AskingServer(Server):
     @property
     def asks(self) -> bool:
         """Whether the forms are on. They start processes for anybody who reaches them, so only on loopback."""
-        return ipaddress.ip_address(self.server_address[0]).is_loopback
+        return ipaddress.ip_address(str(self.server_address[0])).is_loopback
 
     def server_close(self) -> None:
         """End the jobs, and close the socket."""

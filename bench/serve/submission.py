@@ -98,7 +98,8 @@ def accept(question: Question[Any], sent: Sent, bounds: Bounds) -> Submission:
     fields = {each.name: each for each in fields_of(question)}
     if stray := [name for name in (*sent.values, *sent.files) if name not in fields]:
         raise Wrong({"": str(unknown_name("input", stray[0][:LONGEST_NAME], fields))})
-    found, wrong = Submission(question.name), {}
+    found = Submission(question.name)
+    wrong: dict[str, str] = {}
     for name, each in fields.items():
         try:
             value = shown = _typed(each, sent.values.get(name, ""), bounds)
