@@ -29,7 +29,7 @@ def studied(protocol: str, folder: Path) -> StudyResult:
         objectives=[Objective("p50", lambda result: result.latency_s.p50)],
         candidates=1,
         looks=(1,),
-        confirm=1,
+        confirm=2,
     )
     tune(study, TuneOptions(out=folder, jobs=1, plain=True))
     return StudyResult.load(folder)
