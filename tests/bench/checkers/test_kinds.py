@@ -187,7 +187,7 @@ def test_an_option_that_says_nothing_to_the_model_is_refused(tmp_path: Path, opt
     guessed = {"register": "0 write 1", "set": "0 remove 1", "rw-register": SEEDED, "mutex": "0 acquire"}
     for name, text in guessed.items():
         code, output = check(tmp_path, text, f"{flag} {OPTIONS[option]}")
-        assert (f"{flag} says nothing" in output) == (option not in MODELS[name].options), output
+        assert (f"{flag} does not apply" in output) == (option not in MODELS[name].options), output
         assert code == REFUSED or option in MODELS[name].options
 
 
