@@ -136,7 +136,7 @@ def test_a_run_that_was_cut_short_publishes_whole_passes_or_nothing() -> None:
     with pytest.raises(UsageError, match="are missing"):
         publish(options, replace(result, rows=result.rows[:5]))
     edit(TOY, '["cost_s"].mean()', '["typo"].mean()')
-    with pytest.raises(UsageError, match="conclude fails"):
+    with pytest.raises(UsageError, match="conclude function failed"):
         publish(options, result)
     assert Published.read(FOLDER).command == record.command
     assert [each.name for each in FOLDER.parent.iterdir()] == ["toy"]

@@ -100,7 +100,7 @@ def test_what_a_read_returned_a_later_one_finds_if_they_share_a_replica(read: st
         ({"read_level": "ANY"}, "for writes"),
         ({"write_level": "EACH_QUORUM"}, "needs zones"),
         ({"sessions": True, "conflict": "dvv"}, "tokens are timestamps"),
-        ({"routing": "outside"}, "no replica"),
+        ({"routing": "outside"}, "not a replica"),
         ({"request_timeout_s": 0.0}, "request_timeout_s"),
     ],
 )
