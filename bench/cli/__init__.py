@@ -32,7 +32,7 @@ VERBS: dict[str, tuple[str, str]] = {
     "compare": ("compare", "Test two runs for a significant difference."),
     "check": ("check", "Check a recorded history."),
     "report": ("report", "Write the HTML report of a run or sweep."),
-    "serve": ("serve", "Show all runs and their reports in a browser."),
+    "serve": ("serve", "Ask questions and read reports in a browser."),
     "replay": ("replay", "Run a recorded simulated trial again and compare."),
     "shrink": ("shrink", "Reduce a failing run to a minimal script."),
     "explore": ("explore", "Model-check a small cluster, within bounds."),

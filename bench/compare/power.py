@@ -96,7 +96,7 @@ def power(repetitions: int, trials: int, noise: float, slower: float, alpha: flo
 
 
 def main(repetitions: int = 100) -> None:
-    """Print the table of docs/comparing.md."""
+    """Print how often a comparison finds each difference."""
     print(f"{repetitions} repetitions, {len(CELLS)} cells of {len(METRICS)} metrics, alpha {ALPHA:g}")
     print(f"{'noise':>6} {'trials':>7} {'false alarms':>13} {'+10% seen':>10} {'+20% seen':>10}")
     for noise in (0.05, 0.08, 0.12):

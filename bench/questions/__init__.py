@@ -1,4 +1,4 @@
-"""Questions: a user's situation goes in, and a decision comes out. ``docs/questions.md`` shows how to declare one."""
+"""Questions: a user's situation goes in, and a decision comes out. ``docs/extend.md`` shows how to declare one."""
 
 from ..durations.distribution import Distribution, distribution
 from ..report.results.answer import (

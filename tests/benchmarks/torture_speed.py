@@ -1,4 +1,4 @@
-"""Torture seeds per second of CPU time, as ``bench torture`` runs them, alone or in turns with another checkout.
+"""Torture seeds per second of CPU time, as a campaign runs them, alone or in turns with another checkout.
 
     python -m tests.benchmarks.torture_speed [--beside OTHER_CHECKOUT] [--rounds 5] [--seeds N] [PROTOCOLS]
 

@@ -58,7 +58,7 @@ def test_sizes() -> None:
 
 
 def test_equal_sides_are_told_equal() -> None:
-    """The bar is 95 of 100; alpha is 1%. docs/comparing.md has the figures of `python -m bench.compare.power`."""
+    """The bar is 95 of 100; alpha is 1%. `python -m bench.compare.power` prints the rates."""
     assert false_alarms(60, trials=30, noise=0.08) <= 0.05
 
 
