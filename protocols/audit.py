@@ -66,8 +66,9 @@ class Audit(NamedTuple):
             messages, names of timers, :data:`REQUEST`, :data:`OTHER` or :data:`REPLY`. None stands for all.
         of: the only types of messages, besides the operator's, on which ``received`` does. None stands for all.
         make: see :func:`each_incarnation`.
+        findings: of an audit that makes several checks; see :mod:`protocols.fused`.
 
-    The last three only allow the simulator to save calls. An audit must find the same if it ignores them.
+    ``on``, ``of`` and ``make`` only allow the simulator to save calls. An audit must find the same if it ignores them.
     """
 
     name: str
@@ -78,6 +79,7 @@ class Audit(NamedTuple):
     on: Collection[Any] | None = None
     of: Collection[type] | None = None
     make: Make | None = None
+    findings: Callable[[], list[tuple[str, str]]] | None = None
 
 
 Steps = Callable[[str, Any, Mapping[str, Any]], tuple[Any, str] | None]
@@ -153,6 +155,15 @@ def hands_over(stays: Callable[[Context, Any], bool]) -> Audit:
     return Audit("hands_over", received=received, of=())
 
 
+def disk_differs(ctx: Context, values: Mapping[str, Any]) -> str | None:
+    """The first of these values that is not on a server's disk under its key, in words."""
+    if list(map(ctx.read, values)) != list(values.values()):
+        for key, value in values.items():
+            if (stored := ctx.read(key)) is not value and stored != value:
+                return f"{ctx.id} has {key} = {value!r:.80} in memory and {stored!r:.80} on disk"
+    return None
+
+
 def persisted(expected: Callable[[Context, Any], Mapping[str, Any]]) -> Audit:
     """The audit that a server's disk and memory agree. ``expected`` gives the values that its memory implies, by key.
 
@@ -168,9 +179,8 @@ def persisted(expected: Callable[[Context, Any], Mapping[str, Any]]) -> Audit:
             skip[name] = left - 1
             return None
         values = expected(ctx, node)
-        for key, value in values.items():
-            if (stored := ctx.read(key)) is not value and stored != value:
-                return f"{name} has {key} = {value!r:.80} in memory and {stored!r:.80} on disk"
+        if problem := disk_differs(ctx, values):
+            return problem
         before = known.get(name, values)
         for key in () if before.keys() <= values.keys() else before:
             if key not in values and (stored := ctx.read(key)) is not None:

@@ -55,14 +55,18 @@ def follows_rules(
             key = type(message) if message is not None else REQUEST if turn.request else turn.timer
             applies, judge = table.get(key, (None, None))
             if applies is not None and not applies(before, turn):
-                acted = turn.sends or after != before
-                return f"acted on {_cause(turn)}, which it has to ignore in its state" if acted else None
+                return not_ignored(turn) if turn.sends or after != before else None
             return (judge and judge(ctx, node, turn, before)) or always(ctx, node, turn, before)
 
         return check
 
     audit = each_incarnation("rules_are_followed", make, clients=clients)
     return audit._replace(received=None if clients else received, of=())
+
+
+def not_ignored(turn: Turn) -> str:
+    """The problem of a turn in which a node acted although its rule does not apply."""
+    return f"acted on {_cause(turn)}, which it has to ignore in its state"
 
 
 def _cause(turn: Turn) -> str:

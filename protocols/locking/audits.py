@@ -50,6 +50,8 @@ class AppliedOnce:
 class FencesRise:
     """The token below which a resource refuses changes never falls. Many resources are compared less often."""
 
+    MANY = 32
+
     def __init__(self, node: Guarded) -> None:
         self.node = node
         self.values: dict[str, Kept] = {}
@@ -61,7 +63,7 @@ class FencesRise:
             self.skip -= 1
             return None
         before = self.values
-        self.skip = len(before) // 32
+        self.skip = len(before) // self.MANY
         if before == self.node.values:
             return None
         self.values = dict(self.node.values)
@@ -106,20 +108,26 @@ def retries_in_time(needs: Callable[[str], Iterable[str]]) -> Audit:
             for lock in before:
                 if before[lock].stage == "writing":
                     writing += (lock,)
-            return judge(ctx, node, turn, tasks, wrote) if turn.timer == "answer" else None
+            if turn.timer != "answer":
+                return None
+            return judge_retry(ctx, node, turn, tasks, needs(turn.key), wrote=turn.key in wrote)
 
         return check
 
-    def judge(ctx: Context, node: Holder, turn: Turn, tasks: dict[str, Task], wrote: tuple[str, ...]) -> str | None:
-        ends = [tasks[lock].until for lock in needs(turn.key) if node.config.recheck]
-        due = ctx.monotonic() < min([tasks[turn.key].deadline, *ends])
-        if not due and (turn.key in wrote) != (tasks[turn.key].operation in turn.replies):
-            return f"must end an unanswered write of {turn.key} as unknown, and begin anew after a read"
-        if due == any(isinstance(sent, Look | Change) for _, sent in turn.sends):
-            return None
-        return f"gave up on {turn.key} too early" if due else f"retried {turn.key} too late"
-
     return each_incarnation("retries_in_time", make, clients=True)
+
+
+def judge_retry(
+    ctx: Context, node: Holder, turn: Turn, tasks: dict[str, Task], needed: Iterable[str], *, wrote: bool
+) -> str | None:
+    """Judge a turn of the timer ``answer``. ``tasks`` are those that the client had before it."""
+    ends = [tasks[lock].until for lock in needed if node.config.recheck]
+    due = ctx.monotonic() < min([tasks[turn.key].deadline, *ends])
+    if not due and wrote != (tasks[turn.key].operation in turn.replies):
+        return f"must end an unanswered write of {turn.key} as unknown, and begin anew after a read"
+    if due == any(isinstance(sent, Look | Change) for _, sent in turn.sends):
+        return None
+    return f"gave up on {turn.key} too early" if due else f"retried {turn.key} too late"
 
 
 class Endings:
@@ -137,17 +145,19 @@ class Endings:
                 self.writing[task.number] = task.operation
             if task.tried >= task.deadline and task.number:
                 return f"asks for {task.lock} after operation_timeout_s"
-        if type(answer) is not Changed and type(answer) is not Evicted:
-            return None
-        accepted = isinstance(answer, Changed) and answer.accepted
-        if answer.number in wrote:  # operations that have timed out in the queue behind it end as well
-            outcome = turn.replies.get(wrote[answer.number])
-            right = outcome is not None and isinstance(outcome, Ok) == accepted
-        else:
-            right = not turn.replies
-        if not right:
-            return f"was told {answer} and reported {list(turn.replies.values()) or 'nothing'}"
-        return None
+        return judge_ending(turn, wrote) if type(answer) is Changed or type(answer) is Evicted else None
+
+
+def judge_ending(turn: Turn, wrote: dict[int, int]) -> str | None:
+    """Judge a turn with the answer to a write. ``wrote`` has the operations that waited for one, by attempt."""
+    answer = turn.message
+    accepted = isinstance(answer, Changed) and answer.accepted
+    if answer.number in wrote:  # operations that have timed out in the queue behind it end as well
+        outcome = turn.replies.get(wrote[answer.number])
+        right = outcome is not None and isinstance(outcome, Ok) == accepted
+    else:
+        right = not turn.replies
+    return None if right else f"was told {answer} and reported {list(turn.replies.values()) or 'nothing'}"
 
 
 def _leaves_margin(ctx: Context, node: Any, servers: Servers) -> str | None:

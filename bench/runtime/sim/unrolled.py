@@ -131,8 +131,13 @@ class Plans:
         self._names.clear()
 
     def _drop(self, number: int, ctx: Any, problem: str) -> None:
-        audit, self._audits[number] = self._audits[number], None
+        audit = self._audits[number]
         assert audit is not None
+        if audit.findings is not None and (findings := audit.findings()):  # its other checks go on
+            for name, each in findings:
+                self._found(audit._replace(name=name), ctx.id, each)
+            return
+        self._audits[number] = None
         self._forget()
         self._found(audit, ctx.id, problem)
 

@@ -16,6 +16,7 @@ from ...family import Invariant
 from .core import Core, View
 from .messages import Entry, Snapshot
 from .sessions import SessionExpired, state_machine
+from .steady import together
 
 
 def _summary(node: Core) -> tuple[Any, ...]:
@@ -29,7 +30,7 @@ def _summary(node: Core) -> tuple[Any, ...]:
     )  # fmt: skip
 
 
-_WATCH = Watch(Core.inspect, _summary)
+_WATCH = Watch(Core.inspect, _summary, together)
 
 
 class ElectionSafety:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...audit import Audit, Turn
+from ...audit import Turn
 from ...node import AddServer, Context, Drain, RemoveServer
 from ...requests import Read
-from ..rules import OTHER, Rule, answers, follows_rules, holds, sent
-from .audited import State, is_quorum, reached, state_of
+from ..rules import OTHER, Rule, answers, holds, sent
+from .audited import State, is_quorum, reached
 from .core import AMNESIAC, CANDIDATE, FOLLOWER, LEADER, PRE_CANDIDATE, Core
 from .messages import (
     Appended,
@@ -26,7 +26,8 @@ from .messages import (
 )
 
 
-def _always(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
+def always(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
+    """The rules for every turn in which a server may act."""
     if node.commit < before.commit:
         return f"went back from commit index {before.commit} to {node.commit}"
     if node.parked and node.parked[0][0] <= node.applied:
@@ -320,8 +321,3 @@ RULES: dict[Any, Rule] = {
     AddServer: Rule(_takes_orders, _ordered),
     RemoveServer: Rule(_takes_orders, _ordered),
 }
-
-
-def rules() -> Audit:
-    """A fresh audit, for one run."""
-    return follows_rules(state_of, RULES, _always)

@@ -2,13 +2,17 @@
 
 from __future__ import annotations
 
+from operator import itemgetter
 from typing import Literal
 
 import msgspec
 from msgspec.structs import replace
 
 from ...audit import Audit, Turn, each_incarnation
+from ...common_audits import Check
 from ...consensus.raft.core import LEADER
+from ...consensus.raft.messages import Entry
+from ...fused import IMPOSSIBLE, Findings, fused
 from ...node import SECOND, Context
 from ...partitioning.replicated.placing import group_of
 from ...requests import Write
@@ -31,11 +35,10 @@ from .replica import Broker, Replica
 from .server import Server
 
 _request = msgspec.msgpack.Decoder(Request).decode
+_message = itemgetter(1)
 
 Open = tuple[str, int]
 """A transaction: its producer and its epoch."""
-Positions = dict[int, tuple[bool, int]]
-"""By group: whether a server leads it, and the end of its log."""
 _MARKERS = frozenset({Marker, Marked})
 
 
@@ -49,9 +52,9 @@ class _Group:
         self.applied, self.end, self.led = -1, 0, False
         self.transactions: dict[str, Transaction] = {}  # copies
 
-
-def _groups(node: Server) -> list[_Group]:
-    return [_Group(number, replica) for number, replica in node.replicas.items()]
+    def leads(self) -> bool:
+        """Whether the replica takes proposals now."""
+        return self.replica.role == LEADER and not self.replica.transferee
 
 
 class Timeouts:
@@ -61,32 +64,21 @@ class Timeouts:
         self.node = node
         self.appeared: dict[Open, int] = {}
         self.scanned: dict[Open, int] = {}
-        self.groups = _groups(node)
 
-    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+    def __call__(self, ctx: Context, groups: list[_Group]) -> str | None:
         """Compare what a scan has proposed with the ages of the transactions."""
-        scans = turn.timer == "scan"
-        for seen in self.groups:
-            replica = seen.replica
-            if seen.applied == replica.applied and not scans:  # transactions appear only when entries are applied
-                seen.end = replica.log.last
-                continue
-            seen.applied, now, log = replica.applied, ctx.monotonic(), replica.log
-            transactions = replica.machine.transactions.items()
+        now, timeout = ctx.monotonic(), round(self.node.config.transaction_timeout_s * SECOND)
+        for seen in groups:
+            replica, aborted = seen.replica, []
+            transactions, log = replica.machine.transactions.items(), replica.log
             ongoing = [(producer, each.epoch) for producer, each in transactions if each.phase == "ongoing"]
             for each in ongoing:
                 self.appeared.setdefault(each, now)
-            end, seen.end = seen.end, log.last
-            if not scans:
-                continue
-            timeout = round(self.node.config.transaction_timeout_s * SECOND)
-            writes = (entry.command.request for entry in log.entries[end - log.base :])
-            proposed = [_request(each.value) for each in writes if isinstance(each, Write)]
-            for order in (each for each in proposed if isinstance(each, ExpireProducers)):
-                states = (state for each in replica.machine.partitions.values() for state in each.producers.values())
-                if all(state.stamp is None or state.stamp >= order.before for state in states):
+            for order in _requests(log.entries[seen.end - log.base :]):
+                if isinstance(order, EndTxn):
+                    aborted.append((order.producer, order.epoch))
+                elif isinstance(order, ExpireProducers) and not _has_idle(replica.machine, order.before):
                     return f"orders group {seen.number} to expire producers, and none is idle"
-            aborted = [(each.producer, each.epoch) for each in proposed if isinstance(each, EndTxn)]
             for each in aborted:
                 if each not in ongoing or now - self.appeared[each] < timeout:
                     return f"aborts epoch {each[1]} of {each[0]}, which has not been open for transaction_timeout_s"
@@ -94,6 +86,15 @@ class Timeouts:
                 if now - self.scanned.setdefault(each, now) > timeout and replica.leading and each not in aborted:
                     return f"leaves epoch {each[1]} of {each[0]} open beyond transaction_timeout_s"
         return None
+
+
+def _requests(entries: list[Entry]) -> list[Request]:
+    return [_request(write.value) for each in entries if type(write := each.command.request) is Write]
+
+
+def _has_idle(broker: Broker, before: int) -> bool:
+    states = (state for each in broker.partitions.values() for state in each.producers.values())
+    return any(state.stamp is not None and state.stamp < before for state in states)
 
 
 _STEPS: dict[tuple[type, str], tuple[Literal["empty", "ongoing", "prepared"], int]] = {
@@ -106,58 +107,31 @@ _STEPS: dict[tuple[type, str], tuple[Literal["empty", "ongoing", "prepared"], in
 """The next phase and the rise of the epoch, by a current request and the phase that it meets. Others change neither."""
 
 
-class Effects:
-    """Each request that is applied has the effect that lets its producer go on."""
-
-    def __init__(self, node: Server) -> None:
-        self.node = node
-        self.groups = _groups(node)
-
-    def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Compare each group's state with the one before the entries that this turn has applied."""
-        for seen in self.groups:
-            replica = seen.replica
-            if seen.applied == replica.applied:
-                seen.led = replica.role == LEADER and not replica.transferee
-                continue
-            last, led, before = seen.applied, seen.led, seen.transactions
-            seen.applied, seen.led = replica.applied, replica.role == LEADER and not replica.transferee
-            log, broker = replica.log, replica.machine
-            if before != broker.transactions:
-                seen.transactions = {name: replace(each) for name, each in broker.transactions.items()}
-            if last < log.base:
-                continue
-            entries = log.entries[last - log.base : replica.applied - log.base]
-            requests = [_request(write.value) for each in entries if isinstance(write := each.command.request, Write)]
-            if not requests:
-                continue
-            leads = led and seen.led
-            if problem := _stored(broker, requests[-1]) or self._coordinated(broker, requests, before, leads=leads):
-                return problem
-            if leads and turn.message is not None:  # a turn of the disk does not show all that it has sent
-                for each in requests:
-                    if isinstance(each, Marker) and not any(sent == Marked(each) for _, sent in turn.sends):
-                        return f"has replicated {each} and does not acknowledge it"
-        return None
-
-    def _coordinated(
-        self, broker: Broker, requests: list[Request], before: dict[str, Transaction], *, leads: bool
-    ) -> str | None:
-        expected: dict[str, Transaction] = {}
-        for request in requests:
-            if isinstance(request, (InitProducerId, AddPartitions, EndTxn, Complete)):
-                name = request.producer
-                expected[name] = _after(expected.get(name) or before.get(name) or Transaction(), request)
-        for name, due in expected.items():
-            new = broker.transactions[name]
-            if (new.phase, new.epoch) != (due.phase, due.epoch):
-                return f"has {name} {new.phase} in epoch {new.epoch}, and not {due.phase} in epoch {due.epoch}"
-            if new.decided != due.decided:
-                return f"records the decision {new.decided} for {name}, and not {due.decided}"
-            decided = new.phase == "prepared" and (name not in before or before[name].epoch != new.epoch)
-            if decided and leads and self.node.written.get(name, (None,))[0] != new.epoch:
-                return f"has decided epoch {new.decided[0]} of {name}, and leaves its markers to the retry timer"
-        return None
+def _effects(node: Server, turn: Turn, seen: _Group, requests: list[Request]) -> str | None:
+    """Each request that a turn has applied has the effect that lets its producer go on."""
+    replica, before = seen.replica, seen.transactions
+    if problem := _stored(replica.machine, requests[-1]):
+        return problem
+    leads = seen.led and replica.role == LEADER and not replica.transferee
+    expected: dict[str, Transaction] = {}
+    for request in requests:
+        if isinstance(request, (InitProducerId, AddPartitions, EndTxn, Complete)):
+            name = request.producer
+            expected[name] = _after(expected.get(name) or before.get(name) or Transaction(), request)
+    for name, due in expected.items():
+        new = replica.machine.transactions[name]
+        if new.phase != due.phase or new.epoch != due.epoch:
+            return f"has {name} {new.phase} in epoch {new.epoch}, and not {due.phase} in epoch {due.epoch}"
+        if new.decided != due.decided:
+            return f"records the decision {new.decided} for {name}, and not {due.decided}"
+        decided = leads and new.phase == "prepared" and (name not in before or before[name].epoch != new.epoch)
+        if decided and node.written.get(name, (None,))[0] != new.epoch:
+            return f"has decided epoch {new.decided[0]} of {name}, and leaves its markers to the retry timer"
+    if leads and turn.message is not None:  # a turn of the disk does not show all that it has sent
+        for each in requests:
+            if type(each) is Marker and Marked(each) not in map(_message, turn.sends):
+                return f"has replicated {each} and does not acknowledge it"
+    return None
 
 
 def _after(old: Transaction, request: InitProducerId | AddPartitions | EndTxn | Complete) -> Transaction:
@@ -175,12 +149,9 @@ def _after(old: Transaction, request: InitProducerId | AddPartitions | EndTxn | 
 
 def _stored(broker: Broker, request: Request) -> str | None:
     """What holds of the partitions right after a request, whether it was accepted or not."""
-    if isinstance(request, ExpireProducers):
-        states = (state for each in broker.partitions.values() for state in each.producers.values())
-        if any(state.stamp is not None and state.stamp < request.before for state in states):
-            return "keeps a producer that it was ordered to expire"
     if not isinstance(request, (Batch, Marker)):
-        return None
+        kept = isinstance(request, ExpireProducers) and _has_idle(broker, request.before)
+        return "keeps a producer that it was ordered to expire" if kept else None
     partition, name = broker.partitions[request.address], request.producer
     state = partition.producers.get(name)
     if isinstance(request, Marker) or request.transactional:
@@ -202,54 +173,41 @@ def _stored(broker: Broker, request: Request) -> str | None:
 class Markers:
     """Only leaders write and acknowledge markers, only the timer repeats them, and each acknowledgement counts once."""
 
-    def __init__(self, node: Server) -> None:
+    def __init__(self, node: Server, groups: list[_Group]) -> None:
         self.node = node
-        self.turn = -1
-        self.groups = _groups(node)
+        self.groups = {seen.number: seen for seen in groups}
         self.told: dict[str, int] = {}  # by producer: the last epoch whose markers were sent
         self.acknowledged: dict[str, tuple[int, set[Address]]] = {}
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare a turn's markers and acknowledgements with the earlier ones."""
-        if self.turn == ctx.turn:  # a request of the operator that has no handler
-            return None
-        self.turn = ctx.turn
-        concerned = type(turn.message) in _MARKERS
-        for _, sent in turn.sends:
-            concerned = concerned or type(sent) in _MARKERS
-        before = self._positions() if concerned else None
-        for seen in self.groups:
-            replica = seen.replica
-            seen.led = replica.role == LEADER and not replica.transferee
-            seen.end = replica.log.last
-        return None if before is None else self._judged(turn, before, self._positions())
-
-    def _positions(self) -> Positions:
-        return {seen.number: (seen.led, seen.end) for seen in self.groups}
-
-    def _judged(self, turn: Turn, before: Positions, now: Positions) -> str | None:
         groups, message = self.node.config.groups, turn.message
         if type(message) is Marker:
-            group = home_of(message.address, groups)
-            if (now[group][1] > before[group][1]) != before[group][0]:
-                return f"{'ignores' if before[group][0] else 'does not lead and appends'} {message}"
-        elif type(message) is Marked and (problem := self._counted(message.marker, appended=now != before)):
+            seen = self.groups[home_of(message.address, groups)]
+            if (seen.replica.log.last > seen.end) != seen.led:
+                return f"{'ignores' if seen.led else 'does not lead and appends'} {message}"
+        elif type(message) is Marked and (problem := self._counted(message.marker)):
             return problem
-        told = {}
+        told, last = {}, None
         for _, sent in turn.sends:
-            if type(sent) not in _MARKERS:
+            if type(sent) not in _MARKERS or sent is last:  # each goes to all members of a group
                 continue
+            last = sent
             group = home_of(sent.marker.address, groups) if type(sent) is Marked else group_of(sent.producer, groups)
-            if not (now[group][0] or before[group][0]):
+            if not (self.groups[group].led or self.groups[group].leads()):
                 return f"sends {sent} although it does not lead group {group}"
             if type(sent) is Marker and turn.timer != "resend" and self.told.get(sent.producer) == sent.epoch:
                 return f"repeats {sent} without waiting for retry_s"
             if type(sent) is Marker:
                 told[sent.producer] = sent.epoch
-        self.told |= told
+        if told:
+            self.told |= told
         return None
 
-    def _counted(self, marker: Marker, *, appended: bool) -> str | None:
+    def _appended(self) -> bool:
+        return any((seen.led, seen.end) != (seen.leads(), seen.replica.log.last) for seen in self.groups.values())
+
+    def _counted(self, marker: Marker) -> str | None:
         if marker.producer not in self.node.written:
             return None
         epoch, counted = self.node.written[marker.producer]
@@ -257,7 +215,7 @@ class Markers:
             self.acknowledged[marker.producer] = epoch, set()
         received = self.acknowledged[marker.producer][1]
         if marker.epoch == epoch:
-            if appended and marker.address in received:
+            if marker.address in received and self._appended():
                 return f"acts on a second acknowledgement of {marker}"
             received.add(marker.address)
         if counted != received:
@@ -265,11 +223,65 @@ class Markers:
         return None
 
 
+def _broker_turns() -> Audit:
+    """One look at each group per turn serves the three checks, which see ``groups`` as they were before it."""
+    findings = Findings()
+
+    def make(node: Server) -> Check:
+        groups = [_Group(number, replica) for number, replica in node.replicas.items()]
+        timeouts, markers = Timeouts(node), Markers(node, groups).__call__
+
+        def applied(ctx: Context, turn: Turn, seen: _Group) -> None:
+            replica, before = seen.replica, seen.transactions
+            log, last, seen.applied = replica.log, seen.applied, replica.applied
+            if before != replica.machine.transactions:
+                before = _copied(ctx, replica.machine.transactions, before, timeouts.appeared)
+            try:
+                requests = last >= log.base and _requests(log.entries[last - log.base : seen.applied - log.base])
+                if requests and (problem := _effects(node, turn, seen, requests)):
+                    findings.add("requests_take_effect", f"{ctx.id} {problem}")
+            except IMPOSSIBLE as error:
+                findings.met("requests_take_effect", ctx, error)
+            seen.transactions = before
+
+        def check(ctx: Context, turn: Turn) -> str | None:
+            if turn.timer == "scan":
+                findings.check("aborts_at_timeout", timeouts, ctx, groups)
+            if type(turn.message) in _MARKERS:
+                findings.check("markers_are_counted", markers, ctx, turn)
+            else:
+                for _, sent in turn.sends:
+                    if type(sent) in _MARKERS:
+                        findings.check("markers_are_counted", markers, ctx, turn)
+                        break
+            for seen in groups:
+                replica = seen.replica
+                if replica.applied != seen.applied:
+                    applied(ctx, turn, seen)
+                seen.led = replica.role == LEADER and not replica.transferee
+                seen.end = replica.log.last
+            return findings.news
+
+        return check
+
+    return fused("requests_take_effect", make, findings)
+
+
+def _copied(
+    ctx: Context, transactions: dict[str, Transaction], before: dict[str, Transaction], appeared: dict[Open, int]
+) -> dict[str, Transaction]:
+    """Copies of the transactions. Those that have just been opened are added to ``appeared``."""
+    copies = {}
+    for name, each in transactions.items():
+        if name in before and each == before[name]:
+            copies[name] = before[name]
+            continue
+        copies[name] = replace(each)
+        if each.phase == "ongoing":
+            appeared.setdefault((name, each.epoch), ctx.monotonic())
+    return copies
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [
-        each_incarnation("aborts_at_timeout", Timeouts),
-        each_incarnation("requests_take_effect", Effects),
-        each_incarnation("markers_are_counted", Markers),
-        each_incarnation("requests_are_in_order", Conversation, clients=True),
-    ]
+    return [_broker_turns(), each_incarnation("requests_are_in_order", Conversation, clients=True)]

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from operator import attrgetter
 
 from ...audit import Watch
 from ...family import Invariant
 from .server import Server, View
 
+_APPLIED = attrgetter("applied")
+
 
 def _applied(node: Server) -> list[int]:
-    return [replica.applied for replica in node.replicas.values()]
+    return [*map(_APPLIED, node.replicas.values())]
 
 
 class NoHangingTransaction:
@@ -28,9 +31,10 @@ class NoHangingTransaction:
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Judge each group in which this server is ahead of all others; one that lags may lack a marker."""
-        ahead = [group for group, raft in view.groups.items() if raft.applied > self.applied.get(group, 0)]
-        for group in ahead:
-            self.applied[group] = view.groups[group].applied
+        for group, raft in view.groups.items():
+            if raft.applied <= self.applied.get(group, 0):
+                continue
+            self.applied[group] = raft.applied
             for producer, transaction in view.brokers[group].transactions.items():
                 if transaction.phase != "prepared":
                     self.completed[producer] = transaction.epoch

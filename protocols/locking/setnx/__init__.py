@@ -6,7 +6,7 @@ from .client import Client
 from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
 from .mutants import MUTANTS
 from .server import Server, View
-from .single import audits
+from .turns import audits
 
 STORE_KNOBS = KNOBS | {
     "reserved_tokens": (0, 1, 3),

@@ -2,10 +2,9 @@
 
 from __future__ import annotations
 
-from ...audit import Audit, Turn, each_incarnation
+from ...audit import Turn
 from ...node import SECOND, Context
-from ..answers import answer_audits
-from .audits import store_audits
+from ..holder import Task
 from .client import Client
 from .messages import Extend, Free, Take
 from .server import Key, Locks
@@ -35,10 +34,14 @@ class Keys:
             return f"changed {before} for {asked}"
         if not isinstance(asked, Take):
             return None
-        quiet = node.again and ctx.monotonic() - node.booted < round(node.config.quiet_s * SECOND)
+        quiet = node.again and self.is_quiet(ctx)
         if quiet == bool(turn.sends):
             return f"answered {asked} within quiet_s of its restart" if quiet else f"did not answer {asked}"
         return self._reserves(ctx, asked.lock, key.token) if key is not None and key != before else None
+
+    def is_quiet(self, ctx: Context) -> bool:
+        """Whether less than ``quiet_s`` has passed since the boot."""
+        return ctx.monotonic() - self.node.booted < round(self.node.config.quiet_s * SECOND)
 
     def _restored(self, ctx: Context) -> str | None:
         for lock, key in self.node.keys.items():
@@ -55,49 +58,34 @@ class Keys:
         return None
 
 
-class Attempts:
-    """A client repeats a request for a lock while a grant could be used, frees each hold, and frees nothing else."""
-
-    def __init__(self, node: Client) -> None:
-        self.node = node
-        self.owners: dict[str, bool] = {}  # whether each attempt held its lock after the last turn
-        self.names: dict[int, str] = {}  # the owners of recent attempts, by number
-
-    def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Compare what was sent with the attempts before and after the turn."""
-        node, before, names = self.node, self.owners, self.names
-        owners = self.owners = {}
-        for task in node.tasks.values():
-            if number := task.number:
-                if number not in names:
-                    if len(names) > 2 * len(node.tasks) + 16:
-                        names.clear()
-                    names[number] = node.owner(task)
-                owners[names[number]] = task.stage != "taking"
-        freed = []
-        for _, sent in turn.sends:
-            if type(sent) is Free:
-                if sent.owner not in before:
-                    return f"frees a lock as {sent.owner}, which is no attempt under way"
-                freed.append(sent.owner)
-        for owner, held in before.items() if before != owners else ():
-            if held and not owners.get(owner) and owner not in freed:
-                return f"ended the hold of {owner} without freeing the lock"
-        if turn.timer == "renew" and not node.config.renew_s:
-            return f"renews {turn.key} although renew_s is 0"
-        if turn.timer == "taking":
-            task = node.tasks[turn.key]
-            useful = ctx.monotonic() < task.deadline and ctx.monotonic() < node.valid_until(task.tried)
-            if useful != any(isinstance(sent, Take) for _, sent in turn.sends):
-                return f"gave up asking for {turn.key} too early" if useful else f"asked for {turn.key} too late"
-        return None
+def _owners(node: Client, tasks: dict[str, Task]) -> dict[str, bool]:
+    """Whether each attempt holds its lock, by the owner's name."""
+    owners = {}
+    for task in tasks.values():
+        if task.number:
+            owners[node.owner(task)] = task.stage != "taking"
+    return owners
 
 
-def audits() -> list[Audit]:
-    """A fresh set for one run of ``setnx``."""
-    return [
-        *store_audits(),
-        *answer_audits(),
-        each_incarnation("keys_are_protected", Keys, on=(Take, Extend, Free)),
-        each_incarnation("asks_and_frees", Attempts, clients=True),
-    ]
+def judge_attempts(ctx: Context, node: Client, turn: Turn, tasks: dict[str, Task]) -> str | None:
+    """A client repeats a request for a lock while a grant could be used, frees each hold, and frees nothing else.
+
+    ``tasks`` are copies from before the turn.
+    """
+    before, freed = _owners(node, tasks), []
+    for _, sent in turn.sends:
+        if type(sent) is Free:
+            if sent.owner not in before:
+                return f"frees a lock as {sent.owner}, which is no attempt under way"
+            freed.append(sent.owner)
+    for owner, held in before.items():
+        if held and owner not in freed and not _owners(node, node.tasks).get(owner):
+            return f"ended the hold of {owner} without freeing the lock"
+    if turn.timer == "renew" and not node.config.renew_s:
+        return f"renews {turn.key} although renew_s is 0"
+    if turn.timer == "taking":
+        task = node.tasks[turn.key]
+        useful = ctx.monotonic() < task.deadline and ctx.monotonic() < node.valid_until(task.tried)
+        if useful != any(isinstance(sent, Take) for _, sent in turn.sends):
+            return f"gave up asking for {turn.key} too early" if useful else f"asked for {turn.key} too late"
+    return None

@@ -11,14 +11,15 @@ import msgspec
 
 from ...audit import Audit, Servers, Turn, each_incarnation, persisted
 from ...common_audits import Check, keeps_timeout
+from ...fused import Findings, fused
 from ...node import SECOND, Context
 from .audits_client import Asking, writes_as_asked
-from .audits_repair import Background, answers
-from .audits_rounds import Rounds
+from .audits_repair import ANSWERED, Background, answers
+from .audits_rounds import COORDINATED, Rounds
 from .client import Client
 from .coordinator import Reading, Writing
 from .items import Version
-from .messages import Get, Identity
+from .messages import Get, Identity, Replicate
 from .server import Server
 
 
@@ -57,6 +58,7 @@ class _Past(msgspec.Struct, gc=False):
     Attributes:
         age: ns since it began.
         awake: its age at the coordinator's last turn before this moment, which is low if the coordinator was paused.
+            It is known only of a server that speculates.
         asked: the length of its ``asked`` after the first turn.
     """
 
@@ -65,36 +67,64 @@ class _Past(msgspec.Struct, gc=False):
     asked: int
 
 
-def _when_forgotten(
-    name: str, kind: type, judge: Callable[[Context, Server, Any, _Past], str | None], *, speculating: bool = False
-) -> Audit:
-    """With ``speculating`` the audit is only for servers that speculate, and only then is ``awake`` known."""
+_Begun = deque[tuple[int, Any, int, int]]
+"""Reads or writes, the oldest first: the number, the work, when it began, and how many it asked at first."""
 
-    def make(node: Server) -> Check | None:
-        begun: deque[tuple[int, Any, int, int]] = deque()
-        earlier = latest = -1  # the last two moments in which it had a turn
+
+def _server_turns() -> Audit:
+    """The checks of every turn of a server. Each is made only if the turn has changed or brought what it judges."""
+    findings = Findings()
+
+    def make(node: Server) -> Check:
+        coordinates, runs, config = Rounds(node).__call__, Background(node).__call__, node.config
+        writes: _Begun = deque()
+        reads: _Begun = deque()
         newest: Any = None
+        hinted = node.hinted
+        speculates, earlier, latest = bool(config.speculate_s), -1, -1  # the last two moments in which it had a turn
+
+        def forgotten(ctx: Context, begun: _Begun, judges: dict[str, _Judge]) -> None:
+            now = ctx.monotonic()
+            while begun and begun[0][0] not in node.rounds:
+                _, work, at, asked = begun.popleft()
+                past = _Past(now - at, earlier - at, asked)
+                for name, judge in judges.items():
+                    if problem := judge(ctx, node, work, past):
+                        findings.add(name, f"{ctx.id} {problem}")
+
+        of_reads = _OF_SPECULATIVE_READS if speculates else _OF_READS
 
         def check(ctx: Context, turn: Turn) -> str | None:
-            nonlocal earlier, latest, newest
-            if speculating and (now := ctx.monotonic()) != latest:
+            nonlocal earlier, latest, newest, hinted
+            if node.hints and sum(map(len, node.hints.values())) > config.max_hints:
+                findings.step(_BOUNDED, ctx, node, {})
+            if node.forgot or node.filling or node.identity.joining:
+                findings.step(_REJOINS, ctx, node, {})
+            if speculates and (now := ctx.monotonic()) != latest:
                 earlier, latest = latest, now
-            rounds = node.rounds
-            if not rounds and not begun:
-                return None
-            if node.last_round in rounds and rounds[node.last_round] is not newest:
-                newest = rounds[node.last_round]
-                if type(newest) is kind:
-                    begun.append((node.last_round, newest, ctx.monotonic(), len(rounds[node.last_round].asked)))
-            while begun and begun[0][0] not in rounds:
-                _, work, at, asked = begun.popleft()
-                if problem := judge(ctx, node, work, _Past(ctx.monotonic() - at, earlier - at, asked)):
-                    return problem
-            return None
+            works = node.rounds
+            if (work := works.get(node.last_round, newest)) is not newest:
+                newest = work
+                begun = writes if type(work) is Writing else reads
+                begun.append((node.last_round, work, ctx.monotonic(), len(work.asked)))
+            if writes and writes[0][0] not in works:
+                forgotten(ctx, writes, _OF_WRITES)
+            if reads and reads[0][0] not in works:
+                forgotten(ctx, reads, of_reads)
+            kind = type(turn.message)
+            if turn.timer or node.hinted != hinted:
+                hinted = node.hinted
+                findings.check("coordinates_as_set", coordinates, ctx, turn)
+                findings.check("background_as_set", runs, ctx, turn)
+            elif kind in COORDINATED:
+                findings.check("coordinates_as_set", coordinates, ctx, turn)
+            if kind in ANSWERED or turn.source == ctx.id or (kind is Replicate and turn.message.stands_for):
+                findings.step(_ANSWERS, ctx, node, turn)
+            return findings.news
 
-        return None if speculating and not node.config.speculate_s else check
+        return check
 
-    return each_incarnation(name, make)
+    return fused("writes_await_replicas", make, findings)
 
 
 def _awaited(ctx: Context, node: Server, work: Writing, past: _Past) -> str | None:
@@ -117,6 +147,15 @@ def _suspected(ctx: Context, node: Server, work: Reading, past: _Past) -> str | 
     if trusted := set(work.asked).difference(work.answers, node.suspects, (ctx.id,)):
         return f"does not suspect {min(trusted)}, which has not answered a read of {work.key}"
     return None
+
+
+_Judge = Callable[[Context, Server, Any, _Past], str | None]
+_OF_WRITES: dict[str, _Judge] = {"writes_await_replicas": _awaited}
+_OF_READS: dict[str, _Judge] = {"silence_is_suspected": _suspected}
+_OF_SPECULATIVE_READS: dict[str, _Judge] = {"reads_speculate": _speculated, **_OF_READS}
+_BOUNDED = Audit("tables_are_bounded", _hints_are_bounded)
+_REJOINS = Audit("rejoins_when_filled", _rejoins)
+_ANSWERS = Audit("replicas_answer", answers, turns=True)
 
 
 def _reads_nearby(ctx: Context, node: Server, source: str, message: Any) -> str | None:
@@ -149,18 +188,11 @@ def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         persisted(_on_disk),
-        Audit("tables_are_bounded", _hints_are_bounded),
+        _server_turns(),
         Audit("clock_is_persisted", _clock_on_disk, clients=True),
-        Audit("rejoins_when_filled", _rejoins),
-        _when_forgotten("writes_await_replicas", Writing, _awaited),
-        _when_forgotten("reads_speculate", Reading, _speculated, speculating=True),
-        _when_forgotten("silence_is_suspected", Reading, _suspected),
         keeps_timeout(None),
         Audit("reads_nearby", received=_reads_nearby, of=(Get,)),
         _tokens_rise(),
-        each_incarnation("coordinates_as_set", Rounds),
-        each_incarnation("background_as_set", Background),
-        Audit("replicas_answer", answers, turns=True),
         each_incarnation("asks_as_set", Asking, clients=True),
         writes_as_asked(),
     ]

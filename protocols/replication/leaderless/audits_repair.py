@@ -10,6 +10,9 @@ from .ledgers import holds
 from .messages import Answer, Compare, Differ, Exchange, HandedOff, Query, Replicate
 from .server import Server
 
+ANSWERED = frozenset({Query, HandedOff, Compare, Differ, Exchange})
+"""The messages of other servers that :func:`answers` judges, besides a ``Replicate`` for a stand-in."""
+
 
 class Background:
     """Each background task runs if, and only if, its parameters ask for it. Only old hints expire."""

@@ -14,6 +14,8 @@ from .messages import Answer, Forwarded, Get, Got, Put, Replicate, Replicated, S
 from .server import Server
 
 _BEGINNING, _ANSWERING = frozenset({Get, Put, Forwarded}), frozenset({Answer, Replicated})
+COORDINATED = _BEGINNING | _ANSWERING
+"""The messages that :class:`Rounds` judges."""
 
 
 class _Round:
