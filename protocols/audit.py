@@ -7,6 +7,7 @@ without the rare schedule that would turn it into harm. It appears among a run's
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, NamedTuple
 
@@ -164,28 +165,44 @@ def disk_differs(ctx: Context, values: Mapping[str, Any]) -> str | None:
     return None
 
 
+class Disk:
+    """Compares one server's disk with its memory, over all its incarnations; see :func:`persisted`.
+
+    Attributes:
+        skip: turns that are to pass before the next comparison. The caller counts it down.
+    """
+
+    __slots__ = ("expected", "known", "skip")
+
+    def __init__(self, expected: Callable[[Context, Any], Mapping[str, Any]]) -> None:
+        self.expected, self.skip = expected, 0
+        self.known: Mapping[str, Any] = {}
+
+    def differs(self, ctx: Context, node: Any) -> str | None:
+        """The first difference, in words."""
+        before, values = self.known, self.expected(ctx, node)
+        self.known, self.skip = values, len(values) // 2
+        if problem := disk_differs(ctx, values):
+            return problem
+        for key in () if before.keys() <= values.keys() else before:
+            if key not in values and (stored := ctx.read(key)) is not None:
+                return f"{ctx.id} has {key} = None in memory and {stored!r:.80} on disk"
+        return None
+
+
 def persisted(expected: Callable[[Context, Any], Mapping[str, Any]]) -> Audit:
     """The audit that a server's disk and memory agree. ``expected`` gives the values that its memory implies, by key.
 
     A key that is no longer expected must be gone from the disk: it was not deleted otherwise, or not read at boot.
     Large states are compared less often, so that the cost per turn stays constant.
     """
-    known: dict[str, Mapping[str, Any]] = {}
-    skip: dict[str, int] = {}
+    disks: defaultdict[str, Disk] = defaultdict(lambda: Disk(expected))
 
     def step(ctx: Context, node: Any, servers: Servers) -> str | None:
-        name = ctx.id
-        if left := skip.get(name):
-            skip[name] = left - 1
+        disk = disks[ctx.id]
+        if disk.skip:
+            disk.skip -= 1
             return None
-        values = expected(ctx, node)
-        if problem := disk_differs(ctx, values):
-            return problem
-        before = known.get(name, values)
-        for key in () if before.keys() <= values.keys() else before:
-            if key not in values and (stored := ctx.read(key)) is not None:
-                return f"{name} has {key} = None in memory and {stored!r:.80} on disk"
-        known[name], skip[name] = values, len(values) // 2
-        return None
+        return disk.differs(ctx, node)
 
     return Audit("state_is_persisted", step)

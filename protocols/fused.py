@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
-from .audit import Audit, Make, each_incarnation
+from .audit import Audit, Disk, Make, each_incarnation
 from .node import Context
 
 
@@ -49,6 +49,14 @@ class Findings:
                 self.add(audit.name, problem)
         except IMPOSSIBLE as error:
             self.met(audit.name, ctx, error)
+
+    def compare(self, disk: Disk, ctx: Context, node: Any) -> None:
+        """Make the check of :func:`protocols.audit.persisted`, which is due."""
+        try:
+            if problem := disk.differs(ctx, node):
+                self.add("state_is_persisted", problem)
+        except IMPOSSIBLE as error:
+            self.met("state_is_persisted", ctx, error)
 
     def take(self) -> list[tuple[str, str]]:
         """The checks that have failed since the last call, with their problems."""

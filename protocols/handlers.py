@@ -79,6 +79,7 @@ class Handlers:
     """The dispatch tables of one node class: which method handles what, by method name."""
 
     __slots__ = (
+        "_found",
         "admin",
         "batch_end",
         "disconnect",
@@ -100,14 +101,19 @@ class Handlers:
         self.batch_end: str | None = None
         self.disconnect: str | None = None
         self.storage_full: str | None = None
+        self._found: dict[tuple[str, type], str] = {}  # what the prefixes have matched lately
 
     def event_handler(self, child: str, event: type) -> str | None:
         """The method for an event of that child: exact name first, then the longest matching prefix."""
-        exact = self.event.get((child, event))
+        exact = self._found.get((child, event)) or self.event.get((child, event))
         if exact is not None:
             return exact
         longest, found = 0, None
         for (name, kind), method in self.event.items():
             if kind is event and len(name) > longest and name[-1] == "*" and child.startswith(name[:-1]):
                 longest, found = len(name), method
+        if found is not None:
+            if len(self._found) >= 1024:  # children may be named after operations
+                self._found.clear()
+            self._found[child, event] = found
         return found

@@ -24,7 +24,7 @@ class Answers:
             return None
         before = self.values.get(asked.lock, NOTHING)
         kept = self.values[asked.lock] = self.node.values.get(asked.lock, NOTHING)
-        said = [message for _, message in turn.sends]
+        said = [turn.sends[0][1]] if len(turn.sends) == 1 else [message for _, message in turn.sends]
         if isinstance(asked, Change):
             right = len(said) <= 1 and self._fits(asked, said[0] if said else None)
         elif kept != before and not self.node.config.fence:

@@ -4,35 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ...audit import Audit, Servers, hands_over
+from ...audit import Audit, hands_over
 from ...common_audits import keeps_timeout
 from ...node import Context
 from ..audits import behind
 from ..log_audits import compacts_when_due
 from ..rules import keeps_its_word
-from .client import Client, Pending
 from .client_rules import client_rules
 from .core import AMNESIAC, LEADER, Core, View
 from .messages import Appended
 from .turns import server_turns
-
-
-def _retries() -> Audit:
-    """A client extends its wait for an answer only while the leader answers others. Its oldest request is checked."""
-    before: dict[str, tuple[Pending, int, int]] = {}
-
-    def step(ctx: Context, node: Client, servers: Servers) -> str | None:
-        if not node.pending:
-            return None
-        oldest = next(iter(node.pending.values()))
-        same, sent, due = before.get(ctx.id, (None, 0, 0))
-        before[ctx.id] = (oldest, oldest.sent, oldest.due)
-        extended = same is oldest and sent == oldest.sent and due < oldest.due
-        if extended and oldest.server not in ("", *node.silent) and ctx.monotonic() - node.heard > node.retry:
-            return f"{ctx.id} goes on waiting for {oldest.server}, although no leader has answered within retry_s"
-        return None
-
-    return Audit("retries_when_unanswered", step, clients=True)
 
 
 def stays(ctx: Context, node: Core) -> bool:
@@ -54,7 +35,6 @@ def audits() -> list[Audit]:
         server_turns(),
         keeps_its_word({Appended: lambda answer: (answer.term, answer.match * answer.success)}, _position),
         compacts_when_due(_is_due),
-        _retries(),
         client_rules(),
         keeps_timeout(None),
         hands_over(stays),

@@ -5,6 +5,7 @@ Only the oldest few requests are watched, so that a turn costs the same however 
 
 from __future__ import annotations
 
+from collections.abc import Set
 from itertools import islice
 from typing import Any
 
@@ -12,13 +13,16 @@ import msgspec
 from msgspec.structs import replace
 
 from ...audit import OTHER, REQUEST, Audit, Turn
+from ...common_audits import Check
+from ...fused import IMPOSSIBLE, Findings, fused
 from ...node import Context
 from ...requests import Read
-from ..rules import Rule, follows_rules
+from ..rules import Judge, not_ignored
 from .client import INITIAL_WINDOW, Client, Pending
 from .messages import ClientRequest, Deposed, Done, Opened, OpenSession, Refused
 
 WATCHED = 4
+_NONE: frozenset[int] = frozenset()
 
 
 class State(msgspec.Struct, gc=False):
@@ -30,18 +34,18 @@ class State(msgspec.Struct, gc=False):
     named: dict[str, str]
     took: dict[str, int]
     watched: dict[int, Pending]
-    held: list[int]
+    held: Set[int]
     """Those of the watched requests that wait until the leader is found."""
     complete: bool
     """Whether all requests are watched."""
 
 
 def _state(node: Client) -> State:
-    watched, held, complete = {}, [], len(node.pending) <= WATCHED
-    for operation, pending in node.pending.items() if complete else islice(node.pending.items(), WATCHED):
-        watched[operation] = replace(pending)
-        if operation in node.held:
-            held.append(operation)
+    pending, watched = node.pending, {}
+    complete = len(pending) <= WATCHED
+    for operation in pending if complete else islice(pending, WATCHED):
+        watched[operation] = replace(pending[operation])
+    held = watched.keys() & node.held.keys() if node.held else _NONE
     took = node.took.copy() if node.took else {}
     return State(node.leader, node.scouting, node.silent.copy(), node.named.copy(), took, watched, held, complete)
 
@@ -50,11 +54,7 @@ def _goes_anywhere(node: Client, pending: Pending) -> bool:
     return node.config.reads == "follower" and type(pending.requests[0]) is Read
 
 
-def _always(ctx: Context, node: Client, turn: Turn, before: State) -> str | None:
-    if node.pending and node.alarm > next(iter(node.pending.values())).due:
-        return "has put off the timer of its oldest request"
-    if node.idle and not node.idle[-1][0]:
-        return "keeps a session without a name"
+def _waits(ctx: Context, node: Client, turn: Turn) -> str | None:
     for to, message in turn.sends:
         pending, now = node.pending[message.operation], ctx.monotonic()
         if type(message) is OpenSession and (not node.config.max_sessions or type(pending.requests[0]) is Read):
@@ -145,6 +145,8 @@ def _retried(ctx: Context, node: Client, turn: Turn, before: State) -> str | Non
             return problem
     if not before.complete or node.retry >= node.patience:
         return None
+    if node.leader == before.leader and node.silent == before.silent:
+        return None
     unanswered = [was for was in before.watched.values() if was.server and was.due <= now < was.deadline]
     if node.leader != before.leader and (
         now < node.heard + node.retry or all(was.server != before.leader for was in unanswered)
@@ -189,17 +191,59 @@ def _disconnected(ctx: Context, node: Client, turn: Turn, before: State) -> str 
     return None
 
 
-RULES: dict[Any, Rule] = {
-    REQUEST: Rule(judge=_requested),
-    Done: Rule(judge=_done),
-    Opened: Rule(_needs_session),
-    Refused: Rule(judge=_redirected),
-    Deposed: Rule(judge=_redirected),
-    "retry": Rule(judge=_retried),
-    OTHER: Rule(judge=_disconnected),
+def _waits_in_vain(ctx: Context, node: Client, oldest: Pending) -> bool:
+    return oldest.server not in ("", *node.silent) and ctx.monotonic() - node.heard > node.retry
+
+
+_JUDGES: dict[Any, Judge] = {
+    REQUEST: _requested,
+    Done: _done,
+    Refused: _redirected,
+    Deposed: _redirected,
+    "retry": _retried,
+    OTHER: _disconnected,
 }
 
 
 def client_rules() -> Audit:
-    """A fresh audit, for one run."""
-    return follows_rules(_state, RULES, _always, clients=True)
+    """A fresh audit, for one run: of these rules, and that a wait is extended only while the leader answers others."""
+    findings = Findings()
+
+    def make(node: Client) -> Check:
+        after: State | None = None
+        oldest: Pending | None = None
+        sent = due = 0  # of the oldest request
+
+        def check(ctx: Context, turn: Turn) -> str | None:
+            nonlocal after, oldest, sent, due
+            before, after = after, _state(node)
+            problem = None
+            for first in node.pending.values():
+                if first is oldest and due < first.due and sent == first.sent and _waits_in_vain(ctx, node, first):
+                    waits = f"goes on waiting for {first.server}, although no leader has answered within retry_s"
+                    findings.add("retries_when_unanswered", f"{ctx.id} {waits}")
+                oldest, sent, due = first, first.sent, first.due
+                if node.alarm > due:
+                    problem = "has put off the timer of its oldest request"
+                break
+            if problem is None and node.idle and not node.idle[-1][0]:
+                problem = "keeps a session without a name"
+            message = turn.message
+            key = type(message) if message is not None else REQUEST if turn.request else turn.timer
+            try:
+                if key is Opened and before is not None and not _needs_session(before, turn):
+                    problem = not_ignored(turn) if turn.sends or after != before else None
+                else:
+                    if before is not None and key in _JUDGES:
+                        problem = _JUDGES[key](ctx, node, turn, before) or problem
+                    if turn.sends and not problem:
+                        problem = _waits(ctx, node, turn)
+                if problem:
+                    findings.add("rules_are_followed", f"{ctx.id} {problem}")
+            except IMPOSSIBLE as error:
+                findings.met("rules_are_followed", ctx, error)
+            return findings.news
+
+        return check
+
+    return fused("rules_are_followed", make, findings, clients=True)

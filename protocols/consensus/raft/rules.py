@@ -185,7 +185,9 @@ def _confirmed(node: Core, turn: Turn, before: State) -> str | None:
     said = 0 if outdated else turn.message.round
     if latest != (said if said > earlier else earlier) or latest > node.round:
         return f"takes round {latest} for confirmed by {source} in round {node.round}"
-    if latest == earlier or (members := node.log.members) is not before.members:
+    if latest == earlier or not (node.reads or node.rounds_sent):
+        return None
+    if (members := node.log.members) is not before.members:
         return None
     if node.reads and node.term_committed and reached(node.rounds, node.reads[0][0], members):
         return "does not answer a read that a quorum has confirmed"
@@ -198,7 +200,7 @@ def _appended(ctx: Context, node: Core, turn: Turn, before: State) -> str | None
     message, log, config = turn.message, node.log, node.config
     if (now := node.progress.get(turn.source or "")) is None:
         return None
-    was = before.peer(turn.source)
+    was = before.progress[turn.source or ""]
     if not message.success:
         fresh = message.prev_index + 1 == was.next if was.probing else message.prev_index > was.match
         backed_up = now.probing and was.match < now.next <= max(was.match + 1, message.prev_index)

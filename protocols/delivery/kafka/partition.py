@@ -83,8 +83,8 @@ class Partition(msgspec.Struct, array_like=True):
 
     def idle(self, before: int) -> dict[str, int]:
         """The idempotent producers whose last batch is stamped before that time, with its stamp."""
-        stamps = ((name, state.stamp) for name, state in self.producers.items())
-        return {name: stamp for name, stamp in stamps if stamp is not None and stamp < before}
+        states = self.producers.items()
+        return {name: state.stamp for name, state in states if state.stamp is not None and state.stamp < before}
 
     def expire(self, before: int) -> None:
         """Forget those producers (Kafka's ``ProducerStateManager.removeExpiredProducers``)."""
@@ -95,10 +95,10 @@ class Partition(msgspec.Struct, array_like=True):
     @property
     def last_stable(self) -> int:
         """The last stable offset: that of the first undecided record, else the high watermark."""
-        return min((offsets[0] for _, offsets in self.open.values()), default=len(self.records))
+        return min([offsets[0] for _, offsets in self.open.values()]) if self.open else len(self.records)
 
     def fetch(self, start: int, most: int = FETCHED) -> Fetched:
         """Committed records from an offset on (``read_committed``)."""
         stop = min(self.last_stable, start + most)
-        rows = tuple((offset, *record) for offset, record in enumerate(self.records[start:stop], start) if record)
-        return start, stop, len(self.records), rows
+        rows = [(offset, *record) for offset, record in enumerate(self.records[start:stop], start) if record]
+        return start, stop, len(self.records), tuple(rows)

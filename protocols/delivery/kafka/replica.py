@@ -45,38 +45,37 @@ class Broker(KeyValue):
 
     def apply(self, command: Command) -> Result:
         """The response to a command of the log."""
-        if isinstance(command.request, Read):
-            return self.read(command.request)
-        if not isinstance(command.request, Write):
-            return None
-        request = _request(command.request.value)
+        asked = command.request
+        if type(asked) is not Write:
+            return self.read(asked) if type(asked) is Read else None
+        request = _request(asked.value)
+        if type(request) is Batch:
+            return encode(self.partitions[request.address].append(request))
         if not isinstance(request, (Batch, ExpireProducers)):
             self.fresh.append(Executed(request))
         return encode(self._respond(request))
 
     def _respond(self, request: Request) -> Response:
-        match request:
-            case Batch():
-                return self.partitions[request.address].append(request)
-            case InitProducerId():
-                return self.transactions[request.producer].init(request)
-            case AddPartitions():
-                return self.transactions[request.producer].add(request)
-            case EndTxn():
-                return self.transactions[request.producer].end(request)
-            case Marker():
-                self.partitions[request.address].mark(request)
-            case Complete():
-                self.transactions[request.producer].complete(request)
-            case ExpireProducers():
-                for partition in self.partitions.values():
-                    partition.expire(request.before)
+        # Not a ``match``, whose class patterns are several times as slow: every replica applies every request.
+        if type(request) is Marker:
+            self.partitions[request.address].mark(request)
+        elif type(request) is AddPartitions:
+            return self.transactions[request.producer].add(request)
+        elif type(request) is EndTxn:
+            return self.transactions[request.producer].end(request)
+        elif type(request) is Complete:
+            self.transactions[request.producer].complete(request)
+        elif type(request) is InitProducerId:
+            return self.transactions[request.producer].init(request)
+        elif type(request) is ExpireProducers:
+            for partition in self.partitions.values():
+                partition.expire(request.before)
         return Response()
 
     def read(self, request: Applicable, more: tuple[Applicable, ...] = ()) -> Result:
         """A fetch, whose key is ``topic partition offset``, and optionally how many offsets it may cover."""
         topic, number, offset, *most = map(int, request.key.split())
-        return encode(self.partitions.get((topic, number), Partition()).fetch(offset, *most))
+        return encode((self.partitions.get((topic, number)) or Partition()).fetch(offset, *most))
 
     def snapshot(self) -> bytes:
         """The state as the one value of a store, which is what Raft expects to find at boot."""
@@ -122,7 +121,8 @@ class Replica(RaftServer):
             ctx.at_batch_end()
 
     def _learn_commit(self, ctx: Context, index: int) -> None:
-        super()._learn_commit(ctx, index)
-        fresh, self.machine.fresh = self.machine.fresh, []
-        for event in fresh:
-            ctx.emit(event)
+        RaftServer._learn_commit(self, ctx, index)
+        if fresh := self.machine.fresh:
+            self.machine.fresh = []
+            for event in fresh:
+                ctx.emit(event)

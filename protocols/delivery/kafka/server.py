@@ -31,6 +31,7 @@ class Server(StoreServer):
         """Boot the groups. All else here is volatile: a new leader writes the markers again."""
         self.begun: dict[str, tuple[int, int]] = {}  # producer -> (epoch, when it was first seen ongoing)
         self.written: dict[str, tuple[int, set[Address]]] = {}  # producer -> (epoch, who has its marker)
+        self.members = [members_of(group, ctx.bootstrap, self.config.replicas) for group in range(self.config.groups)]
         super().start(ctx, durable)
         self.replicas = {group: each for group, (_, each) in self.groups.items() if isinstance(each, Replica)}
         ctx.set_timer("scan", round(self.config.scan_s * SECOND))
@@ -42,7 +43,7 @@ class Server(StoreServer):
 
     def _tell(self, ctx: Context, group: int, message: Marker | Marked) -> None:
         """Send to all members, since brokers do not know who leads a group that they are not in."""
-        for member in members_of(group, ctx.bootstrap, self.config.replicas):
+        for member in self.members[group]:
             ctx.send(member, message)
 
     @on_event("g*", Executed)
@@ -98,7 +99,7 @@ class Server(StoreServer):
         """Retry markers, also those of a former coordinator."""
         ctx.set_timer("resend", round(self.config.retry_s * SECOND))
         for group, replica in self.replicas.items():
-            for producer in replica.machine.transactions:
+            for producer in replica.machine.transactions if replica.leading else ():
                 self._finish(ctx, group, producer)
 
     # --- producers that are gone -------------------------------------------------------------------------------------

@@ -68,10 +68,7 @@ def _owners(node: Client, tasks: dict[str, Task]) -> dict[str, bool]:
 
 
 def judge_attempts(ctx: Context, node: Client, turn: Turn, tasks: dict[str, Task]) -> str | None:
-    """A client repeats a request for a lock while a grant could be used, frees each hold, and frees nothing else.
-
-    ``tasks`` are copies from before the turn.
-    """
+    """A client frees each hold, and frees nothing else. ``tasks`` are copies from before the turn."""
     before, freed = _owners(node, tasks), []
     for _, sent in turn.sends:
         if type(sent) is Free:
@@ -81,11 +78,18 @@ def judge_attempts(ctx: Context, node: Client, turn: Turn, tasks: dict[str, Task
     for owner, held in before.items():
         if held and owner not in freed and not _owners(node, node.tasks).get(owner):
             return f"ended the hold of {owner} without freeing the lock"
+    return None
+
+
+def judge_timer(ctx: Context, node: Client, turn: Turn) -> str | None:
+    """A client repeats a request for a lock while a grant could be used, and renews only if it is told to."""
     if turn.timer == "renew" and not node.config.renew_s:
         return f"renews {turn.key} although renew_s is 0"
     if turn.timer == "taking":
-        task = node.tasks[turn.key]
-        useful = ctx.monotonic() < task.deadline and ctx.monotonic() < node.valid_until(task.tried)
-        if useful != any(isinstance(sent, Take) for _, sent in turn.sends):
+        task, now, asks = node.tasks[turn.key], ctx.monotonic(), False
+        useful = now < task.deadline and now < node.valid_until(task.tried)
+        for _, sent in turn.sends:
+            asks = asks or type(sent) is Take
+        if useful != asks:
             return f"gave up asking for {turn.key} too early" if useful else f"asked for {turn.key} too late"
     return None

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
+
 from msgspec.structs import replace
 
-from ...audit import Audit, Turn, persisted
+from ...audit import Audit, Disk, Turn
 from ...common_audits import Check
 from ...fused import Findings, fused
 from ...node import Context
@@ -18,25 +20,39 @@ from .client import Client
 from .disk import store_on_disk
 from .messages import Busy, Extend, Extended, Free, Take
 from .server import Server
-from .single import Keys, judge_attempts
+from .single import Keys, judge_attempts, judge_timer
 
 
 def _store_turns() -> Audit:
     findings = Findings()
+    disks: defaultdict[str, Disk] = defaultdict(lambda: Disk(store_on_disk))
 
     def make(node: Server) -> Check:
         applied, fences, keys = AppliedOnce(node), FencesRise(node), Keys(node)
         applied_once, fences_rise, protected = applied.__call__, fences.__call__, keys.__call__
         wall, answers = node.config.clock == "wall", applied.answers
+        disk: Disk | None = None
+        last, many = -1, False
 
         def check(ctx: Context, turn: Turn) -> str | None:
+            nonlocal disk, last, many
+            if disk is None:
+                disk = disks[ctx.id]
+            if disk.skip:
+                disk.skip -= 1
+            else:
+                findings.compare(disk, ctx, node)
+            if ctx.turn == last and not many:  # a sync, for which no handler runs
+                return findings.news
+            last = ctx.turn
             kept, done, asked = node.table.kept, node.done, turn.message
             if not len(done) == len(kept) <= node.table.bound or (
                 kept and done.get(session := next(reversed(kept)), ()) is not answers.get(session)
             ):
                 findings.check("applied_once", applied_once, ctx, turn)
-            if node.values != fences.values or fences.skip or len(fences.values) >= FencesRise.MANY:
+            if many or node.values != fences.values:
                 findings.check("fences_rise", fences_rise, ctx, turn)
+                many = fences.skip > 0 or len(fences.values) >= FencesRise.MANY  # then it counts the turns
             kind = type(asked)
             if kind is Take:
                 key = node.keys.get(asked.lock)
@@ -61,6 +77,10 @@ def _store_turns() -> Audit:
     return fused("applied_once", make, findings)
 
 
+_JUDGED = frozenset({Changed, Evicted, Extended, "answer", "taking", "renew"})
+"""The messages and timers whose turns are judged even if they change no hold."""
+
+
 class _Tasks:
     """Compares each task of a client with its copy from the last turn. Time alone makes no unchanged task wrong."""
 
@@ -76,50 +96,57 @@ class _Tasks:
         self.confused = False  # two attempts had one name, so a change of one may seem to be that of another
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        node, findings, before, after = self.node, self.findings, self.before, {}
-        moved = ended = False  # whether the end of a hold has moved, and whether a hold has ended
-        for lock, task in node.tasks.items():
-            was = before.get(lock)
-            if task == was:
-                after[lock] = was
+        tasks, before, after = self.node.tasks, self.before, self.before.copy()
+        moved = ended = self.confused  # whether the end of a hold has moved, and whether an attempt may have ended
+        for lock, task in tasks.items():
+            if task == (was := before.get(lock)):
                 continue
             after[lock] = replace(task)
             if task.number:
                 if task.tried >= task.deadline:
-                    findings.add("ends_when_due", f"{ctx.id} asks for {lock} after operation_timeout_s")
+                    self.findings.add("ends_when_due", f"{ctx.id} asks for {lock} after operation_timeout_s")
                 if was is None or was.number != task.number:
-                    name = node.owner(task)
-                    if name in self.names.values():
-                        self.confused = True
+                    if (name := self.node.owner(task)) in self.names.values():
+                        self.confused = moved = ended = True
                     self.names[lock] = name
             if task.stage != "taking":
-                self._holds(ctx, lock, task)
+                if not task.number:
+                    self.confused = moved = ended = True
+                self._holds(ctx, lock, task, was)
             if was is not None and was.stage != "taking":
                 ended = ended or task.stage == "taking" or task.number != was.number
                 moved = moved or task.until != was.until
-        if not before.keys() <= after.keys():
+        if len(after) != len(tasks):
             ended = True
-        timer, kind = turn.timer, type(turn.message)
+            for lock in after.keys() - tasks.keys():
+                del after[lock]
+        for _, sent in turn.sends:
+            if type(sent) is Free:
+                ended = True
+        if moved or ended or type(turn.message) in _JUDGED or turn.timer in _JUDGED:
+            self._judge(ctx, turn, moved, ended)
+        self.before, self.live = after, tasks.copy()
+        return self.findings.news
+
+    def _judge(self, ctx: Context, turn: Turn, moved: bool, ended: bool) -> None:
+        findings, timer, kind = self.findings, turn.timer, type(turn.message)
         if timer == "answer":
             findings.check("retries_in_time", self._retried, ctx, turn)
         elif kind is Changed or kind is Evicted:
             findings.check("ends_when_due", self._answered, ctx, turn)
-        if moved or kind is Extended or self.confused:
+        if moved or kind is Extended:
             findings.check("renews_as_answered", self._renewed, ctx, turn)
-        for _, sent in turn.sends:
-            if type(sent) is Free:
-                ended = True
-        if ended or timer == "taking" or (timer == "renew" and not node.config.renew_s) or self.confused:
+        if ended:
             findings.check("asks_and_frees", self._attempted, ctx, turn)
-        self.before, self.live = after, node.tasks.copy()
-        return findings.news
+        if timer == "taking" or timer == "renew":
+            findings.check("asks_and_frees", self._timed, ctx, turn)
 
-    def _holds(self, ctx: Context, lock: str, task: Task) -> None:
-        node, now = self.node, ctx.monotonic()
-        if not task.number:
-            self.confused = True
+    def _holds(self, ctx: Context, lock: str, task: Task, was: Task | None) -> None:
         if task.stage == "writing":
-            self.findings.step(self.writes, ctx, node, {})
+            self.findings.step(self.writes, ctx, self.node, {})
+        if was is not None and was.stage != "taking" and was.until == task.until and was.number == task.number:
+            return
+        node, now = self.node, ctx.monotonic()
         if task.until - now > node.lease_term() * (1 - node.config.drift_factor):
             self.findings.step(DRIFT_MARGIN, ctx, node, {})
         if self.entered.get(lock) != task.number:
@@ -146,6 +173,9 @@ class _Tasks:
     def _attempted(self, ctx: Context, turn: Turn) -> str | None:
         return judge_attempts(ctx, self.node, turn, self.before)
 
+    def _timed(self, ctx: Context, turn: Turn) -> str | None:
+        return judge_timer(ctx, self.node, turn)
+
 
 def _client_turns() -> Audit:
     findings, writes = Findings(), writes_while_held(lambda lock: (lock,))
@@ -154,4 +184,4 @@ def _client_turns() -> Audit:
 
 def audits() -> list[Audit]:
     """A fresh set for one run of ``setnx``."""
-    return [persisted(store_on_disk), _store_turns(), _client_turns(), *answer_audits()]
+    return [_store_turns(), _client_turns(), *answer_audits()]

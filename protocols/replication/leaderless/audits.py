@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable
 from itertools import islice
 from typing import Any
 
 import msgspec
 
-from ...audit import Audit, Servers, Turn, each_incarnation, persisted
+from ...audit import Audit, Disk, Servers, Turn, each_incarnation
 from ...common_audits import Check, keeps_timeout
 from ...fused import Findings, fused
 from ...node import SECOND, Context
@@ -74,12 +74,14 @@ _Begun = deque[tuple[int, Any, int, int]]
 def _server_turns() -> Audit:
     """The checks of every turn of a server. Each is made only if the turn has changed or brought what it judges."""
     findings = Findings()
+    disks: defaultdict[str, Disk] = defaultdict(lambda: Disk(_on_disk))
 
     def make(node: Server) -> Check:
         coordinates, runs, config = Rounds(node).__call__, Background(node).__call__, node.config
         writes: _Begun = deque()
         reads: _Begun = deque()
         newest: Any = None
+        disk: Disk | None = None
         hinted = node.hinted
         speculates, earlier, latest = bool(config.speculate_s), -1, -1  # the last two moments in which it had a turn
 
@@ -95,7 +97,13 @@ def _server_turns() -> Audit:
         of_reads = _OF_SPECULATIVE_READS if speculates else _OF_READS
 
         def check(ctx: Context, turn: Turn) -> str | None:
-            nonlocal earlier, latest, newest, hinted
+            nonlocal disk, earlier, latest, newest, hinted
+            if disk is None:
+                disk = disks[ctx.id]
+            if disk.skip:
+                disk.skip -= 1
+            else:
+                findings.compare(disk, ctx, node)
             if node.hints and sum(map(len, node.hints.values())) > config.max_hints:
                 findings.step(_BOUNDED, ctx, node, {})
             if node.forgot or node.filling or node.identity.joining:
@@ -112,12 +120,11 @@ def _server_turns() -> Audit:
             if reads and reads[0][0] not in works:
                 forgotten(ctx, reads, of_reads)
             kind = type(turn.message)
+            if kind in COORDINATED or turn.timer in COORDINATED or node.hinted != hinted:
+                findings.check("coordinates_as_set", coordinates, ctx, turn)
             if turn.timer or node.hinted != hinted:
                 hinted = node.hinted
-                findings.check("coordinates_as_set", coordinates, ctx, turn)
                 findings.check("background_as_set", runs, ctx, turn)
-            elif kind in COORDINATED:
-                findings.check("coordinates_as_set", coordinates, ctx, turn)
             if kind in ANSWERED or turn.source == ctx.id or (kind is Replicate and turn.message.stands_for):
                 findings.step(_ANSWERS, ctx, node, turn)
             return findings.news
@@ -187,7 +194,6 @@ def _tokens_rise() -> Audit:
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
-        persisted(_on_disk),
         _server_turns(),
         Audit("clock_is_persisted", _clock_on_disk, clients=True),
         keeps_timeout(None),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Collection
+from operator import itemgetter
 from typing import Any
 
 from ...audit import Turn
@@ -13,9 +14,10 @@ from .coordinator import Reading, Writing
 from .messages import Answer, Forwarded, Get, Got, Put, Replicate, Replicated, Short, Stored
 from .server import Server
 
+_message = itemgetter(1)
 _BEGINNING, _ANSWERING = frozenset({Get, Put, Forwarded}), frozenset({Answer, Replicated})
-COORDINATED = _BEGINNING | _ANSWERING
-"""The messages that :class:`Rounds` judges."""
+COORDINATED = _BEGINNING | _ANSWERING | {"expire", "speculate"}
+"""The messages and timers that :class:`Rounds` judges."""
 
 
 class _Round:
@@ -66,7 +68,7 @@ class Rounds:
     def _begun(self, ctx: Context, turn: Turn, request: Get | Put) -> str | None:
         node = self.node
         replicas, reads = node.replicas(request.key), type(request) is Get
-        forwards = Forwarded in [type(sent) for _, sent in turn.sends]
+        forwards = Forwarded in map(type, map(_message, turn.sends))
         if forwards != (not reads and node.config.conflict != "lww" and ctx.id not in replicas):
             return f"{'forwards' if forwards else 'coordinates'} a write of {request.key}, which it should not"
         if forwards or (work := node.rounds.get(node.last_round)) is None:  # a single replica is done at once

@@ -91,11 +91,14 @@ class AcknowledgedIsKept(Deletions):
         if event[0] != "wrote":
             return None
         _, key, item, _, heard, _ = event
+        before, merged = None, items.merge(view.config.conflict, None, item)
         for server in heard:
             if server in self.forgot:
                 continue
             owed = self.owed.setdefault(server, {})
-            merged = items.merge(view.config.conflict, owed.get(key), item)
+            if owed.get(key) != before:  # replicas mostly owe the same
+                before = owed.get(key)
+                merged = items.merge(view.config.conflict, before, item)
             assert merged is not None
             owed[key] = merged
             there = views.get(server)

@@ -30,9 +30,14 @@ def holds(how: str, mine: Item | None, item: Item) -> bool:
 
     By ``vv`` that is all that can be said: which replaced siblings are still about depends on the order of merges.
     """
-    if mine is None or how == "vv":
-        return mine is not None and items.descends(mine.context, item.context)
-    return items.merge(how, mine, item) == mine
+    if mine is None:
+        return False
+    return items.merge(how, mine, item) == mine if how == "lww" else _covers(how, mine, item)
+
+
+@lru_cache(maxsize=128)  # each replica of a key, and each invariant, asks about the same items
+def _covers(how: str, mine: Item, item: Item) -> bool:
+    return items.descends(mine.context, item.context) if how == "vv" else items.merge(how, mine, item) == mine
 
 
 def _together(ledgers: Sequence[Ledgers], one_by_one: Steps) -> Steps:
@@ -48,8 +53,14 @@ def _together(ledgers: Sequence[Ledgers], one_by_one: Steps) -> Steps:
     def steps(node: str, view: View, views: Mapping[str, View]) -> tuple[Ledgers, str] | None:
         if not (before := read.get(node)):
             return one_by_one(node, view, views)
-        read[node], ledger, due = view.events, view.ledger, []
-        fresh = view.events - before
+        read[node], ledger, fresh = view.events, view.ledger, view.events - before
+        if fresh == 1:
+            event = ledger[-1]
+            for number, judge in judges.get(event[0], ()):
+                if (problem := judge(node, view, views, event)) is not None:
+                    return ledgers[number], problem
+            return None
+        due = []
         for back in range(-fresh if fresh < len(ledger) else -len(ledger), 0):
             event = ledger[back]
             for number, judge in judges.get(event[0], ()):

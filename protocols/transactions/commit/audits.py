@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 from ...audit import Audit, Servers, Turn, each_incarnation
+from ...common_audits import Check
+from ...fused import IMPOSSIBLE, Findings, fused
 from ...node import Context
 from ..asking import Answer, Ask
 from ..audits import SAYS_NOTHING, STAYS_SILENT, asking_audits
 from .coordinator import Telling
 from .message_audits import Asks, Retries, Rounds, Votes, follows_parameters
-from .messages import Prepare, Record, Work
+from .messages import Ack, Decide, Inquire, Prepare, Record, Vote, Work
 from .server import Server
 
 
@@ -18,44 +20,52 @@ class _Logged:
     def __init__(self, node: Server) -> None:
         self.node = node
         self.lists_members = node.config.lists_members
-        # Decisions pile up while a participant is down. These were found right: copies, and their records by key.
-        self.telling: dict[str, Telling] = {}
-        self.records: dict[str, Record] = {}
+        # What was found right, and need not be read again until it or the disk changes, or a write of it is queued.
+        self.promised: dict[str, dict[str, bytes] | None] = {}
+        self.listed: set[str] = set()
+        self.keys: set[str] = set()  # of those two
+        self.telling: dict[str, Telling] = {}  # copies; decisions pile up while a participant is down
+        self.records: dict[str, Record] = {}  # of those, by key
         self.written = -1  # as of when they were read
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        node, later = self.node, self.node.later
+        node, promised = self.node, self.promised
+        later, wrote = node.later, turn.written != self.written
+        if wrote or (later and not later.keys().isdisjoint(self.keys)):
+            promised.clear()
+            self.listed.clear()
+            self.keys.clear()
+            self.written = turn.written
+        if self.records and (
+            (later and not self.records.keys().isdisjoint(later.keys()))
+            or (wrote and [*map(ctx.read, self.records)] != [*self.records.values()])
+        ):
+            self.telling.clear()
+            self.records.clear()
         for name, held in node.held.items():
-            if held.prepared:
-                key = "prepared:" + name
+            if held.prepared and held.writes != promised.get(name, ()):
+                self.keys.add(key := "prepared:" + name)
                 promise = None if key in later else ctx.read(key)
-                if held.writes != (promise and dict(promise.writes)):
+                promised[name] = promise and dict(promise.writes)
+                if held.writes != promised[name]:
                     return f"has voted yes on {name}, and its writes in memory are not those on disk"
-        if node.telling and (problem := self._told(ctx, turn.written)):
+        if node.telling != self.telling and (problem := self._told(ctx)):
             return problem
-        for name in node.running if self.lists_members else ():
-            if (key := "running:" + name) in later or not ctx.read(key):
-                return f"has asked for votes on {name} without a record of its participants"
+        if self.lists_members and not node.running.keys() <= self.listed:
+            for name in node.running:
+                if name not in self.listed:
+                    if (key := "running:" + name) in later or not ctx.read(key):
+                        return f"has asked for votes on {name} without a record of its participants"
+                    self.listed.add(name)
+                    self.keys.add(key)
         return None
 
-    def _told(self, ctx: Context, written: int) -> str | None:
+    def _told(self, ctx: Context) -> str | None:
         node, copies, records = self.node, self.telling, self.records
-        same = node.telling == copies
-        for name in () if same else copies.keys() - node.telling.keys():
+        for name in copies.keys() - node.telling.keys():
             del copies[name], records["running:" + name]
-        doubted = not records.keys().isdisjoint(node.later.keys())
-        if written != self.written:
-            self.written = written
-            for key, known in records.items():
-                if ctx.read(key) is not known:
-                    doubted = True
-        if doubted:
-            copies.clear()
-            records.clear()
-        elif same:
-            return None
         for name, telling in node.telling.items():
-            if name in copies and copies[name] == telling:
+            if copies.get(name) == telling:
                 continue
             key = "running:" + name
             record = None if key in node.later else ctx.read(key)
@@ -74,24 +84,74 @@ def _presumed_abort_logs_commits(ctx: Context, node: Server, servers: Servers) -
     return None
 
 
-def shared_audits() -> list[Audit]:
-    """A fresh set for one run: those that also hold of three-phase commit and Paxos Commit."""
+_PRESUMED = Audit("presumed_abort_logs_commits", _presumed_abort_logs_commits)
+_PARAMETERS = Audit("follows_parameters", follows_parameters, turns=True)
+
+
+def _server_turns() -> Audit:
+    """The checks of every turn of a server. The rarer ones are made only if the turn shows what they judge."""
+    findings = Findings()
+
+    def make(node: Server) -> Check:
+        config, logged, rounds = node.config, _Logged(node).__call__, Rounds(node)
+        commits, leaves, at_once = config.presume == "commit", config.readers == "leave", config.work == "at-once"
+        follows, last = rounds.received, -1
+
+        def check(ctx: Context, turn: Turn) -> str | None:
+            nonlocal last
+            if ctx.turn == last and not turn.sends:  # a sync, for which no handler runs
+                return None
+            last, message, timer = ctx.turn, turn.message, turn.timer
+            if node.silent:
+                findings.step(STAYS_SILENT, ctx, node, {})
+                findings.step(SAYS_NOTHING, ctx, node, turn)
+            try:
+                if problem := logged(ctx, turn):
+                    findings.add("promises_are_logged", f"{ctx.id} {problem}")
+            except IMPOSSIBLE as error:
+                findings.met("promises_are_logged", ctx, error)
+            if node.later and not commits and next(reversed(node.later)).startswith("running:"):
+                findings.step(_PRESUMED, ctx, node, {})
+            doubted = timer == "idle"
+            for to, sent in turn.sends:
+                kind = type(sent)
+                if kind is Vote:
+                    doubted = doubted or (leaves and sent.word == "yes")
+                elif kind is Decide:
+                    if (name := sent.transaction) in node.telling and name not in rounds.unacknowledged:
+                        rounds.unacknowledged[name] = set(node.telling[name].left)
+                elif kind is Work:
+                    rounds.places.setdefault(sent.transaction, {})[to] = False
+                    if sent.prepare != at_once or (ctx.read("running:" + sent.transaction) is not None) != commits:
+                        doubted = True
+                elif kind is Inquire or (kind is Ack and (type(message) is not Decide or message.commit == commits)):
+                    doubted = True
+            if doubted:
+                findings.step(_PARAMETERS, ctx, node, turn)
+            kind = type(message)
+            if kind is Ack or (kind is Vote and message.transaction in rounds.places) or timer == "vote":
+                findings.check("rounds_are_complete", follows, ctx, turn)
+            return findings.news
+
+        return check
+
+    return fused("promises_are_logged", make, findings)
+
+
+def _of_messages() -> list[Audit]:
     return [
         *asking_audits(),
-        STAYS_SILENT,
-        SAYS_NOTHING,
-        each_incarnation("promises_are_logged", _Logged),
         each_incarnation("requests_begin_once", Asks, on=(Ask,)),
         each_incarnation("votes_once_by_age", Votes, on=(Work, Prepare)),
         each_incarnation("retries_end", Retries, clients=True, on=(Answer, "again")),
     ]
 
 
+def shared_audits() -> list[Audit]:
+    """A fresh set for one run: those that also hold of three-phase commit and Paxos Commit."""
+    return [STAYS_SILENT, SAYS_NOTHING, each_incarnation("promises_are_logged", _Logged), *_of_messages()]
+
+
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [
-        *shared_audits(),
-        Audit("presumed_abort_logs_commits", _presumed_abort_logs_commits),
-        Audit("follows_parameters", follows_parameters, turns=True),
-        each_incarnation("rounds_are_complete", Rounds),
-    ]
+    return [_server_turns(), *_of_messages()]

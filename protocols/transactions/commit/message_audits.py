@@ -56,9 +56,12 @@ class Votes:
         if not isinstance(asked, (Work, Prepare)) or node.silent:
             return None
         name, kind = asked.transaction, type(asked)
-        words = [sent.word for _, sent in turn.sends if type(sent) is Vote and sent.transaction == name]
+        words: tuple[str, ...] = ()
+        for _, sent in turn.sends:
+            if type(sent) is Vote and sent.transaction == name:
+                words += (sent.word,)
         if isinstance(asked, Work) and asked.life != node.life:
-            return None if words == ["gone"] else f"does not refuse {name}, which was meant for another incarnation"
+            return None if words == ("gone",) else f"does not refuse {name}, which was meant for another incarnation"
         if turn.sends:
             if (kind, name) in self.answered:
                 return f"handles the {kind.__name__} of {name} twice"
@@ -94,14 +97,9 @@ class Rounds:
         self.places: dict[str, dict[str, bool]] = {}  # of undecided transactions: whether each has done its steps
         self.unacknowledged: dict[str, set[str | None]] = {}
 
-    def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Follow each transaction from its ``Work`` to its last ``Ack``."""
+    def received(self, ctx: Context, turn: Turn) -> str | None:
+        """Judge a vote, its timeout or an ``Ack``. The caller has added the turn's ``Work`` and ``Decide`` before."""
         node, message = self.node, turn.message
-        for to, sent in turn.sends:
-            if type(sent) is Work:
-                self.places.setdefault(sent.transaction, {})[to] = False
-            elif type(sent) is Decide and sent.transaction in node.telling:
-                self.unacknowledged.setdefault(sent.transaction, set(node.telling[sent.transaction].left))
         if type(message) is Ack and (left := self.unacknowledged.get(message.transaction)):
             left.discard(turn.source)
             if bool(left) != (message.transaction in node.telling):
@@ -125,8 +123,10 @@ class Rounds:
         if word in ("yes", "read"):
             return None
         abort, refused = Decide(name, False), turn.source if word in ("poor", "busy") else None
-        untold = [place for place in places if place != refused and (place, abort) not in turn.sends]
-        return f"has aborted {name} and does not tell {min(untold)}" if untold else None
+        for place in sorted(places):
+            if place != refused and (place, abort) not in turn.sends:
+                return f"has aborted {name} and does not tell {place}"
+        return None
 
 
 def follows_parameters(ctx: Context, node: Server, turn: Turn) -> str | None:
