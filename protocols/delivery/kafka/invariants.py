@@ -3,31 +3,39 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from operator import attrgetter
+from functools import cached_property
 
 from ...audit import Watch
 from ...family import Invariant
 from .server import Server, View
-
-_APPLIED = attrgetter("applied")
-
-
-def _applied(node: Server) -> list[int]:
-    return [*map(_APPLIED, node.replicas.values())]
 
 
 class NoHangingTransaction:
     """No partition has a transaction open that its coordinator has completed (KIP-890)."""
 
     name = "no_hanging_transaction"
-    watch = Watch(Server.inspect, _applied)
 
     def __init__(self) -> None:
         self.applied: dict[int, int] = {}  # by group: the most that any replica has applied
         self.completed: dict[str, int] = {}  # by producer: no marker will be sent for an epoch below it
+        self.ahead: dict[Server, tuple[int, int]] = {}  # the group and index at which each server was last ahead
+
+    @cached_property
+    def watch(self) -> Watch:
+        """A step reads nothing of a server unless that has applied more of a group than all others."""
+        applied, ahead = self.applied, self.ahead
+
+        def summary(node: Server) -> tuple[int, int] | None:
+            for group, replica in node.replicas.items():
+                if replica.applied > applied.get(group, 0):
+                    ahead[node] = group, replica.applied
+            return ahead.get(node)
+
+        return Watch(Server.inspect, summary)
 
     def restarted(self, node: str) -> None:
-        """Nothing is forgotten: what was applied was committed."""
+        """What was applied was committed, and stays. Only the former incarnations of servers are let go."""
+        self.ahead.clear()
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Judge each group in which this server is ahead of all others; one that lags may lack a marker."""

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from ...audit import Audit, Servers, Turn, each_incarnation
 from ...common_audits import Check
 from ...fused import IMPOSSIBLE, Findings, fused
@@ -49,8 +51,13 @@ class _Logged:
                 promised[name] = promise and dict(promise.writes)
                 if held.writes != promised[name]:
                     return f"has voted yes on {name}, and its writes in memory are not those on disk"
-        if node.telling != self.telling and (problem := self._told(ctx)):
-            return problem
+        if node.telling != self.telling:
+            # Nearly always, only the transaction that the turn was about has changed.
+            problem = self._told(ctx, (getattr(turn.message, "transaction", turn.key),))
+            if problem or node.telling != self.telling:
+                problem = self._told(ctx, [*self.telling, *node.telling])
+            if problem:
+                return problem
         if self.lists_members and not node.running.keys() <= self.listed:
             for name in node.running:
                 if name not in self.listed:
@@ -60,14 +67,15 @@ class _Logged:
                     self.keys.add(key)
         return None
 
-    def _told(self, ctx: Context) -> str | None:
+    def _told(self, ctx: Context, names: Iterable[str]) -> str | None:
         node, copies, records = self.node, self.telling, self.records
-        for name in copies.keys() - node.telling.keys():
-            del copies[name], records["running:" + name]
-        for name, telling in node.telling.items():
-            if copies.get(name) == telling:
+        for name in names:
+            if (telling := node.telling.get(name)) == copies.get(name):
                 continue
             key = "running:" + name
+            if telling is None:
+                del copies[name], records[key]
+                continue
             record = None if key in node.later else ctx.read(key)
             if record is None or record.commit != telling.commit or not {*record.participants}.issuperset(telling.left):
                 return f"waits for acknowledgements of {name}, but a restart would find the record {record}"
