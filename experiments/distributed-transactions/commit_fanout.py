@@ -86,7 +86,7 @@ def conclude(result: SweepResult) -> Conclusion:
     published = published.assign(cell=df["cell"].max() + 1)  # last in the legend
     panel = lines(
         pd.concat([df, published]), "participants", "commit_s", by="work", mean=True, scale=1e3, log_x=True,
-        title="Commit latency by participants", y_label="mean latency [ms]",
+        title="Commit latency by participants", y_label="mean latency of a commit [ms]",
     )  # fmt: skip
     details = ["Assumes an idle coordinator that handles one message at a time, and exponentially distributed votes."]
     answer = (

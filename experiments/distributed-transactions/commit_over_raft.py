@@ -22,7 +22,7 @@ from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable
-from bench.sweep.panels import lines
+from bench.sweep.panels import pairs
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
@@ -95,16 +95,21 @@ def conclude(result: SweepResult) -> Conclusion:
             f" After the worst crash tried ({waits.idxmax()}), the next transaction on the same rows takes "
             f"{shown(waits.max(), 's')}."
         )
+    df = df.assign(crashed=df["failure"].replace({"none": "nothing"}))
+    sizes = sorted(df["participants"].unique())
     columns = {
-        f"next transaction, {groups} groups": only(statistic("next_s", "s"), participants=groups)
-        for groups in df["participants"].unique()
+        f"latency of the next transaction, {groups} groups": only(statistic("next_s", "s"), participants=groups)
+        for groups in sizes
     }
-    panel = lines(
-        df, "participants", "next_s", by="failure", title="The next transaction on the same rows", y_label="latency [s]"
-    )
+    ends = {f"{groups} groups": df["next_s"].where(df["participants"] == groups) for groups in (sizes[0], sizes[-1])}
+    panel = pairs(
+        df.assign(**ends, crashed=df["crashed"].replace({"nothing": "no crash"})), "crashed",
+        {name: name for name in ends}, title="The next transaction on the same rows, by what crashes",
+        x_label="latency of the next transaction [s]",
+    )  # fmt: skip
     return Conclusion(
         answer=answer,
-        table=compared(df, "failure", columns, heading="what crashes"),
+        table=compared(df, "crashed", columns, heading="what crashes"),
         details=[
             "Assumes a round trip of 10 ms, election timeouts of 150 to 300 ms, a majority of every group alive, and "
             f"that a client ends a transaction that has been in its way for {df['abandoned_s'].max():g} s."

@@ -1,12 +1,12 @@
-"""Which protocol commits a transaction over several servers, at which distance, and what if its coordinator dies?
+"""What does each commit protocol cost, and how long are participants in doubt if the coordinator dies?
 
-Simulated. Each transaction writes a key on every participant and meets no other one; its coordinator is a server of its
-own (of Percolator: its client). That server is not an acceptor of Paxos Commit, except in the way that says so.
+Simulated. Each transaction writes a key on every participant and conflicts with no other. Its coordinator is a separate
+server, or in Percolator the client. That server is not an acceptor of Paxos Commit, unless the protocol's name says so.
 A disk takes 0.25 ms to sync, and a message takes 5 us of a server's time.
 
-- *quiet*: nothing goes wrong; how long a client waits, and what it costs.
-- *crash*: the coordinator dies and is back later; how long participants cannot tell what was decided.
-- *crashes*: each participant and the coordinator die in turn, so many a second; latency, throughput, aborts, doubt.
+- *quiet*: nothing fails. Measures the latency and the messages of a commit.
+- *crash*: the coordinator dies and restarts later. Measures how long participants are in doubt.
+- *crashes*: the coordinator and each participant die in turn. Measures latency, throughput, aborts and time in doubt.
 """
 
 from __future__ import annotations
@@ -150,7 +150,9 @@ def conclude(result: SweepResult) -> Conclusion:
         rtt_s, count = far["rtt_s"].max(), quiet["participants"].max()
         answers.append(f"Commit latency is lowest with {best(far, 'way', 'p50_s')}.")
         columns[f"latency at {shown(rtt_s, 's')} round trip"] = only(statistic("p50_s", "s"), part="quiet", rtt_s=rtt_s)
-        columns[f"messages, {count} participants"] = only(statistic("sent"), part="quiet", participants=count)
+        columns[f"messages per commit, {count} participants"] = only(
+            statistic("sent"), part="quiet", participants=count
+        )
         quiet = quiet.assign(model=[predicted(row.way, row.rtt_s) for row in quiet.itertuples()])
         panels.append(
             lines(
@@ -159,13 +161,13 @@ def conclude(result: SweepResult) -> Conclusion:
                 "p50_s",
                 by="way",
                 model="model",
-                title="What a commit takes",
+                title="Latency of a commit",
                 scale=1e3,
                 log_x=True,
                 log_y=True,
                 from_zero=False,
                 x_label="round trip [s]",
-                y_label="median [ms]",
+                y_label="median latency of a commit [ms]",
             )
         )
         panels.append(
@@ -174,9 +176,9 @@ def conclude(result: SweepResult) -> Conclusion:
                 "participants",
                 "sent",
                 by="way",
-                title="What a commit costs",
+                title="Messages per commit",
                 x_label="participants",
-                y_label="messages a transaction",
+                y_label="messages per transaction",
             )
         )
     if len(crash):
@@ -207,16 +209,17 @@ def conclude(result: SweepResult) -> Conclusion:
         most = crashes[crashes["crash_rate"] == crashes["crash_rate"].max()]
         rate, winner = most["crash_rate"].max(), best(most, "way", "throughput_ops_s", highest=True)
         answers.append(f"Under repeated crashes, throughput is highest with {winner}.")
-        columns[f"answered of {RATE:g}/s at {rate:g} crashes/s"] = only(
+        columns[f"transactions per second, of {RATE:g}, at {rate:g} crashes per second"] = only(
             statistic("throughput_ops_s"), part="crashes", crash_rate=rate
         )
+        per_second = "crashes per second"
         panels += [
-            lines(crashes, "crash_rate", y, by="way", title=title, x_label="crashes/s", y_label=label, scale=scale)
+            lines(crashes, "crash_rate", y, by="way", title=title, x_label=per_second, y_label=label, scale=scale)
             for y, title, label, scale in (
-                ("throughput_ops_s", "Throughput by crash rate", "transactions/s", 1.0),
-                ("p50_s", "Latency by crash rate", "median [ms]", 1e3),
-                ("aborted", "Aborts by crash rate", "attempts [%]", 100.0),
-                ("doubt_s", "Doubt by crash rate", "all participants of an attempt [ms]", 1e3),
+                ("throughput_ops_s", "Throughput by crash rate", "transactions per second", 1.0),
+                ("p50_s", "Latency by crash rate", "median latency [ms]", 1e3),
+                ("aborted", "Aborts by crash rate", "attempts that abort [%]", 100.0),
+                ("doubt_s", "Time in doubt, summed over the participants", "time in doubt per attempt [ms]", 1e3),
             )
         ]
     details = [
@@ -237,7 +240,7 @@ PARTS = {
 }
 sweep = Sweep(
     name="commit-protocols",
-    question="Which protocol commits over several servers, at which distance, and what if its coordinator dies?",
+    question="What does each commit protocol cost, and how long are participants in doubt if the coordinator dies?",
     grid={
         "part": list(PARTS),
         "way": list(WAYS),

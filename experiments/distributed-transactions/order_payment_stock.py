@@ -1,7 +1,8 @@
 """An order, a payment and a stock live in three services: two-phase commit, a saga, or neither?
 
-The same shop on four servers, one a service, and in one database. First what an order takes and what others see of it
-before it is over; then many orders for few articles; then the payment service is down for two seconds.
+The same shop runs on four servers, one per service, and in one database. The first part measures the latency of an
+order and what others see before it ends. In the second, many orders compete for few articles. In the third, the payment
+service is down for two seconds.
 """
 
 from __future__ import annotations

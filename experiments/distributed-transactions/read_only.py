@@ -80,21 +80,22 @@ def conclude(result: SweepResult) -> Conclusion:
         found = f"the fewest forced writes are {costs['forced'].min():.0f}, with {best(most, 'way', 'forced')}"
     columns = {
         "median latency": statistic("p50_s", "s"),
-        "messages between servers": statistic("sent"),
-        "forced writes": statistic("forced"),
+        "messages between servers per transaction": statistic("sent"),
+        "forced writes per transaction": statistic("forced"),
     }
+    x_label = f"participants that only read, of {PARTICIPANTS}"
     panels = [
-        lines(df, "readers", column, by="way", title=title, y_label=label, scale=scale)
+        lines(df, "readers", column, by="way", title=title, x_label=x_label, y_label=label, scale=scale)
         for column, title, label, scale in (
             ("forced", "Forced writes", "forced writes per transaction", 1.0),
-            ("p50_s", "Latency", "median [ms]", 1e3),
-            ("sent", "Messages between servers", "per transaction", 1.0),
+            ("p50_s", "Latency", "median latency [ms]", 1e3),
+            ("sent", "Messages between servers", "messages per transaction", 1.0),
         )
     ]
     return Conclusion(
         answer=f"In a transaction with {plural(readers, 'reader')}, {found}. Readers can leave early only if the work "
         "has a round of its own before the vote.",
-        table=compared(most, "way", columns),
+        table=compared(most, "way", columns, heading="work and vote take"),
         details=[
             f"Assumes {PARTICIPANTS} participants, presumed abort, a round trip of 10 ms, and "
             f"{1e3 * df['fsync_s'].max():g} ms per sync."

@@ -1,7 +1,7 @@
-"""How often should whoever is in doubt ask what was decided, and a coordinator repeat what was not acknowledged?
+"""How often should a participant in doubt ask for the decision?
 
-Simulated. Some messages are lost. A participant that misses the decision keeps its locks until it asks, or is told
-again; one that asks too soon asks for nothing.
+Simulated, with lost messages. A participant that misses the decision keeps its locks until it asks, or until the
+coordinator repeats it. Both happen at the same interval. One that is shorter than a commit only adds messages.
 """
 
 from __future__ import annotations
@@ -70,7 +70,10 @@ def conclude(result: SweepResult) -> Conclusion:
     df = comparable(result, "in_doubt_s")
     if not len(df):
         return Conclusion(answer="No trial was complete.")
-    df = df.assign(model=[doubt(row.loss, row.retry_s) for row in df.itertuples()])
+    df = df.assign(
+        model=[doubt(row.loss, row.retry_s) for row in df.itertuples()],
+        lost=[f"{100 * loss:g}% of messages lost" for loss in df["loss"]],
+    )
     worst = df[df["loss"] == df["loss"].max()]
     medians = worst.groupby("retry_s")[["in_doubt_s", "sent"]].median()
     chosen = medians.index[medians["sent"] <= 1.1 * medians["sent"].min()].min()
@@ -80,11 +83,12 @@ def conclude(result: SweepResult) -> Conclusion:
         "longest time in doubt": statistic("longest_s", "s"),
         "messages per transaction": statistic("sent"),
     }
+    x_label = "interval between requests for the decision [s]"
     panels = [
-        lines(df, "retry_s", "in_doubt_s", by="loss", model="model", title="Mean time in doubt", scale=1e3, log_x=True,
-              log_y=True, from_zero=False, x_label="interval [s]", y_label="in doubt [ms]"),
-        lines(df, "retry_s", "sent", by="loss", title="What asking costs", log_x=True, x_label="interval [s]",
-              y_label="messages a transaction"),
+        lines(df, "retry_s", "in_doubt_s", by="lost", model="model", title="Mean time in doubt", scale=1e3, log_x=True,
+              log_y=True, from_zero=False, x_label=x_label, y_label="mean time in doubt [ms]"),
+        lines(df, "retry_s", "sent", by="lost", title="What asking costs", log_x=True, x_label=x_label,
+              y_label="messages per transaction"),
     ]  # fmt: skip
     return Conclusion(
         answer=alone(df, "retry_s")
@@ -99,7 +103,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="recovery-interval",
-    question="How often should whoever is in doubt ask what was decided?",
+    question="How often should a participant in doubt ask for the decision?",
     grid={"loss": [0.001, 0.01, 0.05], "retry_s": [0.003, 0.01, 0.03, 0.1, 0.3], "load_s": [5.0]},
     trial=trial,
     measure=measure,

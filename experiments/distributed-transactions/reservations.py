@@ -1,7 +1,7 @@
 """How long should goods be reserved for a buyer who is still thinking?
 
-Buyers reserve, think, and buy; some leave without a word. What is reserved for these is idle until it expires; who
-thinks longer than that has lost it.
+Simulated, with TCC. Buyers reserve goods, think, and then buy. Some leave without cancelling, and their goods are idle
+until the reservation expires. A buyer who thinks for longer than the expiry loses the reservation.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from bench.trial.record import RunRecord
 
 RATE = 10.0
-"""Orders a second."""
+"""Orders per second."""
 
 
 def predicted_idle(rate: float, abandons: float, expiry_s: float) -> float:
@@ -104,23 +104,26 @@ def conclude(result: SweepResult) -> Conclusion:
     df = df.assign(
         idle_model=[predicted_idle(RATE, row.abandons, row.expiry_s) for row in df.itertuples()],
         late_model=[predicted_lost(row.think_s, row.expiry_s) for row in df.itertuples()],
+        leaving=[f"{100 * share:g}% of buyers leave" for share in df["abandons"]],
     )
     think = float(df["think_s"].max())
     columns = {
-        "buyers too late": statistic("too_late", "share", "mean"),
-        "predicted too late": statistic("late_model", "share", source="computed"),
+        "buyers whose reservation expires": statistic("too_late", "share", "mean"),
+        "predicted share": statistic("late_model", "share", source="computed"),
         "idle reservations": statistic("idle", how="mean"),
-        "predicted idle": statistic("idle_model", source="computed"),
+        "predicted number": statistic("idle_model", source="computed"),
     }
     return Conclusion(
         answer=f"Reserve goods for {shown(wanted_s(think, 0.01), 's')}, so that only 1% of buyers come too late. "
         f"This is computed for think times that are exponentially distributed with a mean of {shown(think, 's')}.",
         table=compared(df, ["expiry_s", "think_s", "abandons"], columns),
         panels=[
-            lines(df, "expiry_s", "too_late", by="abandons", model="late_model", scale=100.0, mean=True,
-                  title="Buyers who come too late", x_label="expiry [s]", y_label="[%]"),
-            lines(df, "expiry_s", "idle", by="abandons", model="idle_model", mean=True,
-                  title="Reservations that nobody wants", x_label="expiry [s]", y_label="at a time"),
+            lines(df, "expiry_s", "too_late", by="leaving", model="late_model", scale=100.0, mean=True, log_x=True,
+                  title="Buyers who come too late", x_label="a reservation expires after [s]",
+                  y_label="buyers whose reservation expires [%]"),
+            lines(df, "expiry_s", "idle", by="leaving", model="idle_model", mean=True,
+                  title="Reservations of buyers who have left", x_label="a reservation expires after [s]",
+                  y_label="idle reservations"),
         ],
     )  # fmt: skip
 

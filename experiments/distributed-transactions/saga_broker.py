@@ -88,7 +88,7 @@ def conclude(result: SweepResult) -> Conclusion:
         x_label="delay that the broker adds per message [ms]", y_label="median latency of an order [ms]",
     )  # fmt: skip
     details = [
-        "An orchestrator usually calls its services directly: compare events with a broker to an orchestrator without.",
+        "An orchestrator can call its services directly, so compare events with a broker to an orchestrator without.",
         "Assumes 6 steps, 1 ms per message, 0.5 ms per sync, and a broker that only adds a constant delay.",
     ]
     table = compared(df, "broker_s", columns, heading="the broker adds")

@@ -1,7 +1,7 @@
-"""What do sagas see of each other, at which concurrency, and what does it cost to prevent it?
+"""What do sagas see of each other, and what does it cost to prevent it?
 
-Services read an account, work on the step for ten milliseconds, and write. Nothing is prevented; or a changed balance
-is read again; or an account is marked as an order's until that has ended; or balances are added to, not written.
+Simulated. A service reads an account, works on its step for 10 ms, and writes. The countermeasures are to read a
+changed balance again, to lock the account until the order has ended, or to add to the balance instead of writing it.
 """
 
 from __future__ import annotations
@@ -120,17 +120,19 @@ def conclude(result: SweepResult) -> Conclusion:
         "median latency": statistic("order_p50_s", "s"),
         "p99 latency": statistic("order_p99_s", "s"),
     }
-    df = df.assign(model=[predicted_lost(row.rate * 0.9) if row.guard == "none" else None for row in df.itertuples()])
+    df = df.assign(model=(df["rate"] * (1 - REFUSALS)).map(predicted_lost).where(df["guard"] == "none"))
     style: dict[str, Any] = {"by": "guard", "x_label": "operations per second", "log_x": True}
     return Conclusion(
         answer=" ".join(said),
         table=compared(top, "guard", columns, recommended={"guard": chosen}, heading="countermeasure"),
         details=["A refusal is needless if the missing pieces were held by an order that was later compensated."],
         panels=[
-            lines(df, "rate", "lost", scale=100.0, mean=True, title="Lost updates", y_label="updates [%]", **style),
+            lines(df, "rate", "lost", model="model", scale=100.0, mean=True, title="Lost updates",
+                  y_label="updates that are lost [%]", **style),
             lines(df, "rate", "needless", scale=100.0, mean=True, title="Orders refused for pieces that came back",
-                  y_label="orders [%]", **style),
-            lines(df, "rate", "order_p50_s", scale=1e3, title="Latency of an order", y_label="median [ms]", **style),
+                  y_label="orders refused needlessly [%]", **style),
+            lines(df, "rate", "order_p50_s", scale=1e3, title="Latency of an order",
+                  y_label="median latency of an order [ms]", **style),
         ],
     )  # fmt: skip
 

@@ -72,11 +72,12 @@ def conclude(result: SweepResult) -> Conclusion:
     """What each recovery saves, and how soon it is over."""
     df = comparable(result, "sent")
     df = df.assign(case=df["recovery"] + ", " + df["outage"] + " down")
+    short = df.assign(case=df["recovery"] + df["outage"].map({OUTAGES[0]: "", OUTAGES[1]: ", parcel service down"}))
     sent = df.groupby("recovery", sort=False)["sent"].mean()
     found = listed([f"{recovery} recovery completes {shown(share, 'share')}" for recovery, share in sent.items()])
     columns = {
-        "orders sent": statistic("sent", "share", "mean"),
-        "postage lost": statistic("postage_lost", "share", "mean"),
+        "interrupted orders completed": statistic("sent", "share", "mean"),
+        "recalled, with postage lost": statistic("postage_lost", "share", "mean"),
         "median end after the restart": statistic("ended_p50_s", "s", "mean"),
         "last end after the restart": statistic("ended_max_s", "s", "mean"),
     }
@@ -85,9 +86,10 @@ def conclude(result: SweepResult) -> Conclusion:
         table=compared(df, "case", columns, heading="recovery"),
         details=["Assumes that compensating a step takes as long as doing it."],
         panels=[
-            pairs(df, "case", {"": "sent"}, scale=100.0, title="Interrupted orders that are sent", x_label="sent [%]"),
-            pairs(df, "case", {"median": "ended_p50_s", "last": "ended_max_s"}, title="When they end",
-                  x_label="after the restart [s]"),
+            pairs(short, "case", {"": "sent"}, scale=100.0, title="Interrupted orders that are completed",
+                  x_label="interrupted orders completed [%]"),
+            pairs(short, "case", {"median order": "ended_p50_s", "last order": "ended_max_s"}, title="When they end",
+                  x_label="time from restart to end [s]"),
         ],
     )  # fmt: skip
 

@@ -1,7 +1,7 @@
-"""Who directs a saga: an orchestrator, or nobody? Messages, latency, and what one more step changes.
+"""Should a saga use orchestration or choreography?
 
-Each step is a service on a server of its own. In a second part the parcel service is down, and a client asks where its
-order hangs. Events go straight to the next service; ``saga_broker.py`` puts a broker between them.
+Simulated. Compares latency, messages, and the lines that one more step changes. In a second part the parcel service is
+down, and a client asks where its order is stuck. Events go straight to the next service; ``saga_broker`` adds a broker.
 """
 
 from __future__ import annotations
@@ -109,16 +109,16 @@ def conclude(result: SweepResult) -> Conclusion:
     df = df.assign(model=[predicted_s(row.style, row.steps) for row in df.itertuples()])
     calm, hanging = (df[df["part"] == part] for part in ("calm", "an order hangs"))
     panels = []
-    style = {"by": "style", "x_label": "steps"}
+    style = {"by": "style", "x_label": "steps per order"}
     if len(calm):
         panels += [
             lines(calm, "steps", "order_s", model="model", mean=True, scale=1e3, title="Latency of an order",
-                  y_label="mean latency [ms]", **style),
+                  y_label="mean latency of an order [ms]", **style),
             lines(calm, "steps", "messages", title="Messages between servers", y_label="messages per order", **style),
         ]  # fmt: skip
     if hanging["questions"].notna().any():
         title = "Queries to find a stuck order"
-        panels.append(lines(hanging, "steps", "questions", mean=True, title=title, y_label="queries", **style))
+        panels.append(lines(hanging, "steps", "questions", mean=True, title=title, y_label=title.lower(), **style))
     most = df[df["steps"] == df["steps"].max()]
     merits = [
         (best(most[most["part"] == "calm"], "style", "order_s"), "had the lowest latency"),
@@ -143,7 +143,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="saga-styles",
-    question="Who should direct a saga: an orchestrator, or nobody?",
+    question="Should a saga use orchestration or choreography?",
     grid={"part": ["calm", "an order hangs"], "style": list(STYLES), "steps": [6, 8, 10, 14]},
     named=("part", "style"),
     live_where=lambda part, steps, **_: part == "calm" and steps == STEPS,

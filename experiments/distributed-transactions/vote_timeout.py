@@ -1,7 +1,7 @@
 """How long should a coordinator wait for votes?
 
-Simulated. A vote takes an exponential time beyond the exchange itself, so that each of its quantiles is known. A
-coordinator that waits for one of them aborts whatever has a later vote, though nobody is down.
+Simulated. The time that a participant needs for its vote is exponentially distributed, so its quantiles are known. The
+coordinator waits until one of these quantiles, and aborts every transaction with a later vote, although nothing failed.
 """
 
 from __future__ import annotations
@@ -76,23 +76,23 @@ def conclude(result: SweepResult) -> Conclusion:
     if not len(df):
         return Conclusion(answer="No trial was complete.")
     df = df.assign(
-        model=[needless(row.quantile, row.participants) for row in df.itertuples()], later=1 - df["quantile"]
+        model=[needless(row.quantile, row.participants) for row in df.itertuples()],
+        waited=[f"timeout at p{100 * quantile:g}" for quantile in df["quantile"]],
     )
     most = df["participants"].max()
     columns = {
         "vote timeout": lambda rows: number(timeout(rows["quantile"].iloc[0]), "s", "computed"),
-        f"aborted, {most} participants": statistic("aborted", "share", "mean"),
+        f"attempts aborted, {most} participants": statistic("aborted", "share", "mean"),
         "predicted": statistic("model", "share", source="computed"),
     }
     answer = (
         "If a share a of transactions may abort needlessly, wait for the quantile 1 - a/N of one participant's vote "
         f"time. For 0.1% and N = {most}, that is the quantile {quantile_for(0.001, most):.5f}."
     )
-    panel = lines(df, "participants", "aborted", by="quantile", model="model", title="Aborted though nobody was down",
-                  scale=100.0, x_label="participants", y_label="aborted [%]", mean=True)  # fmt: skip
-    return Conclusion(
-        answer=answer, table=compared(df[df["participants"] == most], "quantile", columns), panels=[panel]
-    )
+    panel = lines(df, "participants", "aborted", by="waited", model="model", title="Aborts without a failure",
+                  scale=100.0, y_label="attempts aborted needlessly [%]", mean=True)  # fmt: skip
+    table = compared(df[df["participants"] == most], "quantile", columns, heading="quantile of the vote time")
+    return Conclusion(answer=answer, table=table, panels=[panel])
 
 
 sweep = Sweep(

@@ -1,8 +1,8 @@
-"""What does a transaction over two databases cost beside one over a single database, and who waits when it is left?
+"""What does XA over two databases cost, and how long do rows stay locked if the coordinator dies?
 
-Transfers between 128 accounts that are in PostgreSQL, in MariaDB, or spread over both, all by the same coordinator, so
-that two-phase commit is the only difference; and in PostgreSQL asked directly. Then the coordinator of 16 clients is
-killed, and started again after some seconds.
+Live. Clients transfer money between 128 accounts that are in PostgreSQL, in MariaDB, or spread over both. All use the
+same coordinator, so that two-phase commit is the only difference. PostgreSQL without a coordinator is the control. In
+further trials the coordinator of 16 clients is killed, and restarted after some seconds.
 """
 
 from __future__ import annotations
@@ -84,9 +84,9 @@ def conclude(result: SweepResult) -> Conclusion:
         columns["most transfers per second"] = only(_peak, down_s=0)
         columns[f"latency, {plural(fewest, 'client')}"] = only(statistic("p50_s", "s"), down_s=0, clients=fewest)
         panels += [
-            lines(calm, "clients", "throughput_ops_s", by="accounts", title="Throughput", y_label="transfers/s",
-                  log_x=True),
-            lines(calm, "clients", "p50_s", by="accounts", title="Latency", y_label="median [ms]", scale=1e3,
+            lines(calm, "clients", "throughput_ops_s", by="accounts", title="Throughput", log_x=True,
+                  y_label="transfers per second"),
+            lines(calm, "clients", "p50_s", by="accounts", title="Latency", y_label="median latency [ms]", scale=1e3,
                   log_x=True, log_y=True, from_zero=False),
         ]  # fmt: skip
     for down_s, trials in dead.groupby("down_s"):
@@ -100,7 +100,9 @@ def conclude(result: SweepResult) -> Conclusion:
         locked = dead[dead["down_s"] == longest]["branches.blocked_s"].median()
         said.append(f"When the coordinator is down for {longest:g} s, rows stay locked for {shown(locked, 's')}.")
         columns[f"branches in doubt after {DEATHS} kills"] = only(statistic("branches.in_doubt"), down_s=longest)
-        columns[f"locked, coordinator down {longest:g} s"] = only(statistic("branches.blocked_s", "s"), down_s=longest)
+        columns[f"rows locked, coordinator down {longest:g} s"] = only(
+            statistic("branches.blocked_s", "s"), down_s=longest
+        )
     valid = int((frame["verdict"] == "valid").sum())
     return Conclusion(
         answer=" ".join(said),
@@ -112,7 +114,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="xa-cost",
-    question="What does a transaction over two databases cost beside one, and who waits when it is left?",
+    question="What does XA over two databases cost, and how long do rows stay locked if the coordinator dies?",
     grid={"accounts": list(PLACES), "clients": [1, LOOPS, 64], "down_s": [0.0, 1.0, 5.0]},
     named=("accounts",),
     where=where,
@@ -130,9 +132,9 @@ sweep = Sweep(
     },
     biases=(
         *((f"Nothing can run here: {LACKING}.",) if LACKING else ()),
-        "Databases, coordinator and load share this machine and one disk: on machines of their own, syncs of two "
+        "Databases, coordinator and load share one machine and disk. On separate machines, the syncs of two "
         "databases do not wait for each other.",
-        "Of transfers between accounts in both databases, about half concern both; the others are ordinary ones.",
+        "With accounts in both databases, about half of the transfers span both. The others commit in one phase.",
     ),
 )
 

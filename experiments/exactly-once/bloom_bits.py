@@ -70,7 +70,7 @@ def conclude(result: SweepResult) -> Conclusion:
         "predicted": statistic("model", "share", source="computed"),
     }
     panel = lines(df, "bits", "lost", by="filled", model="model", title="Lost to false positives", scale=100.0,
-                  x_label="bits per id of capacity", y_label="lost [%]", mean=True)  # fmt: skip
+                  x_label="bits per id of capacity", y_label="messages lost [%]", mean=True)  # fmt: skip
     return Conclusion(answer=answer, table=compared(df, ["filter", "messages", "runtime"], columns), panels=[panel])
 
 

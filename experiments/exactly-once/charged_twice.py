@@ -1,8 +1,8 @@
 """A customer was charged twice, an event was lost: which pattern, which retries, which window?
 
-Simulated, in four parts. Every pattern on one lossy network, with a crash of the server. Then the number of tries.
-Then an outage that begins just after replies were lost, so that the retries of finished requests outlast it. Last,
-the same outage on a lossy network, where the first retry after the outage is not always the last.
+Simulated, in four parts. The first runs every pattern on a lossy network, with a crash of the server. The second varies
+the number of tries. In the third, an outage begins just after replies were lost, so that finished requests are retried
+until it ends. The fourth has that outage on a lossy network, where the first retry after it is not always the last.
 """
 
 from __future__ import annotations

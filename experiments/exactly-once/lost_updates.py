@@ -60,15 +60,15 @@ def conclude(result: SweepResult) -> Conclusion:
         )
     columns = {
         "updates lost": statistic("lost", "share", "mean"),
-        "predicted": statistic("model", "share", source="computed"),
+        "predicted loss": statistic("model", "share", source="computed"),
         "412 replies per update": statistic("conflicts", how="mean"),
         "refused after five tries": statistic("refused", "share", "mean"),
     }
-    table = compared(df, ["think_s", "write", "rate", "runtime"], columns)
-    label = "updates per second x think time [s]"
+    table = compared(df.assign(think_time_s=df["think_s"]), ["think_time_s", "write", "rate", "runtime"], columns)
+    label = "updates that arrive between a read and its write"
     panels = [
         lines(df, "overlap", "lost", by="write", model="model", title="Lost updates", scale=100.0, log_x=True,
-              x_label=label, y_label="lost [%]", mean=True),
+              x_label=label, y_label="updates that are lost [%]", mean=True),
         lines(df, "overlap", "conflicts", by="write", title="Conflicts", log_x=True, x_label=label,
               y_label="412 replies per update", mean=True),
     ]  # fmt: skip

@@ -1,6 +1,7 @@
 """An order must reach a second service: an outbox, or two-phase commit?
 
-The same orders, network and disks; first with nothing wrong, then with the second service down for two seconds.
+Simulated, with the same orders, network and disks for both. First nothing fails, and then the second service is down
+for two seconds.
 """
 
 from __future__ import annotations
@@ -79,12 +80,12 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(outage):
         shares = _by_way(outage.groupby("way")["accepted"].mean(), "share")
         found.append(f"While the second service was down, the share of accepted orders was {shares}.")
-        panels.append(pairs(outage, "way", {"": "accepted"}, scale=100.0, x_label="orders [%]",
-                            title="Accepted while the second service is down"))  # fmt: skip
+        panels.append(pairs(outage, "way", {"": "accepted"}, scale=100.0, title="Orders in the outage",
+                            x_label="orders accepted while the second service is down [%]"))  # fmt: skip
     if len(calm):
         found.append(f"An order was answered after {_by_way(calm.groupby('way')['answer_s'].median(), 's')}.")
         panels.append(pairs(calm, "way", {"answered": "answer_s", "visible downstream": "visible_s"}, scale=1e3,
-                            title="What an order takes", x_label="mean [ms]"))  # fmt: skip
+                            title="Latency of an order", x_label="mean time from the request [ms]"))  # fmt: skip
     columns = {
         "answered after": statistic("answer_s", "s"),
         "visible downstream after": statistic("visible_s", "s"),
@@ -94,7 +95,7 @@ def conclude(result: SweepResult) -> Conclusion:
     return Conclusion(
         answer=f"{found[0]} Choose an outbox if the second service only has to learn of the order, and two-phase "
         "commit if it may refuse.",
-        table=compared(each, ["way", "rate", "delay_s", "runtime"], columns),
+        table=compared(each.assign(design=each["way"]), ["design", "rate", "delay_s", "runtime"], columns),
         panels=panels,
     )
 

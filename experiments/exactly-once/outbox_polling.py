@@ -1,7 +1,7 @@
 """How often should the relay of an outbox poll, for how many rows, and by which query?
 
-First the lag against the load of the database; then the cap of a relay that sleeps even after a full batch; then the
-events that ``id > last`` skips.
+Simulated, in three parts: the lag and the load on the database, the highest rate of a relay that sleeps even after a
+full batch, and the events that the query ``id > last`` skips.
 """
 
 from __future__ import annotations

@@ -62,11 +62,12 @@ def conclude(result: SweepResult) -> Conclusion:
         "out of order, at worst": statistic("reordered", "share", "max"),
         "orders": statistic("orders", how="sum"),
     }
-    table = compared(df, "reads", columns, recommended={"reads": "pending"} if "pending" in right else None)
+    advised = {"reads": "pending"} if "pending" in right else None
+    table = compared(df, "reads", columns, recommended=advised, heading="query")
     panels = [
-        lines(df, "poll_s", figure, by="reads", title=title, x_label="poll interval [s]", y_label=f"{figure} [%]",
-              scale=100.0, log_x=True)
-        for figure, title in (("skipped", "Events that never arrive"), ("reordered", "Events out of order"))
+        lines(df, "poll_s", metric, by="reads", title=title, x_label="poll interval [s]",
+              y_label=f"{title.lower()} [%]", scale=100.0, log_x=True)
+        for metric, title in (("skipped", "Events that never arrive"), ("reordered", "Events out of order"))
     ]  # fmt: skip
     return Conclusion(answer=" ".join(answers), table=table, panels=panels)
 

@@ -1,8 +1,8 @@
 """How many records should a Kafka transaction have?
 
 Simulated, with ``kafka``. One producer runs transactions back to back on one partition. Each has a fixed cost,
-so longer ones carry more records a second. A second producer, which uses no transactions, writes to the same partition:
-a read_committed consumer sees its records only when the transaction that was open before them has ended.
+so longer ones carry more records per second. A second producer, which uses no transactions, writes to the same
+partition. A read_committed consumer sees its records only when the transaction that was open before them has ended.
 """
 
 from __future__ import annotations
@@ -106,14 +106,14 @@ def conclude(result: SweepResult) -> Conclusion:
     columns = {
         "commit every": statistic("commit_interval_s", "s"),
         "records per second": statistic("records_per_second"),
-        "predicted": statistic("model", source="computed"),
+        "predicted rate": statistic("model", source="computed"),
         "another producer is visible after": statistic("visible_s", "s"),
     }
     by_delay = df.sort_values("delay_s", kind="stable")
     table = compared(by_delay, ["records", "delay", "runtime"], columns, recommended={"chosen": True})
     panels = [
         lines(df, "records", "records_per_second", by="delay", model="model", title="Throughput of the producer",
-              x_label="records per transaction", y_label="records per second", log_x=True),
+              x_label="records per transaction", y_label="committed records per second", log_x=True),
         lines(df, "records", "visible_s", by="delay", title="Latency of another producer's records", scale=1000.0,
               x_label="records per transaction", y_label="until read_committed sees them [ms]", log_x=True),
     ]  # fmt: skip

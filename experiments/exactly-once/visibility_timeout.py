@@ -91,9 +91,9 @@ def conclude(result: SweepResult) -> Conclusion:
         panels += [
             lines(jobs, "visibility_s", "duplicated", by="worker", model="model", scale=100.0, mean=True,
                   title=f"Jobs of {drawn.label} that ran more than once", x_label="visibility timeout [s]",
-                  y_label="jobs [%]"),
+                  y_label="jobs that run more than once [%]"),
             lines(jobs, "visibility_s", "redelivered_s", by="worker", x_label="visibility timeout [s]",
-                  title="From a worker's crash until all its jobs run again", y_label="wait [s]"),
+                  title="From a worker's crash until all its jobs run again", y_label="wait after a crash [s]"),
         ]  # fmt: skip
     columns = {
         "jobs that ran more than once": share_of("effects.duplicated", "effects.requests"),
