@@ -73,9 +73,8 @@ def conclude(result: SweepResult) -> Conclusion:
     df = comparable(result, "commit_s")
     df = df.assign(work=[f"{1e3 * each:g} ms per message" for each in df["work_s"]])
     most = int(df["participants"].max())
-    work_s = df["work_s"].max()
-    took = df[(df["participants"] == most) & (df["work_s"] == work_s)]["commit_s"].mean()
-    spanner = f"; Spanner measured {SPANNER_MS[most]:g} ms" if most in SPANNER_MS else ""
+    took = df[df["participants"] == most].groupby("work_s")["commit_s"].mean()
+    found = [f"{shown(took[work_s], 's')} at {1e3 * work_s:g} ms" for work_s in sorted({took.idxmin(), took.idxmax()})]
     columns = {
         f"latency at {work}": only(statistic("commit_s", "s", "mean"), work=work) for work in df["work"].unique()
     }
@@ -90,8 +89,8 @@ def conclude(result: SweepResult) -> Conclusion:
     )  # fmt: skip
     details = ["Assumes an idle coordinator that handles one message at a time, and exponentially distributed votes."]
     answer = (
-        f"With {plural(most, 'participant')} a commit takes {shown(took, 's')}{spanner}. This assumes "
-        f"{shown(work_s, 's')} of work per message, and delays that are fitted to Spanner's."
+        f"With {plural(most, 'participant')}, a commit takes {' and '.join(found)} of work per message. The delays "
+        "and the default work are fitted to Spanner's latencies, so a match with those confirms nothing."
     )
     return Conclusion(answer=answer, table=table, details=details, panels=[panel])
 

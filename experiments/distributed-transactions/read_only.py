@@ -15,7 +15,7 @@ from bench.durations import FromFile
 from bench.errors import UsageError
 from bench.network import Constant, Network
 from bench.report.results.answer import shown
-from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import best, comparable
 from bench.sweep.panels import lines
@@ -24,6 +24,8 @@ from bench.trial.presets import commits
 from bench.units import nanoseconds, plural
 
 if TYPE_CHECKING:
+    from matplotlib.figure import Figure
+
     from bench.trial.record import RunRecord
 
 PARTICIPANTS = 5
@@ -63,6 +65,17 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
+def _whole(panel: Panel) -> Panel:
+    """The panel with ticks only at whole participants."""
+
+    def draw() -> Figure:
+        figure = panel.draw()
+        figure.axes[0].locator_params(axis="x", integer=True)
+        return figure
+
+    return Panel(title=panel.title, caption=panel.caption, draw=draw)
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """Each way with the most readers."""
     df = comparable(result, "forced")
@@ -85,7 +98,7 @@ def conclude(result: SweepResult) -> Conclusion:
     }
     x_label = f"participants that only read, of {PARTICIPANTS}"
     panels = [
-        lines(df, "readers", column, by="way", title=title, x_label=x_label, y_label=label, scale=scale)
+        _whole(lines(df, "readers", column, by="way", title=title, x_label=x_label, y_label=label, scale=scale))
         for column, title, label, scale in (
             ("forced", "Forced writes", "forced writes per transaction", 1.0),
             ("p50_s", "Latency", "median latency [ms]", 1e3),

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bench.errors import EXIT_VALID, EXIT_VIOLATION
-from tests.protocols.transactions.test_incidents import assert_only_the_mutant_fails, ended, incidents
+from tests.protocols.transactions.test_incidents import assert_only_the_mutant_fails, incidents, judged
 
 LOAD = "--rate 100 --duration 1 --seed 1"
 OUTBOX = "outbox --rate 100 --duration 2 --seed 1"
@@ -58,5 +58,5 @@ def test_it_fails_with_the_mistake_and_survives_without(mutant: str) -> None:
     ids=["visibility-timeout", "window"],
 )
 def test_a_setting_that_is_too_short_duplicates_effects(trial: str, short: str, enough: str) -> None:
-    found = [ended(f"{trial} --param demand=exactly-once --param {setting}") for setting in (short, enough)]
+    found = [judged(f"{trial} --param demand=exactly-once --param {setting}") for setting in (short, enough)]
     assert found == [(EXIT_VIOLATION, {"effects"}), (EXIT_VALID, set())]

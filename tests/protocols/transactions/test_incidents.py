@@ -42,16 +42,22 @@ def incidents(section: str) -> dict[str, tuple[str, str]]:
     return {mutant: (protocol, check) for protocol, mutant, check in rows}
 
 
-def ended(arguments: str) -> tuple[int, set[str]]:
+def ended(command: str) -> int:
+    """Its exit code."""
+    done = CliRunner().invoke(main, [*shlex.split(command)[1:], "--no-store", "--quiet"])
+    return done.exit_code
+
+
+def judged(arguments: str) -> tuple[int, set[str]]:
     """The exit code of ``bench run``, and the checks that failed."""
     done = CliRunner().invoke(main, ["run", *shlex.split(arguments), "--no-store", "--quiet", "--json", "-"])
     return done.exit_code, {name for name, verdict in json.loads(done.stdout)["checks"].items() if verdict == "invalid"}
 
 
 def assert_only_the_mutant_fails(trial: str, mutant: str, check: str) -> None:
-    code, failed = ended(f"{trial} --mutant {mutant}")
+    code, failed = judged(f"{trial} --mutant {mutant}")
     assert code == EXIT_VIOLATION and check in failed, failed
-    assert ended(trial) == (EXIT_VALID, set())
+    assert judged(trial) == (EXIT_VALID, set())
 
 
 def test_each_incident_of_the_page_has_a_trial() -> None:
