@@ -108,7 +108,9 @@ def test_spanners_commits_by_number_of_participants(work_s: float, published_ms:
     result = small.run(name, f"participants={','.join(map(str, published_ms))}", f"work_s={work_s}")
     measured_ms = 1e3 * result.complete().set_index("participants")["commit_s"]
     assert measured_ms.to_dict() == pytest.approx(published_ms, rel=0.2)
-    assert "Spanner measured" in small.concluded(name, result).answer
+    table = small.concluded(name, result).table
+    assert table is not None and table.columns[-1] == "latency in Spanner"
+    assert [row.metrics[-1].value for row in table.rows] == pytest.approx([ms / 1e3 for ms in published_ms.values()])
 
 
 @pytest.mark.long
