@@ -151,7 +151,8 @@ def test_the_same_block_of_parameters_is_in_no_two_scripts() -> None:
             assert "Workload(" not in text and "Trial(\n" not in text, path
 
 
-def test_the_document_s_script_is_one(tmp_path: Path) -> None:
+def test_the_document_s_script_is_one(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
     text = (ROOT / "docs" / "sweeps.md").read_text()
     examples = re.findall(r"^```python\n(.*?)^```", text, re.S | re.M)
     for name, example, cells in zip(("distance.py", "by_hash.py"), examples, (8, 6), strict=True):
