@@ -141,6 +141,9 @@ def sampler(latency: Latency, rng: Random) -> Sampler:
             return lambda: trunc(minimum * (1.0 - random()) ** power)
         case Empirical(samples):
             return lambda: samples[trunc(random() * len(samples))]
+        case Mixture(((share, Constant(delay)), (_, rare))):  # a delay with outliers: as below, with fewer calls
+            outlier = sampler(rare, rng)
+            return lambda: delay if random() < share else outlier()
         case Mixture(parts):
             draws = [sampler(part, rng) for _, part in parts]
             bounds = [sum(weight for weight, _ in parts[:count]) for count in range(1, len(parts))]

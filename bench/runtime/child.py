@@ -98,13 +98,13 @@ class Child:
         """See :class:`Context`."""
         return self.engine.interval()
 
-    def send(self, to: str, message: Any, *, early: bool = False) -> None:
+    def send(self, to: str, message: Any, early: bool = False) -> None:
         """See :class:`Context`."""
-        self.engine.send(to, Scoped(self.path, message), early=early)
+        self.engine.send(to, Scoped(self.path, message), early)
 
-    def broadcast(self, message: Any, to: Iterable[str] | None = None, *, early: bool = False) -> None:
+    def broadcast(self, message: Any, to: Iterable[str] | None = None, early: bool = False) -> None:
         """See :class:`Context`."""
-        self.engine.broadcast(Scoped(self.path, message), self.bootstrap if to is None else to, early=early)
+        self.engine.broadcast(Scoped(self.path, message), self.bootstrap if to is None else to, early)
 
     def reply(self, operation: int, outcome: Outcome) -> None:
         """See :class:`Context`."""
@@ -120,7 +120,10 @@ class Child:
 
     def at_batch_end(self) -> None:
         """See :class:`Context`."""
-        self.engine._ask(self, self.batch_end_handler)
+        if not self.engine.at_end and self.batch_end_handler is not None:
+            self.engine.at_end.append((self, self.batch_end_handler))
+        else:
+            self.engine._ask(self, self.batch_end_handler)
 
     def set_timer(self, name: str, delay: int, key: Any = None) -> None:
         """See :class:`Context`."""
@@ -132,8 +135,9 @@ class Child:
 
     def cancel_timer(self, name: str, key: Any = None) -> None:
         """See :class:`Context`."""
-        self.armed.discard((self.path, name, key))
-        self.engine.world.disarm(self.engine, (self.path, name, key))
+        timer = (self.path, name, key)
+        self.armed.discard(timer)
+        self.engine.world.disarm(self.engine, timer)
 
     def persist(self, key: str, value: Any) -> None:
         """See :class:`Context`."""

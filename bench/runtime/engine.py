@@ -40,9 +40,9 @@ class Engine(Root):
     __slots__ = (
         "_admins",
         "_durable",
-        "_messages",
         "_requests",
         "held",
+        "messages",
         "synced_turn",
         "unsynced_turn",
         "write_sink",
@@ -65,7 +65,7 @@ class Engine(Root):
         self.unsynced_turn = 0  # the last turn that wrote
         self.write_sink = write_sink
         tables = node.handlers
-        self._messages = {kind: getattr(node, method) for kind, method in tables.message.items()}
+        self.messages = {kind: getattr(node, method) for kind, method in tables.message.items()}
         self._requests = {kind: getattr(node, method) for kind, method in tables.request.items()}
         self._admins = {kind: getattr(node, method) for kind, method in tables.admin.items()}
         self._durable = getattr(node, tables.durable) if tables.durable else None
@@ -84,13 +84,17 @@ class Engine(Root):
         self.turn += 1
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)
-        handler = self._messages.get(type(message))
+        handler = self.messages.get(type(message))
         if handler is not None:
             handler(self, source, message)
         elif type(message) is not Scoped:
             raise ProtocolError(f"{type(self.node).__name__} got a {type(message).__name__}, which it does not declare")
         elif (child := self._children.get(message.path)) is not None:
-            child.receive(source, message.message)  # a dropped child, or one not yet recreated, counts as down
+            # A dropped child, or one not yet recreated, counts as down.
+            if (handler := child.messages.get(type(inner := message.message))) is not None:
+                handler(child, source, inner)
+            else:
+                child.receive(source, inner)
         if self.writes or (
             self.unsynced_turn > self.synced_turn
             and (len(self.sends) > self.mark_send or len(self.outs) > self.mark_out)
@@ -117,11 +121,11 @@ class Engine(Root):
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)
         if type(timer) is str:
-            self._timers[timer](self, None)
+            self.timers[timer](self, None)
         else:
             path, name, key = timer
             if not path:
-                self._timers[name](self, key)
+                self.timers[name](self, key)
             else:
                 child = self._children.get(path)
                 if child is not None:
@@ -166,9 +170,12 @@ class Engine(Root):
         for ctx, handler in waiting:
             if ctx is not self and self._children.get(ctx.path) is not ctx:
                 continue  # dropped since it asked
-            self._begin()
+            self.turn += 1
+            self.mark_send = len(self.sends)
+            self.mark_out = len(self.outs)
             handler(ctx)
-            self.end()
+            if self.writes or self.unsynced_turn > self.synced_turn:
+                self.end()
 
     def synced(self, turn: int) -> None:
         """Release the effects of all turns up to ``turn``, whose writes are on disk; then tell nodes that asked."""
@@ -181,16 +188,22 @@ class Engine(Root):
             self.sends += sends
             self.outs += outs
         if self._durable is not None:
-            self._begin()
+            self.turn += 1
+            self.mark_send = len(self.sends)
+            self.mark_out = len(self.outs)
             self._durable(self, turn)
-            self.end()
+            if self.writes or self.unsynced_turn > turn:
+                self.end()
         if not self._children:
             return
         for child in list(self._children.values()):
             if child.durable_handler is not None:
-                self._begin()
+                self.turn += 1
+                self.mark_send = len(self.sends)
+                self.mark_out = len(self.outs)
                 child.durable_handler(child, turn)
-                self.end()
+                if self.writes or self.unsynced_turn > turn:
+                    self.end()
 
     @property
     def unsynced(self) -> bool:
@@ -211,9 +224,12 @@ class Engine(Root):
                 writes, self.writes = self.writes, []
                 self.unsynced_turn = self.turn
                 self.write_sink(self.turn, writes)
-        if self.unsynced_turn > self.synced_turn:
+        if (self.sends or self.outs) and self.unsynced_turn > self.synced_turn:
             mark_send, mark_out = self.mark_send, self.mark_out
-            if len(self.sends) > mark_send or len(self.outs) > mark_out:
+            if not (mark_send or mark_out):  # all effects are this turn's
+                self.held.append((self.unsynced_turn, self.sends, self.outs))
+                self.sends, self.outs = [], []
+            elif len(self.sends) > mark_send or len(self.outs) > mark_out:
                 self.held.append((self.unsynced_turn, self.sends[mark_send:], self.outs[mark_out:]))
                 del self.sends[mark_send:]
                 del self.outs[mark_out:]

@@ -40,6 +40,7 @@ class Root:
         parental: whether this node has had children in this life.
         monotonic: see :class:`Context`; called once per operation, so it is the world's function itself.
         at_end: nodes that asked for a turn at the end of the batch.
+        timers: the node's handler of each timer, by name.
         thaw: decodes a child's part of the disk, in place.
     """
 
@@ -50,7 +51,6 @@ class Root:
         "_open",
         "_rng",
         "_rng_seed",
-        "_timers",
         "at_end",
         "bootstrap",
         "disk_full",
@@ -66,6 +66,7 @@ class Root:
         "parental",
         "sends",
         "thaw",
+        "timers",
         "turn",
         "world",
         "writes",
@@ -105,12 +106,14 @@ class Root:
         self._open: dict[int, int] = {}  # operation -> attempts whose outcome is unknown
         self._inherited: Durable | None = None
         tables = node.handlers
-        self._timers = {timer: getattr(node, method) for timer, method in tables.timer.items()}
+        self.timers = {timer: getattr(node, method) for timer, method in tables.timer.items()}
         self._batch_end = getattr(node, tables.batch_end) if tables.batch_end else None
 
     def at_batch_end(self) -> None:
         """See :class:`Context`."""
-        if not self.at_end or self.at_end[-1][0] is not self:
+        if not self.at_end and self._batch_end is not None:
+            self.at_end.append((self, self._batch_end))
+        else:
             self._ask(self, self._batch_end)
 
     def _ask(self, ctx: Root | Child, handler: Callable[[Any], None] | None) -> None:
@@ -136,8 +139,8 @@ class Root:
         """See :class:`Context`."""
         return self.world.interval_of(self.id)
 
-    def send(self, to: str, message: Any, *, early: bool = False) -> None:
-        """See :class:`Context`."""
+    def send(self, to: str, message: Any, early: bool = False) -> None:
+        """See :class:`Context`. CPython calls a function more slowly if it has a keyword-only parameter."""
         if early and not self.disk_full:
             # before the mark, so that it is not held back with this turn
             self.sends.insert(self.mark_send, (to, message))
@@ -145,12 +148,12 @@ class Root:
         else:
             self.sends.append((to, message))
 
-    def broadcast(self, message: Any, to: Iterable[str] | None = None, *, early: bool = False) -> None:
+    def broadcast(self, message: Any, to: Iterable[str] | None = None, early: bool = False) -> None:
         """See :class:`Context`."""
         me = self.id
         for peer in self.bootstrap if to is None else to:
             if peer != me:
-                self.send(peer, message, early=early)
+                self.send(peer, message, early)
 
     def reply(self, operation: int, outcome: Outcome) -> None:
         """See :class:`Context`. Folding: ``Fail`` only if every attempt is known to have failed."""
@@ -173,7 +176,7 @@ class Root:
 
     def set_timer(self, name: str, delay: int, key: Any = None) -> None:
         """See :class:`Context`."""
-        if name not in self._timers:
+        if name not in self.timers:
             check_timer(type(self.node), name)
         self.world.arm(self, name if key is None else ("", name, key), delay)
 
@@ -195,7 +198,9 @@ class Root:
     def delete(self, key: str) -> None:
         """See :class:`Context`."""
         stored_type(type(self.node), key)
-        self._write((DELETE, key, None))
+        self.writes.append((DELETE, key, None))
+        if not self.disk_full:
+            self.image.keys.pop(key, None)
 
     def append(self, log: str, entries: Sequence[Any]) -> None:
         """See :class:`Context`."""

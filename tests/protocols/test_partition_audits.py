@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from bench.runtime.engine import Engine
+from bench.runtime.sim.engine import SimEngine
 
 from .test_audits import MS, failed, loaded
 
@@ -39,6 +39,6 @@ def test_a_feature_that_is_silently_off_is_found(
 
 
 def test_a_timer_that_is_never_set_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
-    set_timer = Engine.set_timer
-    monkeypatch.setattr(Engine, "set_timer", lambda ctx, name, *rest: name == "handoff" or set_timer(ctx, name, *rest))
+    set_timer = SimEngine.set_timer
+    monkeypatch.setattr(SimEngine, "set_timer", lambda ctx, name, *_: name == "handoff" or set_timer(ctx, name, *_))
     assert "background_as_set" in failed(loaded("leaderless", hint_interval_s=0.01, anti_entropy_s=0.05))

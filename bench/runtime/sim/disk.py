@@ -12,14 +12,18 @@ from random import Random
 
 from ..image import PUT, Image, Write
 
+BACKLOG = 256
+"""Synced writes that may wait to be applied to the image."""
+
 
 class SimDisk:
     """Durable state of one node over all its lives."""
 
-    __slots__ = ("corrupt", "ever_written", "fsyncs", "full", "kept", "lost", "synced", "unsynced")
+    __slots__ = ("_backlog", "_image", "corrupt", "ever_written", "fsyncs", "full", "kept", "lost", "unsynced")
 
     def __init__(self) -> None:
-        self.synced = Image()
+        self._image = Image()
+        self._backlog: list[Write] = []
         self.unsynced: list[tuple[int, list[Write]]] = []
         self.ever_written = False
         self.lost = False
@@ -27,6 +31,17 @@ class SimDisk:
         self.fsyncs = 0
         self.full = 0  # how many faults fill it
         self.kept = 0  # unsynced records that survived the last crash
+
+    @property
+    def synced(self) -> Image:
+        """What is safe. Only a boot reads it, so writes are applied in bulk, and the last ones of a run never are."""
+        if self._backlog:
+            self._catch_up()
+        return self._image
+
+    def _catch_up(self) -> None:
+        self._image.apply(self._backlog)
+        self._backlog.clear()
 
     def write(self, turn: int, writes: list[Write]) -> None:
         """A turn's record: written, not yet synced."""
@@ -41,21 +56,18 @@ class SimDisk:
         """A sync that began after ``turn`` has ended: records up to it are safe."""
         self.fsyncs += 1
         unsynced = self.unsynced
-        if unsynced and unsynced[-1][0] <= turn:  # as a rule nothing was written since the sync began
-            self.unsynced = []
-            self._holds_again()
-            for _, writes in unsynced:
-                self.synced.apply(writes)
-            return
         done = 0
         for number, writes in unsynced:
             if number > turn:
                 break
-            self.synced.apply(writes)
+            self._backlog += writes
             done += 1
         if done:
-            self._holds_again()
-        del unsynced[:done]
+            del unsynced[:done]
+            if self.lost or self.corrupt:
+                self._holds_again()
+            if len(self._backlog) > BACKLOG:
+                self._catch_up()
 
     def crash(self, rng: Random) -> int:
         """The process dies: each unsynced record is whole, torn or missing. Returns the number cut off."""
@@ -86,8 +98,8 @@ class SimDisk:
         Keys with a prefix in ``keep`` stand for other storage, and stay.
         """
         spared = {key: value for key, value in self.synced.keys.items() if key.startswith(keep)}
-        self.synced = Image()
-        self.synced.keys.update(spared)
+        self._image = Image()
+        self._image.keys.update(spared)
         self.unsynced = []
         if corrupt:
             self.corrupt = int(self.ever_written)

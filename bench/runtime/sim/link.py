@@ -23,6 +23,7 @@ class Link:
         lossy: (loss, duplication) of each fault in force; the worst counts.
         plain: nothing but the delay applies (kept up to date by :meth:`settle`).
         simple: it has no bandwidth, no measured trace and no watcher, so the world's loop handles its messages itself.
+        direct: it is ``simple``, and treats all types of messages alike.
         random: of :attr:`rng`; set only once the link loses or duplicates messages.
         replay: of the measured trace that says the delay, by the time of sending.
         watched: its messages are traced or go through the codec.
@@ -39,6 +40,7 @@ class Link:
         "by_message",
         "constant",
         "cuts",
+        "direct",
         "draw",
         "duplication",
         "extra",
@@ -105,9 +107,8 @@ class Link:
         if loss or duplication:
             self.random = self.rng.random
         self.simple = not (self.bandwidth or self.watched or self.replay is not None)
-        self.plain = self.simple and not (
-            self.cuts or loss or duplication or self.fifo or self.extra or self.by_message
-        )
+        self.direct = self.simple and not self.by_message
+        self.plain = self.direct and not (self.cuts or loss or duplication or self.fifo or self.extra)
 
     def arrivals(self, leave: int, size: int) -> tuple[int, ...]:
         """When copies of a message of ``size`` bytes that leaves at ``leave`` arrive: none, one or two times, ns."""

@@ -9,7 +9,8 @@ from protocols.family import Invariant
 from protocols.node import Node
 
 from ...network.spec import Network
-from ..engine import DiskFull, Engine
+from ..engine import DiskFull
+from .engine import SimEngine
 from .machine import NEVER, WORK, Machine
 from .wires import Wires
 
@@ -67,7 +68,7 @@ class Lives(Wires):
         machine.deadlines.clear()
         machine.armed.clear()
         machine.inbox.clear()
-        engine = machine.engine = Engine(
+        engine = machine.engine = SimEngine(
             self,
             machine.name,
             machine.incarnation,

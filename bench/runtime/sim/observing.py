@@ -88,6 +88,8 @@ class Observer:
         if (engine := machine.engine) is not None:
             cause = type(b) if kind == MESSAGE else _PLAIN_CAUSES.get(kind) or _cause(kind, a)
             plan = machine.plans.get(cause) or self._plans.plan(machine.is_server, cause)
+            if kind == TIMER and type(a) is not str and a[0]:
+                machine.plans[a[:2]] = plan  # the loop finds a child's timer by path and name, without joining them
             plan(machine, engine, a, b)
 
     def _violation(self, node: str, invariant: Invariant, problem: str) -> None:

@@ -14,7 +14,6 @@ from typing import Any
 
 from protocols.audit import NO_STEP, OPERATOR, OTHER, REPLY, REQUEST, Audit, Servers, Steps, Turn, shared_watch
 from protocols.family import Invariant
-from protocols.node import Outcome
 
 from .. import root
 from .machine import Machine
@@ -33,15 +32,20 @@ Plan = Callable[[Machine, Any, Any, Any], None]
 _EFFECTS = """
     if ctx.held and ctx.held[-1] is not machine.shown:
         machine.shown = _, sends, outs = ctx.held[-1]
-        replies = replies_in(outs) if outs else NO_REPLIES
     else:"""
 _NEW_EFFECTS = """
         sends = ctx.sends[ctx.mark_send :] if ctx.sends else []
-        replies = replies_in(ctx.outs[ctx.mark_out :]) if ctx.outs else NO_REPLIES"""
+        outs = ctx.outs and ctx.outs[ctx.mark_out :]"""
 # What a sync releases was shown with the turn that produced it.
 _NO_EFFECTS = """
-        sends, replies = [], NO_REPLIES"""
+        sends, outs = [], None"""
 _TURN = """
+    replies = NO_REPLIES
+    if outs:
+        replies = {{}}
+        for what, operation, outcome in outs:
+            if what == REPLIED:
+                replies[operation] = outcome
     turn = Turn({given}, sends, replies, ctx.unsynced_turn)"""
 
 _AUDIT = """
@@ -176,10 +180,6 @@ def _receives(audit: Audit, cause: Any) -> bool:
     return cause == ORDER or (isinstance(cause, type) and (audit.of is None or cause in audit.of))
 
 
-def _replies_in(outs: list[tuple[int, Any, Any]]) -> dict[int, Outcome]:
-    return {operation: outcome for what, operation, outcome in outs if what == root.REPLY}
-
-
 def _made(check: Any) -> Any:
     """An object is called more slowly than its bound method."""
     return check if check is None or isroutine(check) else check.__call__
@@ -193,10 +193,10 @@ _CONSTANTS = {
     "IMPOSSIBLE": IMPOSSIBLE,
     "NO_REPLIES": {},
     "OPERATOR": OPERATOR,
+    "REPLIED": root.REPLY,
     "Turn": Turn,
     "made": _made,
     "met": _met,
-    "replies_in": _replies_in,
 }
 
 

@@ -9,21 +9,20 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from heapq import heappop, heappush
-from math import exp, trunc
 from random import Random
 from typing import Any
 
+from protocols.audit import OTHER
+from protocols.audit import REQUEST as REQUESTED
 from protocols.family import Invariant
 from protocols.node import Outcome
 
 from ...network.spec import Network
 from ...trial import ServiceTimes
 from ..engine import Engine
-from ..root import EMIT, FENCE, REPLY
 from ..sizes import size_of
-from ..stamping import restated
 from .disk import SimDisk
-from .lives import Lives
+from .effects import Effects
 from .machine import (
     ADMIN,
     CALL,
@@ -40,12 +39,13 @@ from .machine import (
     WORK,
     Machine,
 )
+from .unrolled import SYNC
 
 NETWORK = Network()
 SERVICE = ServiceTimes()
 
 
-class World(Lives):
+class World(Effects):
     """Machines, links, the heap, and what is observed. Build it, ``boot`` the machines, then :meth:`run`."""
 
     def __init__(
@@ -60,23 +60,13 @@ class World(Lives):
         codec: bool = False,
         on_reply: Callable[[str, int, Outcome, int], None] | None = None,
     ) -> None:
-        super().__init__(seed, network, invariants, hashing, tracing, codec)
-        self.service = service
+        super().__init__(seed, network, service, invariants, hashing, tracing, codec, on_reply)
         self._wakeup, self._per_message, self._per_byte = service.wakeup, service.message, service.byte
         self.rng = Random(f"{seed}/world")
         self.events = 0  # heap entries that did something: not timers that were cancelled or put off
-        self.emitted: list[tuple[int, str, int, Any]] = []  # when it leaves, who, in which life, what
-        self.weighing, self.weighed = False, 0  # bytes sent between servers, while somebody wants to know
-        self.fences: list[tuple[str, str]] = []
-        self.on_reply = on_reply
-        self.on_fence: Callable[[str], None] = lambda node: self.crash(self.machines[node])
         self.on_promise: Callable[[Machine], None] | None = None
 
     # --- driving -----------------------------------------------------------------------------------------------------
-
-    def at(self, time: int, call: Callable[[], None]) -> None:
-        """Run ``call`` at virtual time ``time``."""
-        heappush(self._heap, (time, next(self._sequence), CALL, None, call, None))
 
     def request(self, machine: Machine, operation: int, request: Any) -> None:
         """The workload asks a client machine for an operation, now."""
@@ -124,12 +114,19 @@ class World(Lives):
                     if not machine.scheduled:
                         self._schedule(machine)
                     continue
+                kind = type(b)
                 try:
-                    engine.receive(a, b)
+                    if (handler := engine.messages.get(kind)) is None:
+                        engine.receive(a, b)
+                    else:  # the same, without the call: at an idle node no effects of other turns need marking off
+                        engine.turn += 1
+                        handler(engine, a, b)
+                        if engine.writes or engine.unsynced_turn > engine.synced_turn:
+                            engine.end()
                 except Exception as error:
                     self._failed(machine, error)
                     continue
-                if only_checks and (plan := machine.plans.get(type(b))) is not None:
+                if only_checks and (plan := machine.plans.get(kind)) is not None:
                     plan(machine, engine, a, b)
                 elif observing:
                     after_turn(machine, MESSAGE, a, b, sequence)
@@ -153,11 +150,19 @@ class World(Lives):
                     continue
                 del machine.deadlines[b]
                 try:
-                    engine.fire(b)
+                    if type(b) is not str and b[0]:  # a child's
+                        kind = b[:2]
+                        engine.fire(b)
+                    else:
+                        kind, key = (b, None) if type(b) is str else (b[1], b[2])
+                        engine.turn += 1
+                        engine.timers[kind](engine, key)
+                        if engine.writes or engine.unsynced_turn > engine.synced_turn:
+                            engine.end()
                 except Exception as error:
                     self._failed(machine, error)
                     continue
-                if only_checks and (plan := machine.plans.get(b)) is not None:  # a timer without a key or a path
+                if only_checks and (plan := machine.plans.get(kind)) is not None:
                     plan(machine, engine, b, None)
                 elif observing:
                     after_turn(machine, TIMER, b, None, -1)
@@ -174,7 +179,7 @@ class World(Lives):
                 else:
                     return
                 continue
-            if plain_cpu and machine.slow == 1.0 and not (engine.at_end or machine.stall or machine.inbox):
+            if plain_cpu and machine.slow == 1.0 and not (engine.at_end or machine.stall):
                 # _finish(), for one turn at a node that is well
                 if engine.sends or engine.outs:
                     leave = machine.busy_until = time + (alone + len(engine.sends) * per_message)
@@ -253,7 +258,8 @@ class World(Lives):
             handled += 1
             if not self.observing:
                 continue
-            if kind == MESSAGE and self.only_checks and (plan := machine.plans.get(type(b))) is not None:
+            cause = type(b) if kind == MESSAGE else REQUESTED if kind == REQUEST else None
+            if self.only_checks and (plan := machine.plans.get(cause)) is not None:
                 plan(machine, engine, a, b)
             else:
                 self.after_turn(machine, kind, a, b, sequence)
@@ -272,7 +278,9 @@ class World(Lives):
             except Exception as error:
                 self._failed(machine, error)
                 return
-            if self.observing:
+            if self.only_checks and (plan := machine.plans.get(OTHER)) is not None:
+                plan(machine, engine, None, None)
+            elif self.observing:
                 self.after_turn(machine, WORK, "batch end", None)
         sends = engine.sends
         cost = self._wakeup + (handled + len(sends)) * self._per_message
@@ -294,81 +302,6 @@ class World(Lives):
         if machine.inbox and not machine.scheduled:
             self._schedule(machine)
 
-    def _release(self, machine: Machine, engine: Engine, leave: int) -> None:
-        sends, engine.sends = engine.sends, []
-        if machine.lie is not None:
-            sends = self.lied(machine, sends, leave)
-        if self.room < 0:
-            sends = self.carried(machine, sends, leave)
-        engine.mark_send = 0
-        source = machine.name
-        for to, message in sends:
-            link = machine.links.get(to)
-            if link is None:
-                link = self.common.get(to) if machine.is_server and to != source else None
-                if link is None:
-                    link = self.link_for(machine, to)
-                    if link is None:
-                        self.dropped += 1
-                        continue
-                if link.shared:
-                    machine.sent += 1
-            link.sent += 1
-            if self.weighing and link.between_servers:
-                self.weighed += size_of(message)
-            if not link.simple:
-                self.send_with_care(link, source, message, leave)
-                continue
-            at = leave  # from here on: send_with_care(), unrolled
-            if link.by_message and (slower := link.by_message.get(type(message).__name__)) is not None:
-                at += slower()
-            if link.cuts or (link.loss and link.random() < link.loss):
-                self.dropped += 1
-                continue
-            begin, draw = at, link.draw
-            at += link.constant if draw is None else draw()
-            if link.extra:
-                for extra in link.extra:
-                    at += extra()
-            if link.fifo:
-                at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
-            heappush(self._heap, (at, next(self._sequence), DELIVER, link.target, source, message))
-            if link.duplication and link.random() < link.duplication:
-                heappush(self._heap, (link.arrive(begin), next(self._sequence), DELIVER, link.target, source, message))
-        if engine.outs:
-            outs, engine.outs = engine.outs, []
-            engine.mark_out = 0
-            for kind, what, value in outs:
-                if kind == REPLY:
-                    if self.on_reply is not None:
-                        if self.trace is not None:
-                            self.note("reply", source, "", type(value).__name__, -1, value, leave)
-                        self.on_reply(source, what, value, leave)
-                elif kind == EMIT:
-                    event = value if what is None else self._restated(machine, value, what, leave)
-                    self.emitted.append((leave, source, machine.incarnation, event))
-                elif kind == FENCE:
-                    self.at(leave + self.service.fence, lambda by=source, node=what: self._fence(by, node))  # type: ignore[misc]
-
-    def _restated(self, machine: Machine, event: Any, reading: int, leave: int) -> Any:
-        clock = machine.clock
-        return restated(event, reading, clock.true_delay(clock.monotonic(leave) - reading), clock.stops)
-
-    def _fence(self, by: str, node: str) -> None:
-        self.fences.append((by, node))
-        self.on_fence(node)
-        self._arrive(self.machines[by], FENCED, node, None)
-
-    def _sync(self, machine: Machine, leave: int) -> None:
-        engine = machine.engine
-        assert engine is not None
-        machine.syncing = True
-        takes, sigma = self.service.fsync, self.service.fsync_sigma
-        if sigma:
-            takes = trunc(takes * exp(machine.rng.get().gauss(0.0, sigma)))
-        done = leave + takes + machine.slow_disk
-        heappush(self._heap, (done, next(self._sequence), SYNCED, machine, engine, engine.unsynced_turn))
-
     def _synced(self, machine: Machine, engine: Engine, turn: int) -> None:
         if machine.engine is not engine:
             return  # that life is over, and so is its sync
@@ -383,7 +316,9 @@ class World(Lives):
         except Exception as error:
             self._failed(machine, error)
             return
-        if self.observing:
+        if self.only_checks and (plan := machine.plans.get(SYNC)) is not None:
+            plan(machine, engine, turn, None)
+        elif self.observing:
             self.after_turn(machine, SYNCED, turn, None)
         if engine.at_end and machine.engine is engine:
             self._finish(machine, 0)

@@ -300,7 +300,7 @@ def test_no_promise_is_broken(disturb: Callable[[World, Random], None]) -> None:
 def test_a_world_with_a_mutant_engine_breaks_them(
     monkeypatch: pytest.MonkeyPatch, engine: type[Engine], disturb: Callable[[World, Random], None]
 ) -> None:
-    monkeypatch.setattr(lives_module, "Engine", engine)
+    monkeypatch.setattr(lives_module, "SimEngine", engine)
     assert any(broken_promises(seed, disturb) for seed in range(25))
 
 

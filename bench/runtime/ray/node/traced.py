@@ -54,12 +54,12 @@ class TracedEngine(Engine):
         if (root := self._roots.pop(operation, None)) is not None:
             self._record(root)
 
-    def send(self, to: str, message: Any, *, early: bool = False) -> None:
+    def send(self, to: str, message: Any, early: bool = False) -> None:
         """Send a message with the context of this turn."""
         if (span := self._span) is not None:
             path, inner = (message.path, message.message) if type(message) is Scoped else ("", message)
             message = Scoped(SEPARATOR.join((span.trace, span.id, str(span.lamport), path)), inner)
-        super().send(to, message, early=early)
+        super().send(to, message, early)
 
     def child_type(self, path: str) -> type[Node] | None:
         """The class that decodes what is in an envelope."""

@@ -1,0 +1,43 @@
+"""The engine of a simulated machine, which keeps its own timers in the world's heap."""
+
+from __future__ import annotations
+
+from heapq import heappush
+from math import ceil
+from typing import TYPE_CHECKING, Any
+
+from protocols.node import check_timer
+
+from ..engine import Engine
+from .machine import EXPIRE, Machine
+
+if TYPE_CHECKING:
+    from .services import Services
+
+
+class SimEngine(Engine):
+    """An engine that saves the calls into its world for what most turns do: to set a timer, or to cancel one."""
+
+    __slots__ = ()
+
+    host: Machine
+    world: Services
+
+    def set_timer(self, name: str, delay: int, key: Any = None) -> None:
+        """See :class:`Context`, and :meth:`.services.Services.arm`, which does the same for children."""
+        if name not in self.timers:
+            check_timer(type(self.node), name)
+        timer = name if key is None else ("", name, key)
+        machine, deadline = self.host, self.world.now
+        if delay > 0:
+            rate = machine.clock.rate
+            deadline += delay if rate == 1.0 else ceil(delay / rate)
+        machine.deadlines[timer] = deadline
+        armed = machine.armed.get(timer)
+        if armed is None or deadline < armed:
+            machine.armed[timer] = deadline
+            heappush(self.world._heap, (deadline, next(self.world._sequence), EXPIRE, machine, self, timer))
+
+    def cancel_timer(self, name: str, key: Any = None) -> None:
+        """See :class:`Context`."""
+        self.host.deadlines.pop(name if key is None else ("", name, key), None)
