@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from itertools import chain
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
@@ -91,7 +92,12 @@ def are_log_steps(value: Any) -> bool:
 
 
 def _rows(value: Any, width: int) -> bool:
-    return isinstance(value, tuple) and all(_numbers(each, width) for each in value)
+    if not isinstance(value, tuple):
+        return False
+    regular = set(map(type, value)) <= {tuple} and set(map(len, value)) <= {width}
+    if regular and set(map(type, chain.from_iterable(value))) <= {int}:  # as a rule, and without a call per number
+        return True
+    return all(_numbers(each, width) for each in value)
 
 
 def _fetched(width: int) -> Test:

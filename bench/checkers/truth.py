@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import chain
+from operator import attrgetter
 from typing import Any
 
 import msgspec
 
 from ..history.operations import Operation
+
+_VALUES = attrgetter("argument", "result", "key")
 
 
 class Truth(msgspec.Struct, frozen=True):
@@ -28,20 +32,18 @@ def apart(value: Any) -> Any:
     return value
 
 
-def _holds_truth(value: tuple[Any, ...]) -> bool:
-    for each in value:  # noqa: SIM110 (a generator takes three times as long)
-        if type(each) is bool or (type(each) is tuple and _holds_truth(each)):
-            return True
-    return False
+def _holds_truth(value: Sequence[Any]) -> bool:
+    while True:  # a level at a time, so that no step of Python is taken per element
+        kinds = set(map(type, value))
+        if bool in kinds or tuple not in kinds:
+            return bool in kinds
+        value = [*chain.from_iterable(value if len(kinds) == 1 else [each for each in value if type(each) is tuple])]
 
 
 def told_apart(operations: Sequence[Operation]) -> Sequence[Operation]:
     """The operations with such values; whether a set contains something stays a bool."""
-
-    def strange(value: Any) -> bool:
-        return type(value) is bool or (type(value) is tuple and _holds_truth(value))
-
-    if not any(strange(each.argument) or strange(each.result) or strange(each.key) for each in operations):
+    batches = (operations[start : start + 1000] for start in range(0, len(operations), 1000))  # of bounded memory
+    if not any(_holds_truth([*chain.from_iterable(map(_VALUES, batch))]) for batch in batches):
         return operations
     return [
         msgspec.structs.replace(

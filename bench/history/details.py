@@ -14,6 +14,7 @@ from .operations import MISSING
 ASKED, TOLD = "asked", "told"
 """Columns of text in a stored history: ``["enqueue", 7]``, and the result; the latter is empty if it is not known."""
 
+_NESTING = frozenset({list, tuple})
 _json = msgspec.json.Encoder().encode
 _pack = msgspec.msgpack.Encoder().encode
 _unpack = msgspec.msgpack.Decoder(list[tuple[int, str, Any, tuple[Any, ...]]]).decode
@@ -21,7 +22,9 @@ _unpack = msgspec.msgpack.Decoder(list[tuple[int, str, Any, tuple[Any, ...]]]).d
 
 def frozen(value: Any) -> Any:
     """Plain data with tuples for lists, as the checkers take it."""
-    return tuple([frozen(each) for each in value]) if type(value) in (list, tuple) else value
+    if type(value) not in _NESTING:
+        return value
+    return tuple(value) if _NESTING.isdisjoint(map(type, value)) else tuple(map(frozen, value))
 
 
 def packed(details: Mapping[int, Detail], numbers: Iterable[int]) -> bytes:

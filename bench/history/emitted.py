@@ -25,6 +25,7 @@ STORED = "events.jsonl.gz"
 """In the folder of a run whose nodes emitted anything."""
 BOOTED, CRASHED, STEPPED, ENDED = "booted", "crashed", "stepped", "ended"
 _STANDARD = {kind.__name__: kind for kind in EVENTS}
+_NAMES: dict[type, str] = {kind: name for name, kind in _STANDARD.items()}
 _encoder = msgspec.json.Encoder()
 
 
@@ -68,10 +69,14 @@ class Events:
 def described(event: Any) -> tuple[str, dict[str, Any]]:
     """The name and the fields of whatever a node has emitted, as JSON can have them; nothing is too strange."""
     kind = type(event)
-    name = kind.__name__
-    if _STANDARD.get(name, kind) is not kind:
-        name = f"{kind.__module__}.{name}"  # a protocol's own, and not what checkers know by that name
-    fields = asdict(event) if isinstance(event, msgspec.Struct) else {"value": event}
+    if (name := _NAMES.get(kind)) is not None:
+        fields = asdict(event)
+    else:
+        # A protocol's own is not what checkers know by that name.
+        name = f"{kind.__module__}.{kind.__name__}" if kind.__name__ in _STANDARD else kind.__name__
+        fields = asdict(event) if isinstance(event, msgspec.Struct) else {"value": event}
+    if _PLAIN.issuperset(map(type, fields.values())):
+        return name, fields
     for field, value in fields.items():
         if type(value) not in _PLAIN:
             fields[field] = _plain(value)

@@ -41,11 +41,14 @@ def shortest_round_trip(network: Network) -> int:
 def usual_round_trip(network: Network) -> int:
     """ns there and back, in the median, on the slowest kind of link; between regions, of the farthest two."""
     trips = [] if network.regions is None else [max(map(max, network.regions.rtt))]
-    for latency in (network.latency, network.client_latency):
-        if latency is not None:
-            draw = sampler(latency, Random(0))
-            trips.append(2 * int(statistics.median(draw() for _ in range(101))))
+    trips += [2 * _median_of(latency) for latency in (network.latency, network.client_latency) if latency is not None]
     return max(trips)
+
+
+@lru_cache(maxsize=4)  # a trial asks several times
+def _median_of(latency: Latency) -> int:
+    draw = sampler(latency, Random(0))
+    return int(statistics.median(draw() for _ in range(101)))
 
 
 def long_delay(network: Network) -> int:

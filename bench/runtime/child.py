@@ -37,6 +37,7 @@ class Child:
     """The context of a child node: the same as its root's, with messages, timers and storage under its own path."""
 
     __slots__ = (
+        "_listeners",
         "armed",
         "batch_end_handler",
         "bootstrap",
@@ -64,6 +65,7 @@ class Child:
         self.monotonic: Callable[[], int] = engine.monotonic
         self.bootstrap = bootstrap
         self.armed: set[TimerId] = set()
+        self._listeners: dict[type, Callable[[Any, str, Any], None]] = {}  # the parent's handlers, by type of event
         tables = node.handlers
         self.messages = {kind: getattr(node, method) for kind, method in tables.message.items()}
         self.timers = {timer: getattr(node, method) for timer, method in tables.timer.items()}
@@ -79,16 +81,6 @@ class Child:
     def rng(self) -> Random:
         """See :class:`Context`."""
         return self.engine.rng
-
-    def receive(self, source: str, message: Any) -> None:
-        """A message for this child, within the root's turn."""
-        handler = self.messages.get(type(message))
-        if handler is None:
-            raise ProtocolError(
-                f"{type(self.node).__name__} (child {self.path}) got a {type(message).__name__}, "
-                "which it does not declare"
-            )
-        handler(self, source, message)
 
     def wall(self) -> int:
         """See :class:`Context`."""
@@ -155,7 +147,8 @@ class Child:
 
     def append(self, log: str, entries: Sequence[Any]) -> None:
         """See :class:`Context`."""
-        stored_type(type(self.node), log)
+        if log not in self.node.stored:
+            stored_type(type(self.node), log)
         if entries:
             self.engine._write((APPEND, f"{self.path}/{log}", tuple(entries)))
 
@@ -181,7 +174,9 @@ class Child:
 
     def emit(self, event: Any) -> None:
         """See :class:`Context`: the parent handles it now, within this turn."""
-        deliver_event(self.parent.node, self.parent, self.name, event)
+        if (listener := self._listeners.get(type(event))) is None:
+            listener = self._listeners[type(event)] = _listener(self.parent.node, self.name, type(event))
+        listener(self.parent, self.name, event)
 
     def mark(self, name: str, **fields: Any) -> None:
         """See :class:`Context`."""
@@ -208,19 +203,28 @@ class Child:
         self.engine.fence(node)
 
 
+def _listener(node: Node, child: str, event: type) -> Callable[[Any, str, Any], None]:
+    method = node.handlers.event_handler(child, event)
+    if method is None:
+        raise ProtocolError(f"{type(node).__name__} has no @on_event({child!r}, {event.__name__})")
+    listener: Callable[[Any, str, Any], None] = getattr(node, method)
+    return listener
+
+
 def deliver_event(node: Node, ctx: Any, child: str, event: Any) -> None:
     """Hand a node an event of its child, or of the runtime, within the turn under way."""
-    method = node.handlers.event_handler(child, type(event))
-    if method is not None:
-        getattr(node, method)(ctx, child, event)
-    elif child != "runtime":
-        raise ProtocolError(f"{type(node).__name__} has no @on_event({child!r}, {type(event).__name__})")
+    if child != "runtime" or node.handlers.event_handler(child, type(event)) is not None:
+        _listener(node, child, type(event))(ctx, child, event)
 
 
 def scope_durable(durable: Durable, prefix: str) -> Durable:
     """A copy of one node's part of the disk: the names below its prefix, without those of its children."""
+    if prefix or "/" in "".join(durable.keys):
+        keys = {key[len(prefix) :]: value for key, value in durable.keys.items() if _below(key, prefix)}
+    else:
+        keys = dict(durable.keys)
     return Durable(
-        {key[len(prefix) :]: value for key, value in durable.keys.items() if _below(key, prefix)},
+        keys,
         {
             name[len(prefix) :]: LogImage(log.first, list(log.entries))
             for name, log in durable.logs.items()

@@ -66,6 +66,7 @@ class Engine(Root):
         self.write_sink = write_sink
         tables = node.handlers
         self.messages = {kind: getattr(node, method) for kind, method in tables.message.items()}
+        self.messages[Scoped] = Engine._pass_on
         self._requests = {kind: getattr(node, method) for kind, method in tables.request.items()}
         self._admins = {kind: getattr(node, method) for kind, method in tables.admin.items()}
         self._durable = getattr(node, tables.durable) if tables.durable else None
@@ -85,21 +86,26 @@ class Engine(Root):
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)
         handler = self.messages.get(type(message))
-        if handler is not None:
-            handler(self, source, message)
-        elif type(message) is not Scoped:
+        if handler is None:
             raise ProtocolError(f"{type(self.node).__name__} got a {type(message).__name__}, which it does not declare")
-        elif (child := self._children.get(message.path)) is not None:
-            # A dropped child, or one not yet recreated, counts as down.
-            if (handler := child.messages.get(type(inner := message.message))) is not None:
-                handler(child, source, inner)
-            else:
-                child.receive(source, inner)
+        handler(self, source, message)
         if self.writes or (
             self.unsynced_turn > self.synced_turn
             and (len(self.sends) > self.mark_send or len(self.outs) > self.mark_out)
         ):
             self.end()
+
+    def _pass_on(self, source: str, scoped: Scoped) -> None:
+        """The handler of messages for children. A dropped child, or one not yet recreated, counts as down."""
+        if (child := self._children.get(scoped.path)) is None:
+            return
+        message = scoped.message
+        if (handler := child.messages.get(type(message))) is None:
+            raise ProtocolError(
+                f"{type(child.node).__name__} (child {child.path}) got a {type(message).__name__}, "
+                "which it does not declare"
+            )
+        handler(child, source, message)
 
     def request(self, operation: int, request: Any) -> None:
         """A turn: the workload asks for an operation."""

@@ -38,6 +38,7 @@ class Root:
         image: the disk with all writes, synced or not; ``disk_full``: writes are dropped with their turn.
         host: any object that the world wants to find quickly.
         parental: whether this node has had children in this life.
+        replied: whether it has ended an operation in this life, which a server never does.
         monotonic: see :class:`Context`; called once per operation, so it is the world's function itself.
         at_end: nodes that asked for a turn at the end of the batch.
         timers: the node's handler of each timer, by name.
@@ -51,6 +52,7 @@ class Root:
         "_open",
         "_rng",
         "_rng_seed",
+        "_stored",
         "at_end",
         "bootstrap",
         "disk_full",
@@ -64,6 +66,7 @@ class Root:
         "node",
         "outs",
         "parental",
+        "replied",
         "sends",
         "thaw",
         "timers",
@@ -102,9 +105,10 @@ class Root:
         self._rng_seed = rng_seed
         self._rng: Random | None = None
         self._children: dict[str, Child] = {}
-        self.parental = False
+        self.parental = self.replied = False
         self._open: dict[int, int] = {}  # operation -> attempts whose outcome is unknown
         self._inherited: Durable | None = None
+        self._stored = type(node).stored
         tables = node.handlers
         self.timers = {timer: getattr(node, method) for timer, method in tables.timer.items()}
         self._batch_end = getattr(node, tables.batch_end) if tables.batch_end else None
@@ -162,6 +166,7 @@ class Root:
             return  # answered before; the first answer counts
         if attempts and type(outcome) is Fail:
             outcome = Info(f"{outcome.reason}; an earlier attempt is unaccounted for")
+        self.replied = True
         self.outs.append((REPLY, operation, outcome))
 
     def attempt(self, operation: int) -> None:
@@ -186,7 +191,8 @@ class Root:
 
     def persist(self, key: str, value: Any) -> None:
         """See :class:`Context`."""
-        stored_type(type(self.node), key)
+        if key not in self._stored and key[: key.find(":") + 1] not in self._stored:
+            stored_type(type(self.node), key)
         self.writes.append((PUT, key, value))
         if not self.disk_full:
             self.image.keys[key] = value
@@ -197,7 +203,8 @@ class Root:
 
     def delete(self, key: str) -> None:
         """See :class:`Context`."""
-        stored_type(type(self.node), key)
+        if key not in self._stored and key[: key.find(":") + 1] not in self._stored:
+            stored_type(type(self.node), key)
         self.writes.append((DELETE, key, None))
         if not self.disk_full:
             self.image.keys.pop(key, None)

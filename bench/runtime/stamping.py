@@ -34,16 +34,16 @@ def restated(event: Any, reading: int, delay: int, stops: Sequence[tuple[int, in
     >>> restated(Renewed("k0", 1, lasts=480, term=500), reading=1000, delay=0, stops=[(900, 50), (990, 700)]).lasts
     -220
     """
-
-    def missed(within: int | None) -> int:
-        return sum(lost for shown, lost in stops if within is None or shown >= reading - within)
-
     changes = {}
     waited = getattr(event, "waited", None)
     if waited is not None:
-        changes["waited"] = waited + delay + missed(waited)
+        changes["waited"] = waited + delay + (_missed(stops, reading, waited) if stops else 0)
     if getattr(event, "lasts", None) is not None:
         # Without a term the lease may be as old as the request; a renewal without one may be of any age.
         age = waited if event.term is None else event.term - event.lasts
-        changes["lasts"] = event.lasts - delay - missed(age)
+        changes["lasts"] = event.lasts - delay - (_missed(stops, reading, age) if stops else 0)
     return replace(event, **changes)
+
+
+def _missed(stops: Sequence[tuple[int, int]], reading: int, within: int | None) -> int:
+    return sum(lost for shown, lost in stops if within is None or shown >= reading - within)

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Mapping
+from functools import lru_cache
 from typing import Any, Literal, NamedTuple
 
 import msgspec
@@ -76,6 +77,7 @@ class Duration(NamedTuple):
         return float(min(self.value)) if isinstance(self.value, tuple | list) else self.seconds
 
 
+@lru_cache(maxsize=1024)
 def meaning_of(name: str) -> Meaning:
     """What a parameter in seconds stands for.
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from operator import attrgetter
 from typing import Any
 
 import msgspec
@@ -135,7 +136,7 @@ def events_of(record: RunRecord) -> Events:
         anew = up and lost.get(node, at) < at
         rows.append(Emitted(at, node, BOOTED if up else CRASHED, {"lost": True} if anew else {}))
     rows += record.emitted
-    rows.sort(key=lambda each: each.at)  # a boot comes before what the node emits then
+    rows.sort(key=attrgetter("at"))  # a boot comes before what the node emits then
     quiet = record.rested and record.run_end - (record.emitted[-1].at if record.emitted else 0) >= QUIET
     slack = 0 if record.clock is None else round(record.clock.max_bound_s * 1e9)
     rows.append(Emitted(record.run_end, "", ENDED, msgspec.to_builtins(Ended(quiet, slack))))

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Sequence
+from operator import attrgetter
 from pathlib import Path
 from typing import Any
 
@@ -103,7 +104,13 @@ class Told:
         """(row, ns, node, event) of these kinds; BOOTED and CRASHED stand for themselves."""
         known = {kind.__name__: kind for kind in kinds}
         for row, each in enumerate(self.log.rows):
-            if each.name == BOOTED:
+            if (kind := known.get(each.name)) is not None:
+                try:
+                    event = msgspec.convert(each.fields, kind)
+                except msgspec.ValidationError:
+                    event = self._typed(row, kind)  # which says what is wrong
+                yield row, each.at, each.node, event
+            elif each.name == BOOTED:
                 self.lives[each.node] += 1
                 if each.fields.get("client"):
                     self.clients.add(each.node)
@@ -113,8 +120,6 @@ class Told:
             elif each.name == CRASHED:
                 self.down.add(each.node)
                 yield row, each.at, each.node, CRASHED
-            elif each.name in known:
-                yield row, each.at, each.node, self._typed(row, known[each.name])
 
     def crashed(self, nodes: Codes) -> np.ndarray[Any, np.dtype[np.bool_]]:
         """Whether each node is down for good."""
@@ -126,15 +131,15 @@ class _Table:
 
     def __init__(self, width: int) -> None:
         self.origin: list[int] = []
-        self._rows: list[tuple[int, ...]] = []
+        self._cells: list[int] = []  # row after row: numpy reads a flat list several times as fast
         self._width = width
 
     def add(self, origin: int, *row: int) -> None:
         self.origin.append(origin)
-        self._rows.append(row)
+        self._cells += row
 
     def columns(self) -> Any:
-        return np.array(self._rows, np.int64).reshape(-1, self._width).T
+        return np.array(self._cells, np.int64).reshape(-1, self._width).T
 
 
 class _Once:
@@ -201,23 +206,24 @@ def _commitment(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
     _allow(asked, ("nonblocking",))
     nodes, transactions, table = Codes(), Codes(), _Table(4)
     taking_part = _Table(4)
-    first = min((each.at for each in log.log.rows), default=0)
+    first = min(map(attrgetter("at"), log.log.rows), default=0)
     for row, at, node, event in log.events(told.Begun, told.Voted, told.Decided, told.TimedOut):
-        if event == CRASHED:
-            table.add(row, -1, nodes[node], commitment.FAILURE, at)
-        elif type(event) is told.Begun:
-            for each in event.participants:
-                taking_part.add(row, transactions[event.transaction], nodes[each], commitment.MEMBER, first)
+        if type(event) is told.Decided:
+            kind = commitment.COMMIT if event.commit else commitment.ABORT
+            table.add(row, transactions[event.transaction], nodes[node], kind, at)
         elif type(event) is told.Voted:
             kind = commitment.YES if event.yes else commitment.NO
             table.add(row, transactions[event.transaction], nodes[node], kind, at)
-        elif type(event) is told.Decided:
-            kind = commitment.COMMIT if event.commit else commitment.ABORT
-            table.add(row, transactions[event.transaction], nodes[node], kind, at)
+        elif type(event) is told.Begun:
+            for each in event.participants:
+                taking_part.add(row, transactions[event.transaction], nodes[each], commitment.MEMBER, first)
+        elif event == CRASHED:
+            table.add(row, -1, nodes[node], commitment.FAILURE, at)
         elif event != BOOTED:
             table.add(row, transactions[event.transaction], nodes[node], commitment.FAILURE, at)
     # Logs of older releases lack the boots of clients. Only a node that has a part in a transaction can hold it up.
-    log.down &= {each.node for each in log.log.rows if each.name != CRASHED}
+    if log.down:
+        log.down &= {each.node for each in log.log.rows if each.name != CRASHED}
     transaction, who, kinds, when = np.concatenate((taking_part.columns(), table.columns()), axis=1)
     columns = commitment.Commitments(
         transaction,
@@ -236,16 +242,17 @@ def _commitment(log: Told, asked: tuple[str, ...], budget_s: float) -> Judged:
 
 def _holds(log: Told, locks: Codes) -> tuple[fencing.Holds, list[int]]:
     holders = Codes()
-    holds: dict[tuple[str, str, int], list[int]] = {}  # lock, holder, token, asked, granted, released, expires, died
+    # By node, lock and token: lock, holder, token, asked, granted, released, expires, died.
+    latest: defaultdict[str, dict[tuple[str, int], list[int]]] = defaultdict(dict)
     every: list[list[int]] = []  # a server that lost its counter may grant a holder the same token again
     origin: list[int] = []
     for row, at, node, event in log.events(told.Granted, told.Renewed, told.Released):
         if event == CRASHED:  # it holds nothing any more, whatever others think
-            for (who, _, _), hold in holds.items():
-                if who == node and at < hold[5]:
+            for hold in latest[node].values():
+                if at < hold[5]:
                     hold[5] = hold[7] = at
         elif event != BOOTED:
-            key = (node, event.lock, event.token)
+            holds, key = latest[node], (event.lock, event.token)
             lasts = NEVER if type(event) is told.Released or event.lasts is None else at + event.lasts
             if type(event) is told.Granted and (key not in holds or holds[key][5] < NEVER):
                 code = locks[event.lock]

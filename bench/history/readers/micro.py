@@ -20,11 +20,14 @@ KINDS = {"r": READ, "read": READ, "w": WRITE, "write": WRITE, "append": APPEND}
 
 def are_micro_operations(value: Any) -> bool:
     """Whether a value is a list of (function, key, value), the function being one of :data:`KINDS`."""
-    return (
-        isinstance(value, tuple)
-        and all(isinstance(each, tuple) and len(each) == 3 for each in value)
-        and all(isinstance(each[0], str) and each[0].removeprefix(":") in KINDS for each in value)
-    )
+    if not isinstance(value, tuple):
+        return False
+    for each in value:
+        if not (isinstance(each, tuple) and len(each) == 3 and isinstance(each[0], str)):
+            return False
+        if each[0] not in KINDS and each[0].removeprefix(":") not in KINDS:
+            return False
+    return True
 
 
 class Builder:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from protocols.node import check_timer
 
 from ..engine import Engine
+from .clock import EPOCH
 from .machine import EXPIRE, Machine
 
 if TYPE_CHECKING:
@@ -16,12 +17,16 @@ if TYPE_CHECKING:
 
 
 class SimEngine(Engine):
-    """An engine that saves the calls into its world for what most turns do: to set a timer, or to cancel one."""
+    """An engine that saves the calls into its world for what most turns do: timers and clocks."""
 
     __slots__ = ()
 
     host: Machine
     world: Services
+
+    def wall(self) -> int:
+        """See :class:`Context`."""
+        return EPOCH + self.monotonic() + self.host.clock.offset
 
     def set_timer(self, name: str, delay: int, key: Any = None) -> None:
         """See :class:`Context`, and :meth:`.services.Services.arm`, which does the same for children."""

@@ -21,7 +21,6 @@ class Link:
         constant: the delay in ns where it does not vary, else -1 and ``draw`` is asked.
         cuts: how many partitions cut this link now.
         lossy: (loss, duplication) of each fault in force; the worst counts.
-        plain: nothing but the delay applies (kept up to date by :meth:`settle`).
         simple: it has no bandwidth, no measured trace and no watcher, so the world's loop handles its messages itself.
         direct: it is ``simple``, and treats all types of messages alike.
         random: of :attr:`rng`; set only once the link loses or duplicates messages.
@@ -49,7 +48,6 @@ class Link:
         "last_arrival",
         "loss",
         "lossy",
-        "plain",
         "random",
         "replay",
         "sent",
@@ -98,17 +96,22 @@ class Link:
             self._rng = Random(self._rng)
         return self._rng
 
+    @property
+    def plain(self) -> bool:
+        """Whether nothing but the delay applies."""
+        return self.direct and not (self.cuts or self.loss or self.duplication or self.fifo or self.extra)
+
     def settle(self) -> None:
-        """Recompute what follows from the faults in force, after any change of them."""
+        """Recompute what follows from the faults in force, after a change of ``lossy``."""
         loss, duplication = self._loss, self._duplication
         for lost, duplicated in self.lossy:
-            loss, duplication = max(loss, lost), max(duplication, duplicated)
+            loss = lost if lost > loss else loss
+            duplication = duplicated if duplicated > duplication else duplication
         self.loss, self.duplication = loss, duplication
         if loss or duplication:
             self.random = self.rng.random
         self.simple = not (self.bandwidth or self.watched or self.replay is not None)
         self.direct = self.simple and not self.by_message
-        self.plain = self.direct and not (self.cuts or loss or duplication or self.fifo or self.extra)
 
     def arrivals(self, leave: int, size: int) -> tuple[int, ...]:
         """When copies of a message of ``size`` bytes that leaves at ``leave`` arrive: none, one or two times, ns."""

@@ -24,12 +24,10 @@ class LinkFaults(Firing):
         links = [self.world.link(self.world.machines[source], target) for source, target in pairs]
         for link in links:
             link.cuts += 1
-            link.settle()
 
         def undo() -> None:
             for link in links:
                 link.cuts -= 1
-                link.settle()
 
         self._record(fault, machines, length, undo, links=tuple(pairs) if len(pairs) <= spec.MOST_LINKS else ())
 
@@ -75,12 +73,10 @@ class LinkFaults(Firing):
         extra = sampler(fault.extra, self.rng)
         for link in links:
             link.extra.append(extra)
-            link.settle()
 
         def undo() -> None:
             for link in links:
                 link.extra.remove(extra)
-                link.settle()
 
         self._record(fault, machines, fault.length, undo)
 

@@ -35,13 +35,13 @@ _EFFECTS = """
     else:"""
 _NEW_EFFECTS = """
         sends = ctx.sends[ctx.mark_send :] if ctx.sends else []
-        outs = ctx.outs and ctx.outs[ctx.mark_out :]"""
+        outs = ctx.replied and ctx.outs and ctx.outs[ctx.mark_out :]"""
 # What a sync releases was shown with the turn that produced it.
 _NO_EFFECTS = """
         sends, outs = [], None"""
 _TURN = """
     replies = NO_REPLIES
-    if outs:
+    if outs and ctx.replied:
         replies = {{}}
         for what, operation, outcome in outs:
             if what == REPLIED:

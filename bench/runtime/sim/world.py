@@ -170,12 +170,17 @@ class World(Effects):
                     return
             else:
                 self.events += 1
-                if code == CALL:
-                    a()
-                elif code == SYNCED:
+                if code == SYNCED:
                     self._synced(machine, a, b)
+                elif code == CALL:
+                    a()
                 elif code == WORK:
-                    self._work(machine)
+                    machine.scheduled = False
+                    if machine.engine is not None and machine.inbox:
+                        if machine.busy_until > time:
+                            self._schedule(machine)
+                        else:
+                            self._batch(machine)
                 else:
                     return
                 continue
@@ -217,14 +222,6 @@ class World(Effects):
         elif not machine.scheduled:
             self._schedule(machine)
 
-    def _work(self, machine: Machine) -> None:
-        machine.scheduled = False
-        if machine.engine is not None and machine.inbox:
-            if machine.busy_until > self.now:
-                self._schedule(machine)
-            else:
-                self._batch(machine)
-
     def _batch(self, machine: Machine) -> None:
         """Handle all that waits, one turn each."""
         inbox, engine = machine.inbox, machine.engine
@@ -234,34 +231,36 @@ class World(Effects):
         while inbox:
             kind, a, b = inbox.popleft()
             sequence = -1
+            cause: Any = None  # under which its plan is found; after_turn() knows that of the rare turns
             try:
                 if kind == MESSAGE:
                     if tracing:
                         sequence, b = b
+                    cause = type(b)
                     engine.receive(a, b)
                 elif kind == TIMER:
                     if machine.deadlines.get(a, NEVER) > self.now:
                         continue  # cancelled or put off by an earlier turn of this batch
                     del machine.deadlines[a]
+                    cause = a if type(a) is str else a[:2] if a[0] else a[1]
                     engine.fire(a)
                 elif kind == REQUEST:
+                    cause = REQUESTED
                     engine.request(a, b)
                 elif kind == ADMIN:
                     engine.admin(a)
                 elif kind == FENCED:
                     engine.fenced(a)
                 else:
+                    cause = OTHER
                     engine.disconnected(a)
             except Exception as error:
                 self._failed(machine, error)
                 return
             handled += 1
-            if not self.observing:
-                continue
-            cause = type(b) if kind == MESSAGE else REQUESTED if kind == REQUEST else None
             if self.only_checks and (plan := machine.plans.get(cause)) is not None:
                 plan(machine, engine, a, b)
-            else:
+            elif self.observing:
                 self.after_turn(machine, kind, a, b, sequence)
             if self.stopped:
                 return
