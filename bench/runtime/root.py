@@ -252,7 +252,8 @@ class Root:
         """See :class:`Context`."""
         reading = None
         if type(event) in RELATIVE:  # in a live world the clock has moved on since the node read it
-            reading = getattr(self.world, "last_reading_of", self.world.monotonic_of)(self.id)
+            last = getattr(self.world, "last_reading_of", None)
+            reading = self.monotonic() if last is None else last(self.id)
         self.outs.append((EMIT, reading, event))
 
     def mark(self, name: str, **fields: Any) -> None:

@@ -12,7 +12,7 @@ from random import Random
 
 from ..image import PUT, Image, Write
 
-BACKLOG = 256
+BACKLOG = 64
 """Synced writes that may wait to be applied to the image."""
 
 

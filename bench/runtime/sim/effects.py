@@ -97,14 +97,14 @@ class Effects(Lives):
             outs, engine.outs = engine.outs, []
             engine.mark_out = 0
             for kind, what, value in outs:
-                if kind == REPLY:
+                if kind == EMIT:
+                    event = value if what is None else self._restated(machine, value, what, leave)
+                    self.emitted.append((leave, source, machine.incarnation, event))
+                elif kind == REPLY:
                     if self.on_reply is not None:
                         if self.trace is not None:
                             self.note("reply", source, "", type(value).__name__, -1, value, leave)
                         self.on_reply(source, what, value, leave)
-                elif kind == EMIT:
-                    event = value if what is None else self._restated(machine, value, what, leave)
-                    self.emitted.append((leave, source, machine.incarnation, event))
                 elif kind == FENCE:
                     self.at(leave + self.service.fence, lambda by=source, node=what: self._fence(by, node))  # type: ignore[misc]
 

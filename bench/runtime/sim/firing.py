@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from functools import partial
 from random import Random
 from typing import Any
 
@@ -12,7 +13,7 @@ from protocols.family import Family
 
 from ...faults.notation import format_fault
 from ...faults.spec import AnyFault, FaultRecord, carried_out
-from ...faults.targets import resolve
+from ...faults.targets import WORDS, resolve
 from .machine import Machine
 from .world import World
 
@@ -92,6 +93,8 @@ class Firing:
 
     def _machines(self, target: str) -> list[Machine]:
         world = self.world
+        if target in world.machines and target not in WORDS:  # as in the many crashes of a loop
+            return [world.machines[target]]
         names = resolve(
             target,
             rng=self.rng,
@@ -112,18 +115,20 @@ class Firing:
         self._undo[number] = undo
         tag = str(type(fault).__struct_config__.tag)
         detail = format_fault(msgspec.structs.replace(fault, at=fault.at - self.origin))
+        targets = tuple([machine.name for machine in machines])
         self.records.append(
             {
                 "kind": tag,
-                "targets": tuple(machine.name for machine in machines),
+                "targets": targets,
                 "start": self.world.now,
                 "end": None,
                 "detail": detail,
                 **noted,
             }
         )
-        for name in [machine.name for machine in machines] or [""]:
-            self.world.note("fault", name, "", tag, detail=detail)
+        if self.world.trace is not None:
+            for name in targets or ("",):
+                self.world.note("fault", name, "", tag, detail=detail)
         if length is not None:
             self.world.at(self.world.now + length, lambda: self._finish(number))
         return number
@@ -134,7 +139,7 @@ class Firing:
             undo()
             record = self.records[number]
             record["end"] = self.world.now
-            for name in record["targets"]:
+            for name in record["targets"] if self.world.trace is not None else ():
                 self.world.note("heal", name, "", record["kind"])
 
     def _kill(self, machines: list[Machine], number: int, *, reset: bool) -> None:
@@ -148,10 +153,7 @@ class Firing:
             if reset:
                 for peer in self.world.machines.values():
                     if peer is not machine and not self.world.link(machine, peer.name).cuts:
-                        self.world.at(
-                            self.world.now + RESET_DELAY,
-                            lambda peer=peer, name=machine.name: self.world.disconnect(peer, name),  # type: ignore[misc]
-                        )
+                        self.world.at(self.world.now + RESET_DELAY, partial(self.world.disconnect, peer, machine.name))
 
     def _boot(self, machines: list[Machine], number: int) -> Callable[[], None]:
         """Of those, the ones that the fault of that number has killed."""

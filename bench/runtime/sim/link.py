@@ -87,6 +87,8 @@ class Link:
         self.between_servers = between_servers
         self.watched = watched
         self.by_message = {name: sampler(delay, self.rng) for name, delay in network.by_message}
+        self.simple = not (self.bandwidth or watched or replay is not None)
+        self.direct = self.simple and not self.by_message
         self.settle()
 
     @property
@@ -110,8 +112,6 @@ class Link:
         self.loss, self.duplication = loss, duplication
         if loss or duplication:
             self.random = self.rng.random
-        self.simple = not (self.bandwidth or self.watched or self.replay is not None)
-        self.direct = self.simple and not self.by_message
 
     def arrivals(self, leave: int, size: int) -> tuple[int, ...]:
         """When copies of a message of ``size`` bytes that leaves at ``leave`` arrive: none, one or two times, ns."""

@@ -64,7 +64,8 @@ class LinkFaults(Firing):
         for machine in machines:
             for other in world.machines.values():
                 if other is not machine:
-                    links += [world.link(machine, other.name), world.link(other, machine.name)]
+                    links.append(machine.links.get(other.name) or world.link(machine, other.name))
+                    links.append(other.links.get(machine.name) or world.link(other, machine.name))
         return links
 
     def _slow_link(self, fault: spec.SlowLink) -> None:

@@ -117,8 +117,8 @@ class World(Effects):
                 kind = type(b)
                 try:
                     if (handler := engine.messages.get(kind)) is None:
-                        engine.receive(a, b)
-                    else:  # the same, without the call: at an idle node no effects of other turns need marking off
+                        engine.receive(a, b)  # which says what is wrong
+                    else:  # Engine.receive(), for an idle node: no effects of earlier turns need to be marked off
                         engine.turn += 1
                         handler(engine, a, b)
                         if engine.writes or engine.unsynced_turn > engine.synced_turn:
@@ -136,14 +136,14 @@ class World(Effects):
                 engine, armed = machine.engine, machine.armed
                 if engine is not a or armed.get(b) != time:
                     continue  # of an earlier incarnation, or superseded by an earlier entry
-                deadline = machine.deadlines.get(b)
-                if deadline is not None and deadline > time:
+                if (deadline := machine.deadlines.get(b)) is None:
+                    del armed[b]
+                    continue
+                if deadline > time:
                     armed[b] = deadline
                     heappush(heap, (deadline, next(self._sequence), EXPIRE, machine, engine, b))
                     continue
                 del armed[b]
-                if deadline is None:
-                    continue
                 self.events += 1
                 if machine.busy_until > time or machine.inbox:
                     self._arrive(machine, TIMER, b, None)
@@ -153,7 +153,7 @@ class World(Effects):
                     if type(b) is not str and b[0]:  # a child's
                         kind = b[:2]
                         engine.fire(b)
-                    else:
+                    else:  # Engine.fire(), likewise
                         kind, key = (b, None) if type(b) is str else (b[1], b[2])
                         engine.turn += 1
                         engine.timers[kind](engine, key)

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 import pytest
 
+from bench.hunt.torture import torture
+from bench.run import prepare
+from bench.runtime.sim.run import Simulation
 from bench.runtime.sim.world import World
 from protocols.audit import OPERATOR, OTHER, REPLY, REQUEST, Audit, Turn, Watch, each_incarnation
 from protocols.node import Drain
@@ -155,3 +159,23 @@ def test_a_loop_that_calls_the_checks_itself_shows_them_the_same_turns() -> None
         return seen
 
     assert turns(hashing=False) == turns(hashing=True)
+
+
+@pytest.mark.parametrize("protocol", ["setnx", "kafka"])
+def test_so_it_does_with_keyed_timers_children_syncs_and_ends_of_batches(protocol: str) -> None:
+    trial = torture(protocol, 1, extremes=(), duration=400 * MS, liveness=MS, default_liveness=MS)
+
+    def turns(*, hashing: bool) -> list[tuple[str, int, Turn]]:
+        seen: list[tuple[str, int, Turn]] = []
+
+        def note(ctx: Any, node: Any, turn: Turn) -> None:
+            seen.append((ctx.id, ctx.turn, turn))
+
+        simulation = Simulation(trial, *prepare(trial), partial(World, hashing=hashing), audits=False)
+        simulation.world.add_audits([Audit("noting", note, clients, turns=True) for clients in (False, True)])
+        simulation.run()
+        return seen
+
+    quick = turns(hashing=False)
+    assert any(turn.key is not None for *_, turn in quick) and any(turn.replies for *_, turn in quick)
+    assert quick == turns(hashing=True)
