@@ -124,7 +124,7 @@ class Plans:
         if server and self._names["steps"] is not None:
             body += _INVARIANTS
         if body not in self._functions:
-            start = "\n    node, checks = ctx.node, machine.checks"
+            start = "\n    node = ctx.node" if "node" in body else ""
             self._functions[body] = _function("machine, ctx, a, b", start + body, self._names)
         plan = (self.of_servers if server else self.of_clients)[cause] = self._functions[body]
         return plan
@@ -175,7 +175,7 @@ def _calls(audit: Audit, number: int, cause: Any) -> str:
 def _step(audit: Audit, number: int, cause: Any) -> str:
     if audit.make is None:
         return f"step{number}(ctx, node, {'turn' if audit.turns else 'servers'})"
-    check = f"checks.setdefault({number}, made(make{number}(node)))" if cause == BOOT else f"checks[{number}]"
+    check = "machine.checks" + (f".setdefault({number}, made(make{number}(node)))" if cause == BOOT else f"[{number}]")
     return f"((check := {check}) and (said := check(ctx, turn)) and ctx.id + ' ' + said)"
 
 

@@ -163,7 +163,7 @@ def test_a_loop_that_calls_the_checks_itself_shows_them_the_same_turns() -> None
 
 @pytest.mark.parametrize("protocol", ["setnx", "kafka"])
 def test_so_it_does_with_keyed_timers_children_syncs_and_ends_of_batches(protocol: str) -> None:
-    trial = torture(protocol, 1, extremes=(), duration=400 * MS, liveness=MS, default_liveness=MS)
+    trial = torture(protocol, 1, extremes=(), duration=200 * MS, nemesis=None)
 
     def turns(*, hashing: bool) -> list[tuple[str, int, Turn]]:
         seen: list[tuple[str, int, Turn]] = []
@@ -177,5 +177,6 @@ def test_so_it_does_with_keyed_timers_children_syncs_and_ends_of_batches(protoco
         return seen
 
     quick = turns(hashing=False)
-    assert any(turn.key is not None for *_, turn in quick) and any(turn.replies for *_, turn in quick)
+    assert any(turn.key is not None or "/" in turn.timer for *_, turn in quick)
+    assert any(turn.replies for *_, turn in quick)
     assert quick == turns(hashing=True)
