@@ -97,6 +97,7 @@ class World(Effects):
         only_checks = observing and self.only_checks
         per_message, plain_cpu = self._per_message, not self._per_byte
         alone = self._wakeup + per_message
+        kind: Any  # the cause of a turn, under which its plan is found
         while not self.stopped:
             time, sequence, code, machine, a, b = pop(heap)
             self.now = time
