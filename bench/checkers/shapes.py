@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from itertools import chain
+from itertools import chain, repeat
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
@@ -23,7 +23,7 @@ def _number(value: Any) -> bool:
 
 
 def _balances(value: Any) -> bool:
-    return isinstance(value, tuple) and all(isinstance(each, tuple) and len(each) in (2, 3) for each in value)
+    return isinstance(value, tuple) and all(map(isinstance, value, repeat(tuple))) and set(map(len, value)) <= {2, 3}
 
 
 def _numbers(value: Any, count: int) -> bool:

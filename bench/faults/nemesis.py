@@ -131,7 +131,7 @@ class _Draw:
 
     def pick(self, *choices: tuple[str, float]) -> str:
         """One of the names, by weight."""
-        bounds = list(accumulate(weight for _, weight in choices))
+        bounds = list(accumulate([weight for _, weight in choices]))
         return choices[bisect_right(bounds, self.rng.random() * bounds[-1], hi=len(choices) - 1)][0]
 
     def share(self, low: float, high: float) -> float:

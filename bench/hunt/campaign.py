@@ -98,7 +98,7 @@ def _outcome(trial: Trial) -> Outcome:
         counts=rich and not empty,
         events=record.events,
         ok=ok,
-        marks=dict(sorted(Counter(mark.name for mark in record.marks).items())),
+        marks=dict(sorted(Counter([mark.name for mark in record.marks]).items())),
         faults=dict(Counter(fault.kind for fault in record.faults)),
         crashes=next((each.reason for each in violations if each.name == "no_handler_crash"), ""),
     )

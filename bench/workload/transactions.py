@@ -11,6 +11,7 @@ and parcels apart can promise at best that all is right once nothing is under wa
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
+from functools import lru_cache
 from typing import Any, ClassVar
 
 from protocols.requests import Balances, Order, Supply, Transaction, Transfer
@@ -163,6 +164,7 @@ class Transactions(Kind):
         return total((lists.count(run), accounts.count(run)))
 
 
+@lru_cache(maxsize=8)  # every read asks for the same
 def _accounts(function: str, keys: int) -> tuple[str, ...]:
     """Those that ``books`` or ``balances`` reads."""
     return tuple(f"{name}{number}" for name in (ACCOUNTS if function == "books" else ("a",)) for number in range(keys))

@@ -53,12 +53,12 @@ def check(
         expected = Counter(frozenset(balances) for _, balances in reads).most_common(1)[0][0]
     sums: list[tuple[int, dict[Hashable, Any], Any]] = []
     for row, balances in reads:
-        label = f"read {row + 1} saw {_say(balances)}"
-        if any(not isinstance(each, (int, float)) for each in balances.values()):
-            note("nil-balance", row, f"{label}: not every account has a balance")
+        if not all(issubclass(kind, (int, float)) for kind in set(map(type, balances.values()))):
+            note("nil-balance", row, f"read {row + 1} saw {_say(balances)}: not every account has a balance")
         elif expected is not None and frozenset(balances) != expected:
             odd = sorted(map(str, frozenset(balances) ^ expected))
-            note("unexpected-account", row, f"{label}: other accounts than the rest ({', '.join(odd)})")
+            words = f"read {row + 1} saw {_say(balances)}: other accounts than the rest ({', '.join(odd)})"
+            note("unexpected-account", row, words)
         else:
             sums.append((row, balances, sum(balances.values())))
     right: int | float | None = total

@@ -34,7 +34,7 @@ _SHOWN = 12
 """Orders that are shown with a wrong read, at most."""
 
 
-class Change(NamedTuple):
+class Change(msgspec.Struct, frozen=True, gc=False):
     """What one order does to an account: in the end, and at the least and the most until then."""
 
     row: int
@@ -45,7 +45,7 @@ class Change(NamedTuple):
     most: int
 
 
-class _Read(NamedTuple):
+class _Read(msgspec.Struct, frozen=True, gc=False):
     row: int
     invoked: int
     completed: int
@@ -82,17 +82,21 @@ def _reads(history: Sequence[Operation]) -> defaultdict[str, list[_Read]]:
     for row, each in enumerate(history):
         if each.function == "read" and each.outcome == OK and each.result not in (MISSING, None):
             pairs = each.result.items() if isinstance(each.result, Mapping) else each.result
+            invoked, completed = each.invoked, each.completed
             for account, balance in pairs:
-                reads[account].append(_Read(row, each.invoked, each.completed, balance))
+                reads[account].append(_Read(row, invoked, completed, balance))
     return reads
 
 
 def unexplained(history: Sequence[Operation]) -> list[Unexplained]:
     """The balances that were read and that the orders, or the transfers of a bank, do not explain; by account."""
-    changes = changes_by_account(history)
+    return _not_explained(changes_by_account(history), _reads(history))
+
+
+def _not_explained(changes: defaultdict[str, list[Change]], reads: Mapping[str, Sequence[_Read]]) -> list[Unexplained]:
     return [
         Unexplained(seen[at].row, account, seen[at].balance, least, most)
-        for account, seen in sorted(_reads(history).items())
+        for account, seen in sorted(reads.items())
         for at, least, most in _unexplained(opening(account), changes[account], seen)
     ]
 
@@ -102,10 +106,10 @@ def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
     del budget_s
     began = perf_counter()
     wrong: dict[int, tuple[str, str]] = {}
-    for each in unexplained(history):
+    changes, reads = changes_by_account(history), _reads(history)
+    for each in _not_explained(changes, reads):
         words = f"read {each.row + 1} saw {each.account}: {each.balance}, and by the orders it must be {each.allowed}"
         wrong.setdefault(each.row, (each.account, words))
-    reads = _reads(history)
     rows = {read.row for seen in reads.values() for read in seen}
     figures = {"reads": float(len(rows)), "wrong_reads": float(len(wrong))}
     verdict = Verdict(name=NAME, verdict="valid", took_s=perf_counter() - began, figures=figures)
@@ -116,7 +120,7 @@ def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
     first = min(wrong)
     account, words = wrong[first]
     reason = f"{len(wrong)} of {len(rows)} reads are wrong; first: {words}"
-    shown = _shown(first, changes_by_account(history)[account], reads[account])
+    shown = _shown(first, changes[account], reads[account])
     return msgspec.structs.replace(verdict, verdict="invalid", reason=reason, rows=shown)
 
 
@@ -139,8 +143,8 @@ def _changes(row: int, each: Operation) -> Iterator[tuple[str, Change]]:
         final = order.changes(each.result) if known else ()
     ended = dict(final)
     for account, amount in whole:
-        bounds = min(amount, 0), max(amount, 0)
-        yield account, Change(row, each.invoked, completed, ended.get(account, 0), *bounds)
+        least, most = (amount, 0) if amount < 0 else (0, amount)
+        yield account, Change(row, each.invoked, completed, ended.get(account, 0), least, most)
 
 
 def _unexplained(begin: int, changes: Sequence[Change], reads: Sequence[_Read]) -> Iterator[tuple[int, int, int]]:
