@@ -21,8 +21,8 @@ class Link:
         constant: the delay in ns where it does not vary, else -1 and ``draw`` is asked.
         cuts: how many partitions cut this link now.
         lossy: (loss, duplication) of each fault in force; the worst counts.
-        plain: nothing but the delay applies (kept up to date by :meth:`settle`).
         simple: it has no bandwidth, no measured trace and no watcher, so the world's loop handles its messages itself.
+        direct: it is ``simple``, and treats all types of messages alike.
         random: of :attr:`rng`; set only once the link loses or duplicates messages.
         replay: of the measured trace that says the delay, by the time of sending.
         watched: its messages are traced or go through the codec.
@@ -39,6 +39,7 @@ class Link:
         "by_message",
         "constant",
         "cuts",
+        "direct",
         "draw",
         "duplication",
         "extra",
@@ -47,7 +48,6 @@ class Link:
         "last_arrival",
         "loss",
         "lossy",
-        "plain",
         "random",
         "replay",
         "sent",
@@ -87,6 +87,8 @@ class Link:
         self.between_servers = between_servers
         self.watched = watched
         self.by_message = {name: sampler(delay, self.rng) for name, delay in network.by_message}
+        self.simple = not (self.bandwidth or watched or replay is not None)
+        self.direct = self.simple and not self.by_message
         self.settle()
 
     @property
@@ -96,18 +98,20 @@ class Link:
             self._rng = Random(self._rng)
         return self._rng
 
+    @property
+    def plain(self) -> bool:
+        """Whether nothing but the delay applies."""
+        return self.direct and not (self.cuts or self.loss or self.duplication or self.fifo or self.extra)
+
     def settle(self) -> None:
-        """Recompute what follows from the faults in force, after any change of them."""
+        """Recompute what follows from the faults in force, after a change of ``lossy``."""
         loss, duplication = self._loss, self._duplication
         for lost, duplicated in self.lossy:
-            loss, duplication = max(loss, lost), max(duplication, duplicated)
+            loss = lost if lost > loss else loss
+            duplication = duplicated if duplicated > duplication else duplication
         self.loss, self.duplication = loss, duplication
         if loss or duplication:
             self.random = self.rng.random
-        self.simple = not (self.bandwidth or self.watched or self.replay is not None)
-        self.plain = self.simple and not (
-            self.cuts or loss or duplication or self.fifo or self.extra or self.by_message
-        )
 
     def arrivals(self, leave: int, size: int) -> tuple[int, ...]:
         """When copies of a message of ``size`` bytes that leaves at ``leave`` arrive: none, one or two times, ns."""

@@ -24,12 +24,10 @@ class LinkFaults(Firing):
         links = [self.world.link(self.world.machines[source], target) for source, target in pairs]
         for link in links:
             link.cuts += 1
-            link.settle()
 
         def undo() -> None:
             for link in links:
                 link.cuts -= 1
-                link.settle()
 
         self._record(fault, machines, length, undo, links=tuple(pairs) if len(pairs) <= spec.MOST_LINKS else ())
 
@@ -66,7 +64,8 @@ class LinkFaults(Firing):
         for machine in machines:
             for other in world.machines.values():
                 if other is not machine:
-                    links += [world.link(machine, other.name), world.link(other, machine.name)]
+                    links.append(machine.links.get(other.name) or world.link(machine, other.name))
+                    links.append(other.links.get(machine.name) or world.link(other, machine.name))
         return links
 
     def _slow_link(self, fault: spec.SlowLink) -> None:
@@ -75,12 +74,10 @@ class LinkFaults(Firing):
         extra = sampler(fault.extra, self.rng)
         for link in links:
             link.extra.append(extra)
-            link.settle()
 
         def undo() -> None:
             for link in links:
                 link.extra.remove(extra)
-                link.settle()
 
         self._record(fault, machines, fault.length, undo)
 

@@ -14,7 +14,6 @@ from typing import Any
 
 from protocols.audit import NO_STEP, OPERATOR, OTHER, REPLY, REQUEST, Audit, Servers, Steps, Turn, shared_watch
 from protocols.family import Invariant
-from protocols.node import Outcome
 
 from .. import root
 from .machine import Machine
@@ -33,15 +32,20 @@ Plan = Callable[[Machine, Any, Any, Any], None]
 _EFFECTS = """
     if ctx.held and ctx.held[-1] is not machine.shown:
         machine.shown = _, sends, outs = ctx.held[-1]
-        replies = replies_in(outs) if outs else NO_REPLIES
     else:"""
 _NEW_EFFECTS = """
         sends = ctx.sends[ctx.mark_send :] if ctx.sends else []
-        replies = replies_in(ctx.outs[ctx.mark_out :]) if ctx.outs else NO_REPLIES"""
+        outs = ctx.replied and ctx.outs and ctx.outs[ctx.mark_out :]"""
 # What a sync releases was shown with the turn that produced it.
 _NO_EFFECTS = """
-        sends, replies = [], NO_REPLIES"""
+        sends, outs = [], None"""
 _TURN = """
+    replies = NO_REPLIES
+    if outs and ctx.replied:
+        replies = {{}}
+        for what, operation, outcome in outs:
+            if what == REPLIED:
+                replies[operation] = outcome
     turn = Turn({given}, sends, replies, ctx.unsynced_turn)"""
 
 _AUDIT = """
@@ -120,7 +124,7 @@ class Plans:
         if server and self._names["steps"] is not None:
             body += _INVARIANTS
         if body not in self._functions:
-            start = "\n    node, checks = ctx.node, machine.checks"
+            start = "\n    node = ctx.node" if "node" in body else ""
             self._functions[body] = _function("machine, ctx, a, b", start + body, self._names)
         plan = (self.of_servers if server else self.of_clients)[cause] = self._functions[body]
         return plan
@@ -171,7 +175,7 @@ def _calls(audit: Audit, number: int, cause: Any) -> str:
 def _step(audit: Audit, number: int, cause: Any) -> str:
     if audit.make is None:
         return f"step{number}(ctx, node, {'turn' if audit.turns else 'servers'})"
-    check = f"checks.setdefault({number}, made(make{number}(node)))" if cause == BOOT else f"checks[{number}]"
+    check = "machine.checks" + (f".setdefault({number}, made(make{number}(node)))" if cause == BOOT else f"[{number}]")
     return f"((check := {check}) and (said := check(ctx, turn)) and ctx.id + ' ' + said)"
 
 
@@ -179,10 +183,6 @@ def _receives(audit: Audit, cause: Any) -> bool:
     if audit.received is None:
         return False
     return cause == ORDER or (isinstance(cause, type) and (audit.of is None or cause in audit.of))
-
-
-def _replies_in(outs: list[tuple[int, Any, Any]]) -> dict[int, Outcome]:
-    return {operation: outcome for what, operation, outcome in outs if what == root.REPLY}
 
 
 def _made(check: Any) -> Any:
@@ -198,10 +198,10 @@ _CONSTANTS = {
     "IMPOSSIBLE": IMPOSSIBLE,
     "NO_REPLIES": {},
     "OPERATOR": OPERATOR,
+    "REPLIED": root.REPLY,
     "Turn": Turn,
     "made": _made,
     "met": _met,
-    "replies_in": _replies_in,
 }
 
 
