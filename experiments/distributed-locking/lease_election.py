@@ -1,7 +1,7 @@
-"""How long has a Kubernetes leader to stop before the next one starts?
+"""How long does a Kubernetes leader have to stop before the next one starts?
 
 A leader is cut off from the API server. Its renewal deadline begins one retry period after its last renewal; a
-candidate takes over a lease duration after it saw that renewal. The margin between the two is all that a shutdown has.
+candidate takes over a lease duration after it saw that renewal. A shutdown must fit between the two.
 """
 
 from __future__ import annotations
@@ -91,8 +91,9 @@ def conclude(result: SweepResult) -> Conclusion:
         "from the cut to the next leader": statistic("takeover_s", "s", "mean"),
     }
     heading = "lease/deadline/retry period" + ", candidates" * (df["candidates"].nunique() > 1)
-    panel = lines(df, "retry_s", "least_s", model="bound_s", from_zero=False, x_label="retry period [s]",
-                  title="From one leader's stop to the next one's start", y_label="smallest margin [s]")  # fmt: skip
+    panel = lines(df.assign(line="smallest simulated"), "retry_s", "least_s", by="line", model="bound_s",
+                  from_zero=False, title="From one leader's stop to the next one's start", x_label="retry period [s]",
+                  y_label="gap between two leaders [s] (below 0: overlap)")  # fmt: skip
     return Conclusion(
         answer=f"{first} Keep the retry period plus the renewal deadline below the lease duration{overlap}.",
         table=compared(df, ["times", "candidates"], columns, heading=heading),
@@ -102,7 +103,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="lease-election",
-    question="How long has a Kubernetes leader to stop before the next one starts?",
+    question="How long does a Kubernetes leader have to stop before the next one starts?",
     grid={"lease_s": [15.0], "deadline_s": [10.0], "retry_s": [0.1, 2.0, 4.0, 8.0], "candidates": [2]},
     where=possible,
     compute=measured,

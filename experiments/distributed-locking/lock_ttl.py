@@ -1,8 +1,8 @@
 """May I use a Redis lock for this, and with which time to live?
 
-A holder renews its lock and stands still now and then, as processes do: garbage collection, a moved virtual machine, a
-full disk. If it stands still for longer than its lock lasts, another one gets the lock, and when the first goes on both
-believe that they have it. A longer time to live prevents that, and keeps the lock of a dead holder for longer.
+A holder renews its lock and pauses now and then, for a garbage collection, a live migration or a slow disk. If a pause
+outlasts the lock, another client acquires it, and both believe that they hold it when the first resumes. A longer time
+to live makes that rarer, but a dead holder then blocks the others for longer.
 
 ``pauses`` are your own: a distribution, or a file such as a GC log (``docs/measurements.md``). A file that says how
 long it covers also sets ``pauses_a_day``.
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 HOLDERS = 100
 """Each with a lock of its own, and one pause or crash."""
 DRAWN = 200_000
-"""Pauses from which the model is reckoned, so that what is rare is in it."""
+"""Pauses from which the model is computed, so that what is rare is in it."""
 RANGES = {
     "ttl_s": (0.1, 3600),
     "renewals": (2, 100),
@@ -70,7 +70,7 @@ def possible(pauses: str, **numbers: float) -> bool:
 
 
 def held_up(ttl_s: float, renewal_s: float, holders: int, seed: int, pause: Callable[[], float] | None) -> Result:
-    """Every holder stands still once, or dies if there are no pauses; another client then waits for its lock."""
+    """Every holder pauses once, or dies if there are no pauses; another client then waits for its lock."""
     rng = Random(f"{seed}/{ttl_s}/{renewal_s}")
     calls, faults, ends = [], [], 0.0
     for number in range(holders):

@@ -25,6 +25,7 @@ from bench.trial.sessions import SLOW_LOG, scripted, times
 HOLDERS = 20
 START_S = 3.0
 """By then every holder has its lock."""
+NAMES = {"zkrecipes": "ZooKeeper's recipe", "etcdlock": "etcd's lock", "chubby": "Chubby's lock"}
 
 
 def possible(session_s: float, pause_s: float | str, **_: object) -> bool:
@@ -102,13 +103,15 @@ def conclude(result: SweepResult) -> Conclusion:
         f"sessions lost in a failover{worst}": _worst_service(statistic("lost_in_failover", "share", "mean")),
         "a dead holder blocks for": statistic("free_s", "s", "mean"),
     }
+    named = df.assign(service=df["service"].map(NAMES))
     panels = [
-        lines(df, "session_s", column, by="service", model=model, scale=scale, log_x=True, mean=True, title=title,
+        lines(named, "session_s", column, by="service", model=model, scale=scale, log_x=True, mean=True, title=title,
               x_label="session timeout [s]", y_label=label)
         for column, model, scale, title, label in (
-            ("lost", "model", 100.0, "Pauses that cost the holder its lock", "pauses [%]"),
-            ("lost_in_failover", "", 100.0, "Sessions lost when the service's leader dies", "sessions lost [%]"),
-            ("free_s", "", 1.0, "How long a dead holder keeps its lock", "until another one has it [s]"),
+            ("lost", "model", 100.0, "Pauses that cost the holder its lock", "pauses that cost the lock [%]"),
+            ("lost_in_failover", "", 100.0, "Sessions lost when the service's leader dies",
+             "sessions lost in a failover [%]"),
+            ("free_s", "", 1.0, "How long a dead holder keeps its lock", "a dead holder blocks for [s]"),
         )
     ]  # fmt: skip
     advised = {"session_s": enough[0]} if len(enough) else None

@@ -29,13 +29,13 @@ if TYPE_CHECKING:
     from bench.trial.record import RunRecord
 
 KEYS, READS, LOAD_S = 4, 50.0, 6.0
-"""Reads are a second, over all keys."""
+"""Reads are per second, over all keys."""
 
 
 def trial(max_offset_s: float, skew_s: float, think_s: float, writes: float) -> Trial:
-    """``writes``: of each key, a second. Most clients are new, and so bring no timestamp that would correct a clock."""
+    """``writes``: per second and key. Most clients are new, and so bring no timestamp that would correct a clock."""
     if writes <= 0:
-        raise UsageError(f"writes {writes:g} is out of range: above 0, of each key a second")
+        raise UsageError(f"writes {writes:g} is out of range: above 0, per second and key")
     rate = READS + KEYS * writes
     step = ClockJump(at=nanoseconds(1), target="n5", offset=-nanoseconds(skew_s))
     demand = "promised" if abs(skew_s) < max_offset_s else "any-skew"
@@ -72,6 +72,10 @@ def _smallest_safe(skew_s: float, rows: pd.DataFrame) -> float:
     return min((offset for offset in harm.index[harm == 0] if TOLERATED * offset > abs(skew_s)), default=np.nan)
 
 
+def _when(think_s: float) -> str:
+    return f"reads made after {shown(think_s, 's')}" if think_s else "reads made at once"
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """For each skew, the smallest max offset without a stale read or a shutdown, and what it costs."""
     df = comparable(result, "restarted")
@@ -89,8 +93,7 @@ def conclude(result: SweepResult) -> Conclusion:
     )
     columns: dict[str, Column] = {"smallest safe max offset": statistic("safe_s", "s")}
     for think in df["think_s"].unique():
-        when = f"after {shown(think, 's')}" if think else "at once"
-        columns[f"restarts of reads made {when}"] = only(statistic("cost", "share", "mean"), think_s=think)
+        columns[f"restarts of {_when(think)}"] = only(statistic("cost", "share", "mean"), think_s=think)
     costs = df.assign(cost=df["restarted"].where(df["max_offset_s"] == df["safe_s"]))
     table = compared(costs, "skew_s", columns, heading="one clock is behind by")
     details = [
@@ -98,13 +101,14 @@ def conclude(result: SweepResult) -> Conclusion:
         "at the smallest safe max offset; a dash means that none tried is safe."
     ]
     best = df[df["skew_s"] == df["skew_s"].min()]
-    best = best.assign(model=1 - np.exp(-best["writes"] * np.minimum(best["max_offset_s"], best["think_s"])))
+    window = np.minimum(best["max_offset_s"], best["think_s"])
+    best = best.assign(when=best["think_s"].map(_when), model=1 - np.exp(-best["writes"] * window))
     panels = [
         tables(df, "skew_s", "max_offset_s",
                {"stale reads [%]": lambda rows: 100 * rows["stale"].mean(),
                 "servers shut down": lambda rows: rows["dead"].mean()},
-               title="Too small a max offset", x_label="max offset", y_label="one clock is behind by"),
-        lines(best, "max_offset_s", "restarted", by="think_s", model="model", title="Too large a max offset",
+               title="Too small a max offset", x_label="max offset", y_label="one clock is behind by", harm=True),
+        lines(best, "max_offset_s", "restarted", by="when", model="model", title="Too large a max offset",
               caption="At the smallest skew.", scale=100.0, x_label="max offset [s]", y_label="reads that restart [%]",
               mean=True),
     ]  # fmt: skip
@@ -129,11 +133,11 @@ sweep = Sweep(
         "max_offset_s": "Largest difference between clocks that the store assumes, in seconds. A server shuts down "
         "beyond 80% of it, and a larger one restarts more reads of long transactions.",
         "skew_s": "How far one server's clock steps back after 1 s, in seconds. A negative value steps it forward.",
-        "think_s": "Time between a transaction's taking its timestamp and its read, in seconds. A write within that "
+        "think_s": "Time from a transaction's timestamp to its read, in seconds. A write within that "
         "time can restart the read.",
         "writes": "Writes per second to each of the 4 keys. More writes restart more reads.",
     },
-    biases=("Where the skew exceeds the max offset, only causal order is demanded: stale reads are a figure there.",),
+    biases=("Where the skew exceeds the max offset, only causal order is demanded: stale reads are a metric there.",),
 )
 
 if __name__ == "__main__":
