@@ -1,4 +1,4 @@
-"""Should those who wait for a lock poll, watch the lock, or watch their predecessor?
+"""Should clients that wait for a lock poll, watch the lock, or watch their predecessor?
 
 All clients ask for one ZooKeeper lock at once, and each holds it for 20 ms. Every wake-up costs the service a list of
 the queue.
@@ -62,13 +62,17 @@ def conclude(result: SweepResult) -> Conclusion:
         f"{each['wake_ups'][best]:,.0f}{' wake-ups' * (len(each) == 1)}. "
         f"The lock was then idle for {shown(each['handover_s'][best], 's')} between two holders."
     )
-    columns = {f"wake-ups of {most} clients": statistic("wake_ups"), "handover": statistic("handover_s", "s")}
+    columns = {
+        f"wake-ups of {most} clients": statistic("wake_ups"),
+        "lock idle between two holders": statistic("handover_s", "s"),
+    }
     table = compared(longest, ["wake", "poll_s"], columns, recommended={"wake": best} if len(each) > 1 else None)
+    df = df.assign(wake=df["wake"].map(WAKES))
     panels = [
         lines(df, "clients", "wake_ups", by="wake", log_x=True, log_y=True, title="Wake-ups until all are served",
-              x_label="clients that want the lock", y_label="wake-ups"),
+              x_label="clients that want the lock", y_label="wake-ups until all are served"),
         lines(df, "clients", "handover_s", by="wake", scale=1000.0, log_x=True, title="From release to the next grant",
-              x_label="clients that want the lock", y_label="handover [ms]"),
+              x_label="clients that want the lock", y_label="lock idle between two holders [ms]"),
     ]  # fmt: skip
     details = [without_a_lock(trial("poll", int(most), 0.1, 1), f"with {most} clients at once")]
     return Conclusion(answer=answer, table=table, details=details, panels=panels)
@@ -76,7 +80,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="herd-effect",
-    question="Should those who wait for a lock poll, watch the lock, or watch their predecessor?",
+    question="Should clients that wait for a lock poll, watch the lock, or watch their predecessor?",
     grid={"wake": ["predecessor", "parent", "poll"], "clients": [3, 10, 30, 100], "poll_s": [0.1]},
     named=("wake",),
     where=possible,

@@ -1,4 +1,4 @@
-"""Do I need a lock? Throughput, waiting and fairness of locks and their alternatives, by contention.
+"""Do I need a lock, or does compare-and-set or a single writer do better?
 
 All clients update one key, each as fast as it can: read, work, write. A lock makes the others wait, compare-and-set
 makes them work again, a single writer queues them; idempotent and mergeable updates run side by side. Both locks poll
@@ -19,7 +19,7 @@ from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.lockless import WAYS as LOCKLESS
-from bench.sweep.panels import lines
+from bench.sweep.panels import lines, pairs
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds, plural
@@ -30,6 +30,7 @@ WAYS: dict[str, tuple[str, dict[str, Any]]] = {
     "redlock": ("redlock", {}),
     **{way: ("lockless", {"way": way}) for way in (*LOCKLESS, "leased-writer")},
 }
+NAMES = {"cas": "compare-and-set", "single-writer": "single writer", "leased-writer": "single writer with a lease"}
 
 
 def trial(way: str, clients: int, work_s: float, poll_s: float = 0.005) -> Trial:
@@ -66,7 +67,7 @@ def conclude(result: SweepResult) -> Conclusion:
     df = result.complete()
     if not len(df):
         return Conclusion(answer="No trial was complete.")
-    df = df.assign(general=~df["way"].isin(("idempotent", "merge")))
+    df = df.assign(general=~df["way"].isin(("idempotent", "merge")), way=df["way"].replace(NAMES))
     if df["poll_s"].nunique() > 1:
         polled = df["way"] + df["poll_s"].map(lambda poll_s: f", polled every {poll_s * 1e3:g} ms")
         df = df.assign(way=polled.where(df["way"].isin(("lock", "redlock")), df["way"]))
@@ -77,18 +78,22 @@ def conclude(result: SweepResult) -> Conclusion:
     best, general = rates.idxmax(), rates[longest[longest["general"]]["way"].unique()]
     answer = (
         f"With {plural(int(most), 'client')} on one key{' and the longest work' * (len(longest) < len(busiest))}, "
-        f"the fastest way tried is {best}, at {shown(rates[best])} updates per second."
+        f"the fastest way tried is '{best}', at {shown(rates[best])} updates per second."
     )
     if len(general) and best not in general:
-        answer += (
-            f" If updates are not idempotent and cannot be merged, it is {general.idxmax()}, at {shown(general.max())}."
-        )
+        answer += " If updates are not idempotent and cannot be merged, "
+        answer += f"it is '{general.idxmax()}', at {shown(general.max())}."
     columns = {
         "updates per second": statistic("throughput_ops_s"),
-        "times the work is done": statistic("work_an_update"),
+        "runs of the work per update": statistic("work_an_update"),
         "slowest update": statistic("longest_s", "s"),
-        "busiest client's share": statistic("busiest_share", "share"),
+        "busiest client's share of the updates": statistic("busiest_share", "share"),
     }
+    ends = {plural(int(count), "client"): count for count in (df["clients"].min(), most)}
+    rate = {name: df["throughput_ops_s"].where(df["clients"] == count) for name, count in ends.items()}
+    first = pairs(df.assign(**rate), "way", {name: name for name in ends}, log=True,
+                  title="Throughput with the fewest and the most clients",
+                  x_label="updates per second of one key")  # fmt: skip
     panels = [
         lines(df, "clients", y, by="way", log_x=True, log_y=True, title=title, x_label="clients on one key",
               y_label=label)
@@ -99,7 +104,7 @@ def conclude(result: SweepResult) -> Conclusion:
     ]  # fmt: skip
     details = ["A lock's busiest client takes more the longer the others wait between polls (poll_s)."]
     table = compared(busiest, ["way", "work_s", "runtime"], columns)
-    return Conclusion(answer=answer, table=table, details=details, panels=panels)
+    return Conclusion(answer=answer, table=table, details=details, panels=[first, *panels])
 
 
 sweep = Sweep(

@@ -1,4 +1,4 @@
-"""Does a lock-delay protect a resource that cannot check sequencers, and what does it cost?
+"""Does a lock-delay protect a resource that cannot check fencing tokens, and what does it cost?
 
 Each holder of a Consul lock pauses between its read and its write, for an exponential time of mean ``pause_s``, and
 then writes. Another client waits for the lock. If that one has written meanwhile, its update is lost. ``pause_s`` may
@@ -92,11 +92,12 @@ def conclude(result: SweepResult) -> Conclusion:
         "predicted": statistic("model", "share", "mean", "computed"),
         "a dead holder blocks for": statistic("free_s", "s"),
     }
+    named = df.assign(resource=df["resource"].map({"unfenced": "without a fence", "fenced": "with a fence"}))
     panels = [
-        lines(df, "lock_delay_s", "lost", by="resource", model="model", scale=100.0, mean=True,
+        lines(named, "lock_delay_s", "lost", by="resource", model="model", scale=100.0, mean=True,
               title="Pauses that lose an update", x_label="lock-delay [s]", y_label="pauses that lose an update [%]"),
         lines(df, "lock_delay_s", "free_s", title="How long a dead holder's lock is blocked", x_label="lock-delay [s]",
-              y_label="until another one has it [s]"),
+              y_label="a dead holder blocks for [s]"),
     ]  # fmt: skip
     table = compared(df, ["lock_delay_s", "resource", "pause_s"], columns, recommended=advised)
     longest = max(0.001, *(Drawn(each, "pause").long for each in df["pause_s"].unique()))
@@ -105,7 +106,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="lock-delay",
-    question="Does a lock-delay protect a resource that cannot check sequencers, and what does it cost?",
+    question="Does a lock-delay protect a resource that cannot check fencing tokens, and what does it cost?",
     grid={"lock_delay_s": [0.0, 15.0, 30.0, 60.0], "resource": ["unfenced", "fenced"], "pause_s": [30.0]},
     named=("resource",),
     files={"pause_s": FromFile("pause")},

@@ -25,6 +25,16 @@ WAYS: dict[str, tuple[str, dict[str, Any]]] = {
     "fenced": ("failoverlock", LOCK | {"fence": True}),
     **{way: ("lockless", {"way": way}) for way in LOCKLESS},
 }
+NAMES = {
+    "lagging": "a lagging replica",
+    "replicated": "an up-to-date replica",
+    "quiet": "a wait of one TTL",
+    "fenced": "a fence",
+    "cas": "compare-and-set",
+    "single-writer": "a single writer",
+    "idempotent": "idempotent updates",
+    "merge": "merged updates",
+}
 FIGURES = {"double holds": "double_holds", "updates lost": "lost"}
 
 
@@ -44,15 +54,21 @@ def conclude(result: SweepResult) -> Conclusion:
     df = result.complete()
     if not len(df):
         return Conclusion(answer="No trial was complete.")
+    df = df.assign(way=df["way"].map(NAMES))
     lost = df.groupby("way", sort=False)["lost"].max()
-    losing, safe = (listed(list(lost.index[which])) for which in (lost > 0, lost == 0))
-    told = [f"The failover lost an update in the set-up {losing}."] * bool(losing)
-    told += [f"Nothing was lost with {safe}, assuming that the old primary is dead and not just cut off."] * bool(safe)
-    table = compared(df, "way", {name: statistic(column, how="max") for name, column in FIGURES.items()})
+    losing, safe = list(lost.index[lost > 0]), list(lost.index[lost == 0])
+    if set(lockless := [NAMES[way] for way in LOCKLESS]) <= set(safe):
+        safe = [*(name for name in safe if name not in lockless), "the alternatives to a lock"]
+    told = [f"The failover lost an update with {listed(losing)}."] * bool(losing)
+    if safe:
+        told.append(f"Nothing was lost with {listed(safe)}, assuming that the old primary is dead and not cut off.")
+    columns = {name: statistic(column, how="max") for name, column in FIGURES.items()}
+    table = compared(df, "way", columns, heading="failover with")
     long = df.rename(columns={column: name for name, column in FIGURES.items()}).melt(
-        [column for column in df if column not in FIGURES.values()], list(FIGURES), "figure"
+        [column for column in df if column not in FIGURES.values()], list(FIGURES), "harm"
     )
-    panel = tables(long, "way", "figure", {"count": lambda rows: rows["value"].max()}, title="After the failover")
+    counts = {"count after one failover": lambda rows: rows["value"].max()}
+    panel = tables(long, "way", "harm", counts, title="After the failover", y_label="failover with", harm=True)
     return Conclusion(answer=" ".join(told), table=table, panels=[panel])
 
 

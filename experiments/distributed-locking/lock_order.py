@@ -1,7 +1,7 @@
 """What do two locks in opposite order cost?
 
-Four clients update two keys, 20 times a second in all, and each update needs the locks of both. No store sees the
-deadlock: it lasts until a lock expires (1 s) or, if locks are renewed, until an operation times out (5 s).
+Four clients update two keys, 20 times per second in all, and each update needs the locks of both. No store sees
+the deadlock: it lasts until a lock expires (1 s) or, if locks are renewed, until an operation times out (5 s).
 """
 
 from __future__ import annotations
@@ -11,10 +11,12 @@ from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.lockless import without_a_lock
-from bench.sweep.panels import by_axis
+from bench.sweep.panels import pairs
 from bench.trial import Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
+
+NAMES = {"sorted": "the same order", "backoff": "opposite orders and backoff", "own-first": "opposite orders"}
 
 
 def trial(order: str, renewed: bool, seed: int, keys: int = 2) -> Trial:
@@ -32,7 +34,7 @@ def trial(order: str, renewed: bool, seed: int, keys: int = 2) -> Trial:
 
 
 def measured(order: str, renewed: bool, seed: int) -> dict[str, float | None]:
-    """Updates a second, and the longest wait for a lock that was granted."""
+    """Updates per second, and the longest wait for a lock that was granted."""
     result, _ = run_trial(trial(order, renewed, seed))
     return {"updates": result.throughput_ops_s, "longest_s": result.figures["mutual-exclusion.waited_max_s"]}
 
@@ -42,17 +44,19 @@ def conclude(result: SweepResult) -> Conclusion:
     df = result.complete()
     if not len(df):
         return Conclusion(answer="No trial was complete.")
-    df = df.assign(locks=df["renewed"].map({False: "not renewed", True: "renewed"}))
+    df = df.assign(locks=df["renewed"].map({False: "not renewed", True: "renewed"}), order=df["order"].map(NAMES))
     least = df.groupby(["order", "locks"], sort=False)["updates"].median().groupby("order", sort=False).min()
     best, worst = least.idxmax(), least.idxmin()
     against = f", against {least[best]:.1f} with {best}" * (best != worst)
     answer = (
-        f"With the order {worst}, {least[worst]:.1f} of 20 updates per second were served{against}. "
+        f"With {worst}, {least[worst]:.1f} of 20 updates per second were served{against}. "
         "Acquire locks in one order everywhere, or release the first when the second is busy."
     )
     columns = {"updates per second": statistic("updates"), "longest wait for a grant": statistic("longest_s", "s")}
-    table = compared(df, ["order", "locks"], columns, recommended={"order": "sorted"})
-    panel = by_axis(df, "order", "updates", by="locks", title="Two locks for one update", y_label="updates per second")
+    table = compared(df, ["order", "locks"], columns, recommended={"order": NAMES["sorted"]})
+    served = {f"locks {name}": df["updates"].where(df["locks"] == name) for name in df["locks"].unique()}
+    panel = pairs(df.assign(**served), "order", {name: name for name in served}, title="Two locks for one update",
+                  x_label="updates served per second, of 20 offered")  # fmt: skip
     details = [without_a_lock(trial("sorted", False, 1, keys=1), "with both values under one key")]
     return Conclusion(answer=answer, table=table, details=details, panels=[panel])
 

@@ -1,4 +1,4 @@
-"""Five Redlock servers, or one with a fence?
+"""Which is safer, Redlock on five servers or one server with a fence?
 
 Three clients update one key, with 200 ms of work under a lock of 1 s. Only in the ways named ``recheck`` do they
 look at the clock before they write.
@@ -15,7 +15,7 @@ The ways without a lock need no server but the resource's.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
@@ -24,7 +24,7 @@ from bench.history import OK
 from bench.network import Lognormal, Network
 from bench.report.results.answer import shown
 from bench.report.results.grid import listed
-from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.lockless import WAYS as LOCKLESS
 from bench.sweep.panels import tables
@@ -32,6 +32,10 @@ from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
+
+if TYPE_CHECKING:
+    import pandas as pd
+    from matplotlib.figure import Figure
 
 LOCK = {"ttl_s": 1.0, "poll_s": 0.05, "recheck": False}
 FENCED = LOCK | {"fence": True}
@@ -54,7 +58,25 @@ TROUBLES = {
     "outage": ["crash n1 at 10s for 5s"],
     "resource-outage": ["crash n3 at 10s for 5s"],
 }
-FIGURES = {"double holds": "double_holds", "updates lost [%]": "lost_percent", "longest gap [s]": "gap_s"}
+NAMES = {
+    "one": "one server",
+    "replica": "primary and replica",
+    "five": "Redlock",
+    "one-recheck": "one server + clock check",
+    "five-recheck": "Redlock + clock check",
+    "one-writes-fenced": "one server + write fence",
+    "one-fenced": "one server + fence",
+    "replica-fenced": "primary and replica + fence",
+    "cas": "compare-and-set",
+    "single-writer": "single writer",
+    "idempotent": "idempotent updates",
+    "merge": "merged updates",
+}
+METRICS = {
+    "acknowledged updates lost [%]": "lost_percent",
+    "double holds per trial": "double_holds",
+    "longest time without an update [s]": "gap_s",
+}
 
 
 def trial(way: str, trouble: str) -> Trial:
@@ -83,6 +105,25 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
+def _named(ways: list[str]) -> str:
+    if set(LOCKLESS) <= set(ways):
+        return listed([*(f"'{NAMES[way]}'" for way in ways if way not in LOCKLESS), "the alternatives to a lock"])
+    return listed([f"'{NAMES[way]}'" for way in ways])
+
+
+def _panel(df: pd.DataFrame, name: str, column: str) -> Panel:
+    """One metric by way and fault, high enough for a dozen rows."""
+    title, mean = name.partition(" [")[0].capitalize(), {name: lambda rows: round(rows[column].mean(), 1)}
+    panel = tables(df, "way", "trouble", mean, title=title, x_label="fault", harm=column != "gap_s")
+
+    def draw() -> Figure:
+        figure = panel.draw()
+        figure.set_figheight(1.2 + 0.23 * df["way"].nunique())
+        return figure
+
+    return Panel(title, "Means over trials.", draw)
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """The ways that lost updates, and those that did not."""
     df = result.complete()
@@ -95,30 +136,25 @@ def conclude(result: SweepResult) -> Conclusion:
     late = df.groupby("way")["late_writes"].max()
     doubtful = [way for way in worst[worst == 0].index if late[way] and not WAYS[str(way)][1].get("fence")]
     safe = list(worst[worst == 0].index.drop(doubtful))
-    answer = f"Under these faults, nothing was lost with {listed(safe)}." if safe else "No way tried was safe."
+    answer = f"Under these faults, nothing was lost with {_named(safe)}." if safe else "No way tried was safe."
     harms = [f"up to {shown(worst.max(), 'share')} of the updates were lost"] * bool(worst.any())
-    harms += [f"{listed(doubtful)} wrote after the lock had expired"] * bool(doubtful)
+    harms += [f"{_named(doubtful)} wrote after the lock had expired"] * bool(doubtful)
     if harms:
         answer += f" {'Among the others' if safe else 'Under these faults'}, {', and '.join(harms)}."
     columns = {
         "updates lost, worst fault": statistic("lost", "share", "max"),
-        "late writes per trial, worst fault": statistic("late", how="max"),
-        "longest gap, lock server down": lambda rows: statistic("gap_s", "s")(rows[rows["trouble"] == "outage"]),
+        "writes after expiry per trial, worst fault": statistic("late", how="max"),
+        "outage, lock server down": lambda rows: statistic("gap_s", "s")(rows[rows["trouble"] == "outage"]),
     }
-    advised = {"way": "one-fenced"} if "one-fenced" in safe else None
-    panel = tables(
-        df, "way", "trouble",
-        {name: lambda rows, column=column: round(rows[column].mean(), 1) for name, column in FIGURES.items()},
-        title="Locks and their alternatives under faults", x_label="fault", y_label="way",
-    )  # fmt: skip
-    return Conclusion(
-        answer=answer, table=compared(df, ["way", "runtime"], columns, recommended=advised), panels=[panel]
-    )
+    advised = {"way": NAMES["one-fenced"]} if "one-fenced" in safe else None
+    df = df.assign(way=df["way"].map(NAMES))
+    table = compared(df, ["way", "runtime"], columns, recommended=advised)
+    return Conclusion(answer=answer, table=table, panels=[_panel(df, name, column) for name, column in METRICS.items()])
 
 
 sweep = Sweep(
     name="lock-servers",
-    question="Five Redlock servers, or one with a fence?",
+    question="Which is safer, Redlock on five servers or one server with a fence?",
     grid={"way": list(WAYS), "trouble": list(TROUBLES)},
     named=("way", "trouble"),
     trial=trial,

@@ -6,19 +6,24 @@ to live, renewing it; the second waits for it. Then one fault hits the holder or
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from bench.faults.notation import parse_fault
+from bench.report.results.answer import Metric, words
 from bench.report.results.grid import listed
-from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.comparisons import compared, statistic
+from bench.sweep import Conclusion, Panel, Sweep, SweepResult
+from bench.sweep.comparisons import Column, compared, statistic
 from bench.sweep.lockless import through_a_pause
-from bench.sweep.panels import tables
+from bench.sweep.subsets import only
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds, plural
 from bench.workload.script import parse_call
 from bench.workload.spec import Workload
+
+if TYPE_CHECKING:
+    import pandas as pd
+    from matplotlib.figure import Figure
 
 TTL_S = 2.0
 WORK_S = 4.5
@@ -101,12 +106,45 @@ def measured(result: Result, record: RunRecord) -> dict[str, float | None]:
     }
 
 
+def _faults(metric: str) -> Column:
+    """The faults under which the metric was above 0."""
+
+    def cell(rows: pd.DataFrame) -> Metric:
+        return words(", ".join(rows[rows[metric] > 0]["fault"].unique()) or ("none" if len(rows) else "-"))
+
+    return cell
+
+
+def outcomes(df: pd.DataFrame) -> Figure:
+    """The worst outcome of each lock under each fault that was tried."""
+    from matplotlib.figure import Figure
+
+    from bench.report.plots import WIDTH, style
+
+    locks, faults = list(df["lock"].unique()), [fault for fault in FAULTS if fault in set(df["fault"])]
+    worst = df.assign(rank=df["two_holders"].mask(df["fence"] & (df["lost"] > 0), 2)).groupby(["lock", "fault"])["rank"]
+    kinds = (("one holder", "o", 7), ("two holders", "s", 1), ("update lost despite a fence", "X", 3))
+    with style() as palette:
+        figure = Figure(figsize=(WIDTH, 1.7 + 0.24 * len(locks)))
+        axes = figure.subplots()
+        for rank, (label, marker, colour) in enumerate(kinds):
+            cells = worst.max().reset_index().query(f"rank == {rank}")
+            x, y = cells["fault"].map(faults.index), cells["lock"].map(locks.index)
+            axes.scatter(x, y, s=70 if rank else 20, marker=marker, color=palette[colour], label=label)
+        axes.set_xticks(range(len(faults)), faults, rotation=35, ha="right", rotation_mode="anchor")
+        axes.set_yticks(range(len(locks)), locks)
+        axes.set(xlabel="fault", ylabel="lock", xlim=(-0.5, len(faults) - 0.5), ylim=(len(locks) - 0.5, -0.5))
+        figure.legend(loc="outside upper left", ncols=3, handletextpad=0.2, columnspacing=1.2)
+    return figure
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """Where updates were lost."""
     df = result.complete()
     if not len(df):
         return Conclusion(answer="No trial was complete.")
-    sentences, details, panels = [], [], []
+    df = df.sort_values("cell")
+    sentences, details = [], []
     for fence, rows in df.groupby("fence"):
         how = "With a fence" if fence else "Without a fence"
         losing = rows[rows["lost"] > 0]
@@ -115,18 +153,14 @@ def conclude(result: SweepResult) -> Conclusion:
         sentences.append(f"{how}, {len(losing)} of {plural(len(rows), 'trial')} lost an update{where}.")
         for lock, lost in losing.groupby("lock"):
             details.append(f"{how}, {lock} lost an update: {', '.join(lost['fault'].unique())}.")
-        share = {"share of trials that lost an update": lambda cell: cell["lost"].mean()}
-        for servers, part in rows.groupby(rows["fault"].str.match("server|clock|split")):
-            title = f"{how}: faults of {'servers' if servers else 'clients'}"
-            panels.append(tables(part, "lock", "fault", share, title=title))
     columns = {
-        "trials": statistic("two_holders", how="count"),
-        "with two holders": statistic("two_holders", how="sum"),
-        "lost an update, no fence": lambda rows: statistic("lost", how="sum")(rows[~rows["fence"]]),
-        "lost an update, fence": lambda rows: statistic("lost", how="sum")(rows[rows["fence"]]),
+        "two holders after": _faults("two_holders"),
+        "update lost despite a fence after": only(_faults("lost"), fence=True),
+        "a killed holder blocks for": only(statistic("free_after_s", "s"), fault="holder-killed"),
     }
+    panel = Panel("Holders by lock and fault", "A combination without a mark was not tried.", lambda: outcomes(df))
     table = compared(df, "lock", columns)
-    return Conclusion(answer=" ".join(sentences), table=table, details=[*details, through_a_pause(3.5)], panels=panels)
+    return Conclusion(answer=" ".join(sentences), table=table, details=[*details, through_a_pause(3.5)], panels=[panel])
 
 
 sweep = Sweep(

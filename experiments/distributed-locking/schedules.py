@@ -4,7 +4,7 @@ Five stores, A to E. Three schedules, each with a resource that accepts whatever
 
 - clock: the first client has A, B and C; C's clock jumps, its key expires, and the second client gets C, D and E.
 - restart: the same, but C crashes and comes back without its keys.
-- pause: the first client looks at its clock, and stands still before it writes; meanwhile its lock runs out.
+- pause: the first client looks at its clock, and stalls before it writes; meanwhile its lock expires.
 """
 
 from __future__ import annotations
@@ -81,8 +81,9 @@ def timelines(cells: list[tuple[str, bool]]) -> Figure:
                 of_hold = {each.name: each for each in events if each.fields.get("token") == grant.fields["token"]}
                 lasted = min(of_hold["Released"].at - grant.at, grant.fields["lasts"])
                 y, write = row + 0.32 * (number - 0.5), of_hold["Accessed"]
-                axes.barh(y, lasted / 1e9, 0.22, grant.at / 1e9, color=palette[number], label=f"{client} holds")
-                marker, label = ("o", "write lands") if write.fields["accepted"] else ("X", "write refused")
+                holds = f"client {number + 1} holds the lock"
+                axes.barh(y, lasted / 1e9, 0.22, grant.at / 1e9, color=palette[number], label=holds)
+                marker, label = ("o", "write accepted") if write.fields["accepted"] else ("X", "write refused")
                 axes.plot(write.at / 1e9, y, marker, color=INK, markersize=8, label=label)
         axes.set_yticks(range(len(cells)), [f"{name}, {'fence' if fence else 'no fence'}" for name, fence in cells])
         axes.set(xlabel="time [s]", xlim=(0, None), ylim=(len(cells) - 0.5, -0.5))
@@ -107,12 +108,12 @@ def conclude(result: SweepResult) -> Conclusion:
     table = compared(
         df.assign(resource=df["fence"].map({False: "no fence", True: "fence"})),
         ["schedule", "resource"],
-        {name: statistic(column) for name, column in {"writes after the hold": "after_the_hold", **values}.items()},
+        {name: statistic(column) for name, column in {"writes after expiry": "after_the_hold", **values}.items()},
     )
     panel = tables(
         df, "schedule", "fence",
         {name: lambda rows, column=column: rows[column].median() for name, column in values.items()},
-        title="Redlock's three schedules", x_label="the resource checks tokens", y_label="what goes wrong",
+        title="Redlock's three schedules", x_label="the resource checks tokens", y_label="what goes wrong", harm=True,
     )  # fmt: skip
     cells = [(str(row.schedule), bool(row.fence)) for row in df.itertuples()]
     drawn = Panel("Holds and writes", "A write is drawn when it reaches the resource.", lambda: timelines(cells))

@@ -73,8 +73,9 @@ def _outage(df: pd.DataFrame) -> Conclusion:
         shown(gaps[lease_s], "s") + (f" with a lease of {lease_s:g} s" if lease_s else " without a successor")
         for lease_s in leases
     ]
-    values = {"mean [s]": lambda rows: rows["gap_s"].mean(), "longest [s]": lambda rows: rows["gap_s"].max()}
-    panel = tables(df, "fault", "lease_s", values, title="Outage", x_label="lease (0: no successor)", one_scale=True)
+    values = {"longest time without an acknowledged update [s]": lambda rows: rows["gap_s"].max()}
+    named = df.assign(lease=[f"{lease_s:g} s" if lease_s else "no successor" for lease_s in df["lease_s"]])
+    panel = tables(named, "fault", "lease", values, title="Outage", x_label="lease of the writer")
     answer = f"The longest outage after a fault of the writer was {listed(told)}." if told else ""
     return Conclusion(answer=answer, panels=[panel])
 
@@ -84,8 +85,8 @@ def _harm(df: pd.DataFrame) -> Conclusion:
     for fence, rows in df.groupby("fence"):
         setting = "with the fence" if fence else "without the fence"
         told.append(f"{'some' if rows['lost'].any() else 'none'} were lost {setting}")
-        values = {"updates lost per trial": lambda cell: cell["lost"].mean()}
-        panels.append(tables(rows, "fault", "clients", values, title=setting.capitalize()))
+        values = {f"updates lost per trial, {setting}": lambda cell: cell["lost"].mean()}
+        panels.append(tables(rows, "fault", "clients", values, title=setting.capitalize(), harm=True))
     return Conclusion(answer=f"Of the acknowledged updates, {listed(told)}.", panels=panels)
 
 

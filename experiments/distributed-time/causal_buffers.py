@@ -1,6 +1,7 @@
-"""The buffers of causal broadcast: messages held back for their causes, and messages kept until they are stable.
+"""How many messages does causal broadcast buffer, by senders, delay and stability interval?
 
-Every member sends 100 messages a second (Poisson). Delays are exponential, so messages overtake; none is lost.
+A member holds a message back until its causes have arrived, and buffers it until all members have acknowledged it.
+Every member sends 100 messages per second (Poisson). Delays are exponential, so messages overtake; none is lost.
 """
 
 from __future__ import annotations
@@ -61,16 +62,16 @@ def conclude(result: SweepResult) -> Conclusion:
         rows = df[df["part"] == part]
         if rows.empty:
             continue
-        rows = rows.assign(ms=rows[f"{part}_s"].astype(float) * 1e3)
+        rows = rows.assign(ms=rows[f"{part}_s"].astype(float) * 1e3, group=rows["senders"].map("{} senders".format))
         means = rows[rows["senders"] == rows["senders"].max()].groupby("ms")[column].mean()
-        said.append(f"{shown(means.iloc[-1])} messages are {what} at the longest {axis} tried")
+        said.append(f"{shown(means.iloc[-1])} messages are {what} with a {axis} of {means.index[-1]:g} ms")
         parts.append(rows.assign(messages=rows[column], case=[f"{what}, {axis} {ms:g} ms" for ms in rows["ms"]]))
         panels.append(
             lines(
                 rows,
                 "ms",
                 column,
-                by="senders",
+                by="group",
                 title=f"Messages {what} by {axis}",
                 x_label=f"{axis} [ms]",
                 y_label=f"messages {what} at a member",

@@ -1,4 +1,4 @@
-"""Last write wins, by whose clock? What skewed clocks lose, and what siblings keep.
+"""How many acknowledged writes does last write wins lose to clock skew, and what do siblings keep?
 
 Registers are overwritten; timestamps come from the wall clock, from Lamport's or from a hybrid one. Carts are read,
 added to and written back (Dynamo, section 4.4). Clocks are off by up to the given skew, so two of them differ by up
@@ -35,6 +35,14 @@ SCHEMES = {
     WAITS: {"conflict": "lww", "clock": "truetime"},
     "cart, lww": {"conflict": "lww", "cart": True},
     "cart, siblings": {"conflict": "dvv", "cart": True},
+}
+CLOCKS = {
+    "register, lww": "wall clock",
+    "register, lww with tokens": "wall clock with session tokens",
+    "register, lamport": "Lamport clock",
+    "register, hlc": "hybrid clock",
+    "register, hlc without a bound": "hybrid clock without a bound",
+    WAITS: "commit wait",
 }
 STALE = "bounded-staleness.stale_share"
 
@@ -74,19 +82,20 @@ def conclude(result: SweepResult) -> Conclusion:
     registers, carts = (losses[losses.index.str.startswith(kind)] for kind in ("register", "cart"))
     said = []
     if len(registers):
-        share = shown(registers.max(), "share")
+        least, most_lost = (shown(each, "share") for each in (registers.min(), registers.max()))
+        share = most_lost if least == most_lost else f"{least} to {most_lost}"
         said.append(
-            f"With clocks off by up to {shown(skew, 's')}, a register loses {share} of its acknowledged writes under "
-            f"the worst scheme tried ({registers.idxmax().removeprefix('register, ')})."
+            f"With clocks off by up to {shown(skew, 's')}, last write wins loses {share} of a register's acknowledged "
+            f"writes{', depending on the clock' * (least != most_lost)}."
         )
     if len(carts):
         how = {"cart, lww": "last write wins", "cart, siblings": "siblings"}
         shares = [f"{shown(share, 'share')} with {how[scheme]}" for scheme, share in carts.items()]
-        said.append(f"Of its elements, a cart loses {listed(shares)}.")
+        said.append(f"Of the elements added to a shopping cart, the share lost is {listed(shares)}.")
     broken = df[~cart & (df["holds.read-your-writes"] == "invalid")].groupby("scheme", sort=False)["skew_s"].min()
     columns = {
         f"writes lost at {shown(skew, 's')}": only(statistic("lost", "share", "mean"), skew_s=skew),
-        "stale reads": only(statistic(STALE, "share", "mean"), skew_s=skew),
+        f"stale reads at {shown(skew, 's')}": only(statistic(STALE, "share", "mean"), skew_s=skew),
         "p99 latency": only(statistic("p99_s", "s", "mean"), skew_s=skew),
         "own writes missed from a skew of": statistic("broken_s", "s"),
     }
@@ -101,7 +110,7 @@ def conclude(result: SweepResult) -> Conclusion:
         )
     panels = [
         panel(
-            others,
+            df[~cart & (df["scheme"] != WAITS)] if len(registers) else others,
             "lost",
             "Writes lost by the skew of clocks",
             "acknowledged writes lost [%]",
@@ -122,7 +131,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 
 def panel(df: pd.DataFrame, column: str, title: str, label: str, caption: str) -> Panel | None:
-    """A share over the skew, a line a scheme; None without any."""
+    """A share over the skew, one line per scheme; None without any."""
     if df.empty:
         return None
 
@@ -132,7 +141,8 @@ def panel(df: pd.DataFrame, column: str, title: str, label: str, caption: str) -
         lines = []
         for scheme, rows in df.groupby("scheme", sort=False):
             means = rows.groupby("skew_s")[column].mean() * 100
-            lines.append((str(scheme), [float(x) * 1e3 for x in means.index], [float(y) for y in means]))
+            name = CLOCKS.get(str(scheme), str(scheme))
+            lines.append((name, [float(x) * 1e3 for x in means.index], [float(y) for y in means]))
         return curves(lines, x_label="clocks are off by up to [ms]", y_label=label)
 
     return Panel(title=title, caption=caption, draw=draw)
@@ -140,7 +150,7 @@ def panel(df: pd.DataFrame, column: str, title: str, label: str, caption: str) -
 
 sweep = Sweep(
     name="lww_clock_skew",
-    question="Last write wins: how many acknowledged writes do skewed clocks lose, and what do siblings keep?",
+    question="How many acknowledged writes does last write wins lose to clock skew, and what do siblings keep?",
     grid={"scheme": list(SCHEMES), "skew_s": [0.0, 0.01, 0.05, 0.2, 1.0]},
     trial=trial,
     where=lambda scheme, skew_s: scheme != WAITS or skew_s <= 0.2,  # beyond that most writes outlast the trial

@@ -1,6 +1,6 @@
-"""How exact an exchange like NTP's can be, when the way there is longer than the way back.
+"""How wrong is the offset that NTP measures, by the asymmetry and the jitter of the path?
 
-A client whose clock is off polls a server once a second over simulated links with a round trip of 40 ms, plus queueing.
+A client whose clock is off polls a server every second over simulated links with a round trip of 40 ms, plus queueing.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ ESTIMATES = {"one exchange": "single", "fastest of 8": "filtered"}
 
 
 def possible(asymmetry_s: float, queueing_s: float) -> bool:
-    """Refuse links that cannot be."""
+    """Refuse invalid links."""
     if not 0 <= nanoseconds(asymmetry_s) < ROUND_TRIP:
         raise UsageError(f"asymmetry_s {asymmetry_s:g} is out of range: 0 to below the round trip, 0.04")
     if not 0 <= queueing_s <= 1:
@@ -60,7 +60,7 @@ def conclude(result: SweepResult) -> Conclusion:
         return Conclusion(answer="No trial was complete.")
     worst = df[(df["asymmetry_s"] == df["asymmetry_s"].max()) & (df["queueing_s"] == df["queueing_s"].min())]
     answer = (
-        f"If one way takes {worst['asymmetry_s'].max() * 1e3:g} ms longer than the other, the offset is wrong by "
+        f"If one direction takes {worst['asymmetry_s'].max() * 1e3:g} ms longer than the other, the offset is wrong by "
         f"{worst['error_s'].mean() * 1e3:.1f} ms. {df['within_bound'].mean():.0%} of all estimates were within half "
         "their round trip, which is all that a client can know."
     )
@@ -74,8 +74,8 @@ def conclude(result: SweepResult) -> Conclusion:
         "error_s",
         by="line",
         title="Error of the offset by the asymmetry of the path",
-        x_label="the way there is longer than the way back by [ms]",
-        y_label="mean error of the offset [ms]",
+        x_label="one direction takes longer than the other by [ms]",
+        y_label="mean error of the measured offset [ms]",
         scale=1e3,
     )
     columns = {f"error, {name}": only(statistic("error_s", "s"), line=name) for name in dict.fromkeys(names)}

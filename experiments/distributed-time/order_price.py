@@ -1,4 +1,4 @@
-"""The price of each order of broadcast: messages, the time until all have delivered, and what a crash stops.
+"""What do FIFO, causal and total order cost in messages, in latency, and when a member crashes?
 
 Links take about 10 ms. In the part ``crash`` the sequencer or leader, or else any member, is down for two seconds.
 """
@@ -62,7 +62,12 @@ def conclude(result: SweepResult) -> Conclusion:
         times = {"at the sender": "p50_s", "at every member": "everywhere_s"}
         panels = [
             pairs(
-                largest, "order", times, title=f"Latency, {nodes} members", x_label="delivered after [ms]", scale=1e3
+                largest,
+                "order",
+                times,
+                title=f"Latency, {nodes} members",
+                x_label=f"time from broadcast to delivery, {nodes} members [ms]",
+                scale=1e3,
             ),
             lines(
                 calm,
@@ -88,10 +93,10 @@ def conclude(result: SweepResult) -> Conclusion:
         elif len(orders & set(df["order"])) > 1 and (found := credited(merits)):
             said.append(f"{kind}, {found}.")
     columns = {
-        f"messages, {nodes} members": only(statistic("messages_per_operation"), nodes=nodes),
+        f"messages per broadcast, {nodes} members": only(statistic("messages_per_operation"), nodes=nodes),
         "delivered at the sender": only(statistic("p50_s", "s"), nodes=nodes),
         "delivered everywhere": only(statistic("everywhere_s", "s"), nodes=nodes),
-        "outage if a member is down for 2 s": only(statistic("unavailable_s", "s"), part="crash"),
+        "outage if one of 5 members is down for 2 s": only(statistic("unavailable_s", "s"), part="crash"),
     }
     if not said:  # nothing to compare with
         outages = crash.groupby("order", sort=False)["unavailable_s"].median()
@@ -123,7 +128,7 @@ sweep = Sweep(
         "consensus (Raft).",
         "nodes": "Number of members in the part 'calm'. Messages per broadcast grow in proportion to it.",
     },
-    biases=("At 100 messages a second Raft hardly batches; under load its messages per broadcast fall.",),
+    biases=("At 100 messages per second Raft hardly batches; under load its messages per broadcast fall.",),
 )
 
 if __name__ == "__main__":

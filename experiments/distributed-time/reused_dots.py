@@ -82,13 +82,16 @@ def conclude(result: SweepResult) -> Conclusion:
         f"in {rows['lost'].sum():.0f} of {plural(int(rows['lost'].count()), 'trial')} with {names[str(code)]}"
         for code, rows in df.groupby("code", sort=False)
     )
-    columns = {f"trials that lost it, {code} code": only(share_of("lost"), code=code) for code in df["code"].unique()}
-    shares = {"lost [% of trials]": lambda rows: 100 * rows["lost"].mean()}
-    panel = tables(df, "incident", "code", shares, title="Trials that lost the write")
+    columns = {
+        f"trials that lost the write, {names[code]}": only(share_of("lost"), code=code) for code in df["code"].unique()
+    }
+    shares = {"trials that lost the acknowledged write [%]": lambda rows: 100 * rows["lost"].mean()}
+    named = df.assign(code=df["code"].map(names))
+    panel = tables(named, "incident", "code", shares, title="Trials that lost the write", harm=True)
     return Conclusion(
-        answer=f"The acknowledged write was lost {told}.",
+        answer=f"The acknowledged write was lost {told}. Every trial stages the incident, so this is not a rate.",
         table=compared(df, "incident", columns),
-        details=["The checker set-full decides whether the write was lost. Every trial stages the incident."],
+        details=["The checker set-full decides whether the write was lost."],
         panels=[panel],
     )
 

@@ -1,4 +1,4 @@
-"""How many siblings do two clients make who write one key in turn?
+"""How many siblings arise when two clients write one key in turn?
 
 Each writes with the context of its own last write, so never more than two values are concurrent.
 """
@@ -51,15 +51,22 @@ def conclude(result: SweepResult) -> Conclusion:
     names = {"vv": "plain version vectors", "dvv": "dotted version vectors"}
     most = df.groupby("conflict", sort=False)["siblings"].max()
     told = listed([f"{count:.0f} with {names.get(str(name), name)}" for name, count in most.items()])
-    columns = {f"siblings with {name}": only(statistic("siblings", how="max"), conflict=name) for name in most.index}
-    panel = lines(df, "writes", "siblings", by="conflict", title="Siblings of two writers", y_label="siblings")
-    answer = f"After {df['writes'].max()} writes by two clients in turn, the number of siblings is {told}."
+    df = df.assign(vectors=[names.get(name, name) for name in df["conflict"]])
+    columns = {
+        f"siblings with {name}": only(statistic("siblings", how="max"), vectors=name) for name in df["vectors"].unique()
+    }
+    panel = lines(df, "writes", "siblings", by="vectors", title="Siblings of two writers",
+                  x_label="writes by two clients in turn", y_label="most siblings that a read returns")  # fmt: skip
+    answer = (
+        f"After {df['writes'].max()} writes by two clients in turn, the number of siblings is {told}. "
+        f"Only {WRITERS} values are ever concurrent, so any further sibling is false."
+    )
     return Conclusion(answer=answer, table=compared(df, "writes", columns), panels=[panel])
 
 
 sweep = Sweep(
     name="sibling-explosion",
-    question="How many siblings do two clients make who write one key in turn?",
+    question="How many siblings arise when two clients write one key in turn?",
     grid={"conflict": ["vv", "dvv"], "writes": [10, 30, 100]},
     trial=trial,
     measure=measure,

@@ -1,4 +1,4 @@
-"""Spans of live runs under skew: how many children begin before their parents.
+"""How many spans of a trace begin before their parents, by the skew of clocks?
 
 Three processes broadcast to each other over links of 20 ms. The clock of n2 is ahead by the skew, that of n3 behind.
 """
@@ -10,7 +10,7 @@ from bench.network import Constant, Network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines
+from bench.sweep.panels import lines, unfolded
 from bench.trial import Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -48,13 +48,15 @@ def conclude(result: SweepResult) -> Conclusion:
         "out of order by wall clocks": statistic(WALL, "share", "mean"),
         "out of order by Lamport time": statistic(LAMPORT, "share", "mean"),
     }
+    both = df.rename(columns={WALL: "inverted.by wall clocks", LAMPORT: "inverted.by Lamport time"})
     panel = lines(
-        df,
+        unfolded(both, ["inverted"], "clock", ["by wall clocks", "by Lamport time"]),
         "ms",
-        WALL,
-        title="Children that begin before their parents, by wall clocks",
+        "inverted",
+        by="clock",
+        title="Spans that begin before their parents",
         x_label="clocks are off by [ms]",
-        y_label="children before their parents [%]",
+        y_label="spans that begin before their parents [%]",
         scale=100,
         log_x=bool(df["ms"].min() > 0),
     )
@@ -65,7 +67,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="span-skew",
-    question="How many spans begin before their parents, by the skew of clocks?",
+    question="How many spans of a trace begin before their parents, by the skew of clocks?",
     grid={"skew_s": [0.001, 0.01, 0.02, 0.05, 0.2, 1.0]},
     trial=trial,
     seeds=0,
@@ -76,7 +78,7 @@ sweep = Sweep(
         "skew_s": "How far one server's clock is ahead and another's behind, in seconds. Spans appear out of order "
         "once two clocks differ by more than a message takes, which is 20 ms.",
     },
-    biases=("A hop includes the sender's sync and the receiver's wait for a core: a busy machine hides more skew.",),
+    biases=("A hop includes the sender's sync and the receiver's wait for a core: slower hops hide more skew.",),
 )
 
 if __name__ == "__main__":

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import pandas as pd
+
 from bench.network import Constant, Exponential, Network
 from bench.network.latency import Mixture
 from bench.report.results.answer import shown
@@ -22,8 +24,6 @@ from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
     from collections.abc import Callable
-
-    import pandas as pd
 
 ORDERS = {
     "one order": "serializable",
@@ -75,8 +75,12 @@ def conclude(result: SweepResult) -> Conclusion:
         + f" of trials; p99 {rows['p99_s'].median() * 1e3:.0f} ms."
         for (clock, skew), rows in df.groupby(["clock", "skew_s"], sort=False)
     ]
-    shares = {f"{name} broken [% of trials]": broken(model) for name, model in ORDERS.items()}
-    panel = tables(df, "clock", "skew_s", shares, title="Trials that broke each order", one_scale=True)
+    skews = df["skew_s"].map(lambda skew: f", skew {shown(skew, 's')}")
+    cases = [df.assign(case=name + skews, broke=df[f"holds.{model}"] != "valid") for name, model in ORDERS.items()]
+    # Without the cells' numbers, the rows stay grouped by order.
+    panel = tables(pd.concat(cases).assign(cell=0), "case", "clock",
+                   {"trials that broke the order [%]": lambda rows: 100 * rows["broke"].mean()},
+                   title="Trials that broke each order", y_label="order", harm=True)  # fmt: skip
     return Conclusion(
         answer=f"With clocks off by up to {shown(df['skew_s'].max(), 's')}, {said}. Only truetime promises real-time "
         "order, and both it and hlc assume a bound that covers the skew.",

@@ -25,7 +25,7 @@ WRITES = 2000
 
 
 def possible(actors: int, limit: int, behind: int) -> bool:
-    """True; values that cannot be are refused before any work."""
+    """True; invalid values are refused before any work."""
     for name, value, least in (("actors", actors, 1), ("limit", limit, 0), ("behind", behind, 1)):
         if not least <= value <= WRITES // 2:
             raise UsageError(f"{name} {value} is out of range: {least} to {WRITES // 2}")
@@ -68,14 +68,16 @@ def conclude(result: SweepResult) -> Conclusion:
     columns = {
         "entries": statistic("entries", how="mean"),
         "bytes": statistic("bytes", how="mean"),
-        "false siblings": statistic("false_siblings", "share", "mean"),
+        "comparisons that find a false conflict": statistic("false_siblings", "share", "mean"),
     }
     panels = [
         lines(df, "actors", "false_siblings", by="pruning", title="False siblings", scale=100.0, log_x=True,
-              y_label="false siblings [% of comparisons]"),
-        lines(df, "actors", "bytes", by="pruning", title="Size of a vector", y_label="bytes", log_x=True, log_y=True),
+              x_label="actors that write the key", y_label="comparisons that find a false conflict [%]"),
+        lines(df, "actors", "bytes", by="pruning", title="Size of a vector", log_x=True, log_y=True,
+              x_label="actors that write the key", y_label="size of a vector [bytes]"),
     ]  # fmt: skip
-    return Conclusion(answer=answer, table=compared(largest, "pruning", columns), panels=panels)
+    table = compared(largest, "pruning", columns, heading=f"vector of {most} actors")
+    return Conclusion(answer=answer, table=table, panels=panels)
 
 
 sweep = Sweep(

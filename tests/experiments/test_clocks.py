@@ -7,14 +7,13 @@ import shlex
 
 import pytest
 
-from bench.errors import EXIT_VALID, EXIT_VIOLATION
-from bench.provenance import ROOT
+from bench.errors import EXIT_VALID
+from tests.experiments.commands import Incident, checks, incidents, replay
 from tests.experiments.small import concluded, run
-from tests.protocols.transactions.test_incidents import ended
 
 pytestmark = pytest.mark.long
-PAGE = (ROOT / "experiments" / "distributed-time" / "README.md").read_text()
-INCIDENTS = re.findall(r"\| `(bench run [^`]+)` \| `(bench run [^`]+)` \|", PAGE)
+SECTION = "distributed-time"
+INCIDENTS = incidents(SECTION)
 
 
 @pytest.mark.parametrize(
@@ -48,8 +47,9 @@ def test_the_answer(name: str, overrides: str, said: str) -> None:
 
 def test_the_page_has_its_incidents() -> None:
     assert len(INCIDENTS) >= 10
+    assert set(checks(SECTION)) == {each.name for each in INCIDENTS}
 
 
-@pytest.mark.parametrize(("fails", "survives"), INCIDENTS)
-def test_an_incident_fails_and_is_survived(fails: str, survives: str) -> None:
-    assert (ended(fails), ended(survives)) == (EXIT_VIOLATION, EXIT_VALID)
+@pytest.mark.parametrize("incident", INCIDENTS, ids=lambda each: each.name)
+def test_an_incident_fails_and_is_survived(incident: Incident) -> None:
+    replay(SECTION, incident)

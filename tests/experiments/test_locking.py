@@ -62,7 +62,8 @@ def test_one_server_with_a_fence_keeps_what_five_lose() -> None:
 def test_a_look_at_the_clock_is_not_reported_as_safe() -> None:
     name = "distributed-locking/lock_servers"
     answer = small.concluded(name, small.run(name, "way=five-recheck,one-fenced", "trouble=stalls")).answer
-    assert "nothing was lost with one-fenced." in answer and "five-recheck wrote after the lock had expired" in answer
+    assert "nothing was lost with 'one server + fence'." in answer
+    assert "'Redlock + clock check' wrote after the lock had expired" in answer
 
 
 def test_both_locks_poll_at_the_same_interval() -> None:

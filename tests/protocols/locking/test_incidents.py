@@ -1,29 +1,29 @@
-"""The tables of incidents on the pages of locks: each row's first command fails, and its second survives."""
+"""The incidents of locks: the first command of each fails by the check that the page names, and the second is valid."""
 
 from __future__ import annotations
 
-import re
-
 import pytest
 
-from bench.errors import EXIT_VALID, EXIT_VIOLATION
-from bench.provenance import ROOT
 from bench.trial.mutation import find_mutant, load_family
-from tests.protocols.transactions.test_incidents import ended
+from tests.experiments.commands import Incident, checks, incidents, replay
 
-PAGES = "".join(page.read_text() for page in sorted((ROOT / "experiments" / "distributed-locking").glob("*.md")))
-ROWS = re.findall(r"`(bench run (\S+) --mutant (\S+) [^`]+)` \| `(bench run [^`]+)`", PAGES)
+SECTION = "distributed-locking"
+INCIDENTS = incidents(SECTION)
+
+
+def test_the_page_has_every_incident() -> None:
+    assert len(INCIDENTS) >= 13
+    assert set(checks(SECTION)) == {each.name for each in INCIDENTS}
 
 
 def test_both_commands_are_of_one_trial() -> None:
     """A mutant brings parameters of its own, unless the command sets them."""
-    assert len(ROWS) >= 13
-    for fails, protocol, mutant, survives in ROWS:
-        assert survives == fails.replace(f" --mutant {mutant}", "")
-        assert all(f"--param {name}=" in fails for name in find_mutant(load_family(protocol), mutant).params)
+    for mutant, fails, survives in INCIDENTS:
+        assert fails != survives == fails.replace(f" --mutant {mutant}", "")
+        assert all(f"--param {name}=" in fails for name in find_mutant(load_family(fails.split()[2]), mutant).params)
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("row", ROWS, ids=lambda row: row[2])
-def test_it_fails_and_survives(row: tuple[str, ...]) -> None:
-    assert (ended(row[0]), ended(row[3])) == (EXIT_VIOLATION, EXIT_VALID)
+@pytest.mark.parametrize("incident", INCIDENTS, ids=lambda each: each.name)
+def test_it_fails_and_survives(incident: Incident) -> None:
+    replay(SECTION, incident)
