@@ -19,6 +19,7 @@ def test_the_page_has_every_incident() -> None:
 def test_both_commands_are_of_one_trial() -> None:
     """A mutant brings parameters of its own, unless the command sets them."""
     for mutant, fails, survives in INCIDENTS:
+        assert "--seed" in fails  # without one, the mutant alone would search for a seed
         assert fails != survives == fails.replace(f" --mutant {mutant}", "")
         assert all(f"--param {name}=" in fails for name in find_mutant(load_family(fails.split()[2]), mutant).params)
 
