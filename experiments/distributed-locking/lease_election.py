@@ -93,7 +93,7 @@ def conclude(result: SweepResult) -> Conclusion:
     heading = "lease/deadline/retry period" + ", candidates" * (df["candidates"].nunique() > 1)
     panel = lines(df.assign(line="smallest simulated"), "retry_s", "least_s", by="line", model="bound_s",
                   from_zero=False, title="From one leader's stop to the next one's start", x_label="retry period [s]",
-                  y_label="gap between two leaders [s] (below 0: overlap)")  # fmt: skip
+                  y_label="gap between two leaders [s]")  # fmt: skip
     return Conclusion(
         answer=f"{first} Keep the retry period plus the renewal deadline below the lease duration{overlap}.",
         table=compared(df, ["times", "candidates"], columns, heading=heading),

@@ -61,8 +61,8 @@ def conclude(result: SweepResult) -> Conclusion:
     worst = df[(df["asymmetry_s"] == df["asymmetry_s"].max()) & (df["queueing_s"] == df["queueing_s"].min())]
     answer = (
         f"If one direction takes {worst['asymmetry_s'].max() * 1e3:g} ms longer than the other, the offset is wrong by "
-        f"{worst['error_s'].mean() * 1e3:.1f} ms. {df['within_bound'].mean():.0%} of all estimates were within half "
-        "their round trip, which is all that a client can know."
+        f"{worst['error_s'].mean() * 1e3:.1f} ms. A client knows only that the error is within half the round trip, "
+        f"which held for {df['within_bound'].mean():.0%} of the filtered estimates."
     )
     names = [
         f"{mean * 1e3:g} ms queueing, {estimate}" if mean else "no queueing"

@@ -64,7 +64,7 @@ def conclude(result: SweepResult) -> Conclusion:
     conflicts = "No comparison found a false conflict."
     if false.max() > 0:
         conflicts = f"With {false.idxmax()}, {shown(false.max(), 'share')} of comparisons find a false conflict."
-    answer = f"With {most} actors, a vector takes {size.max():,.0f} bytes ({size.idxmax()}). {conflicts}"
+    answer = f"With {most} actors, a vector takes {shown(size.max())} bytes ({size.idxmax()}). {conflicts}"
     columns = {
         "entries": statistic("entries", how="mean"),
         "bytes": statistic("bytes", how="mean"),
