@@ -113,14 +113,13 @@ def conclude(result: SweepResult) -> Conclusion:
         heading = f"added to a sync of {shown(slow, 's')}, {overlap:.0%} overlapped"
         columns[heading] = only(statistic("added_s", "s"), sync_s=slow, overlap=overlap)
     table = compared(df[df["epsilon"].isin(few["epsilon"])].assign(added_s=few["added_s"]), "epsilon_s", columns)
-    few = few.assign(line=few["overlap"].map("{:.0%} of the sync during the wait".format))
+    few = few.assign(line=few["overlap"].map("sync {:.0%} overlapped".format))
     many = many.assign(line=[f"sync of {shown(each, 's')}" for each in many["sync_s"]])
     uncertainty = "clock uncertainty epsilon [ms]"
     panels = [
         lines(few[few["sync_s"] == slow], "epsilon", "write_s", by="line", model="least", scale=1e3,
               title=f"Latency of a commit with a sync of {slow * 1e3:g} ms",
-              x_label=uncertainty, y_label=f"commit latency with a sync of {slow * 1e3:g} ms [ms]", log_x=True,
-              log_y=True),
+              x_label=uncertainty, y_label="commit latency [ms]", log_x=True, log_y=True),
         lines(many, "epsilon", "commits", by="line", model="most", title="Throughput of one key",
               x_label=uncertainty, y_label="commits per second of one key", log_x=True, log_y=True),
     ]  # fmt: skip
