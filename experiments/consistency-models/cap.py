@@ -1,8 +1,7 @@
-"""One partition, three systems: who answers, and who is right?
+"""Which systems answer during a partition, and which stay linearizable (CAP)?
 
-Raft needs a majority that can talk. ABD needs a majority, and no leader. A store with R = W = 1 needs anybody. All
-three get the same load and the same partition: two of five servers, with some of the clients, are cut off from the
-rest for a second.
+Raft and ABD need a majority of the servers (CP). A leaderless store with R = W = ONE needs any one server (AP). All get
+the same load and the same partition: two of five servers, with some of the clients, are cut off for one second.
 """
 
 from __future__ import annotations
@@ -38,8 +37,8 @@ SYSTEMS = {
         },
     ),
 }
-ABOUT = {"raft": "Raft", "abd": "ABD", "quorums": "store, R = W = QUORUM", "one": "store, R = W = ONE"}
-NAMES = {system: about.replace("store,", "the store with") for system, about in ABOUT.items()}
+ABOUT = {"raft": "Raft (CP)", "abd": "ABD (CP)", "quorums": "leaderless, QUORUM", "one": "leaderless, ONE (AP)"}
+NAMES = {"raft": "Raft", "abd": "ABD", "quorums": "a leaderless store at QUORUM", "one": "a leaderless store at ONE"}
 """The systems within a sentence."""
 
 
@@ -100,9 +99,9 @@ def conclude(result: SweepResult) -> Conclusion:
         )
     columns = {
         "operations served": statistic("served", "share", "mean"),
-        "median outage": statistic("unavailable_s", "s"),
-        "not linearizable": share_of("nonlinear"),
-        "not causal": share_of("noncausal"),
+        "longest gap in service": statistic("unavailable_s", "s"),
+        "histories not linearizable": share_of("nonlinear"),
+        "histories not causal": share_of("noncausal"),
     }
     table = compared(df, "about", columns, heading="system")
     return Conclusion(answer=answer, table=table, details=details, panels=[panel(df)])
@@ -125,10 +124,11 @@ def panel(df: object) -> Panel:
                         [100.0 * float((mine["holds.register"] == "valid").mean())],
                     )
                 )
-        return dots(rows, x_label="%", names=("operations served", "histories linearizable"))
+        names = ("operations served", "histories linearizable")
+        return dots(rows, x_label="share of the operations, or of the histories [%]", names=names)
 
     return Panel(
-        title="The same partition: who answers, and who is right",
+        title="Availability and linearizability under the same partition",
         caption="Operations served over the whole run, a third of which is partitioned; share of histories that are "
         "linearizable.",
         draw=draw,
@@ -137,7 +137,7 @@ def panel(df: object) -> Panel:
 
 sweep = Sweep(
     name="cap",
-    question="Under one partition, who answers, and who is right?",
+    question="Which systems answer during a partition, and which stay linearizable (CAP)?",
     grid={"system": list(SYSTEMS)},
     trial=trial,
     seeds=6,
@@ -148,8 +148,8 @@ sweep = Sweep(
         "leaderless store that waits for a majority of replicas (quorums) or for a single one (one).",
     },
     biases=(
-        "Clients fall on a random side; each can reach the servers of its own side only.",
-        "Operations are given up after 0.5 s: with more patience fewer fail, and they take longer.",
+        "Each client falls on a random side, and reaches only the servers of that side.",
+        "Operations time out after 0.5 s. With a longer timeout fewer fail, and they take longer.",
     ),
 )
 

@@ -1,6 +1,7 @@
-"""Without any partition: what does consistency cost in latency?
+"""What does consistency cost in latency when there is no partition (PACELC)?
 
-Five regions of the EC2 measurements of 2013, a client and a server in each; every client asks the server next to it.
+Five regions have the round trips of EC2 in 2013, with a server and a client in each. The clients of the leaderless
+store ask the server of their own region.
 """
 
 from __future__ import annotations
@@ -40,10 +41,18 @@ ABOUT = {
     "abd": "ABD",
     "raft": "Raft",
 }
+LABELS = {
+    "one": "ONE",
+    "sessions": "ONE, session tokens",
+    "quorum, no repair": "QUORUM, no read repair",
+    "quorum": "QUORUM",
+    "abd": "ABD (linearizable)",
+    "raft": "Raft (linearizable)",
+}
 
 
 def trial(system: str) -> Trial:
-    """Thirty operations a second, by five clients, one a region."""
+    """Thirty operations per second, by one client in each region."""
     protocol, params = SYSTEMS[system]
     return Trial(
         protocol=protocol,
@@ -92,15 +101,17 @@ def conclude(result: SweepResult) -> Conclusion:
         answer += f" Guaranteed linearizability takes {shown(promised.min(), 's')}, with {ABOUT[promised.idxmin()]}."
     df = df.assign(
         nonlinear=df["holds.register"].map({"invalid": 1.0, "valid": 0.0}),
+        label=df["system"].map(LABELS),
         stale=df["system"].map({system: stale(rows) for system, rows in df.groupby("system")}),
     )
     columns = {
         "median latency": statistic("p50_s", "s"),
         "p99 latency": statistic("p99_s", "s"),
         "stale reads": statistic("stale", "share"),
-        "not linearizable": share_of("nonlinear"),
+        "histories not linearizable": share_of("nonlinear"),
     }
-    return Conclusion(answer=answer, table=compared(df, "system", columns), details=details, panels=[panel(df)])
+    table = compared(df, "label", columns, heading="system")
+    return Conclusion(answer=answer, table=table, details=details, panels=[panel(df)])
 
 
 def stale(rows: object) -> float:
@@ -119,15 +130,12 @@ def panel(df: object) -> Panel:
         for system in SYSTEMS:
             mine = df[df["system"] == system]  # type: ignore[index]
             if len(mine):
-                right = (mine["holds.register"] == "valid").mean()
-                label = f"{system} ({right:.0%})"
-                rows.append(
-                    (label, *([float(v) * 1e3 for v in mine[column].dropna()] for column in ("p50_s", "p99_s")))
-                )
-        return dots(rows, x_label="latency [ms] (in brackets: linearizable)", names=("median", "p99"))
+                median, tail = ([float(v) * 1e3 for v in mine[column].dropna()] for column in ("p50_s", "p99_s"))
+                rows.append((LABELS[system], median, tail))
+        return dots(rows, x_label="latency of reads and writes [ms]", names=("median", "p99"))
 
     return Panel(
-        title="Latency over five regions, nothing failing",
+        title="Latency over five regions, without faults",
         caption="Medians over trials. Clients ask the server of their own region; Raft's leader may be anywhere.",
         draw=draw,
     )
@@ -135,7 +143,7 @@ def panel(df: object) -> Panel:
 
 sweep = Sweep(
     name="pacelc",
-    question="Without any partition, what does consistency cost in latency?",
+    question="What does consistency cost in latency when there is no partition (PACELC)?",
     grid={"system": list(SYSTEMS)},
     trial=trial,
     seeds=6,
@@ -147,8 +155,8 @@ sweep = Sweep(
         "other two promise linearizability: majority registers (abd) and Raft (raft).",
     },
     biases=(
-        "Raft's leader is whoever was elected: its region decides what most clients wait.",
-        "Thirty operations a second: nothing queues, latency is the network's.",
+        "Raft's leader is in whichever region won the election, and that region decides how long most clients wait.",
+        "At 30 operations per second nothing queues, so the latency is that of the network.",
     ),
 )
 

@@ -1,7 +1,7 @@
-"""What does each shape of partition take from each system, and who is right meanwhile?
+"""How available is each system under each shape of partition, and does it stay linearizable?
 
-The load is measured only while the partition lasts. Shapes: two of five servers cut off, one server alone, two halves
-that share one server, a ring in which every server sees a different majority, and a server that can speak but not hear.
+The load is measured only while the partition lasts. One or two of five servers are cut off, one can send but not
+receive, two halves share one server, or every server sees a different majority.
 """
 
 from __future__ import annotations
@@ -33,17 +33,17 @@ SYSTEMS = {
 ABOUT = {
     "raft": "Raft",
     "abd": "ABD",
-    "quorums": "store, QUORUM",
-    "sloppy": "store, sloppy",
-    "one": "store, ONE",
+    "quorums": "leaderless, QUORUM",
+    "sloppy": "leaderless, sloppy",
+    "one": "leaderless, ONE",
 }
 SHAPES = {
     "none": "none",
-    "isolate": "one\nalone",
-    "one-way": "one\ndeaf",
-    "bridge": "halves with\na bridge",
+    "isolate": "one\ncut off",
+    "one-way": "one only\nsends",
+    "bridge": "bridged\nhalves",
     "majority-ring": "ring of\nmajorities",
-    "halves": "two of\nfive",
+    "halves": "two\ncut off",
 }
 
 
@@ -113,15 +113,15 @@ def conclude(result: SweepResult) -> Conclusion:
     if promised and best not in promised:
         safe = max(promised, key=lambda system: least[system])
         answer += f" Of the systems that promise linearizability, {_name(safe)} serves the most ({least[safe]:.0%})."
-    columns = ("served, all shapes", "worst shape", "served under it", "not linearizable")
+    columns = ("served, all shapes", "worst shape", "served, worst shape", "histories not linearizable")
     table = Comparison(columns, tuple(choices), "system")
     return Conclusion(answer=answer, table=table, details=details, panels=[panel(df)])
 
 
 def _name(system: str) -> str:
-    """``store, ONE`` as ``the store (ONE)``."""
+    """``leaderless, ONE`` as ``the leaderless store (ONE)``."""
     name, _, level = ABOUT[system].partition(", ")
-    return f"the {name} ({level})" if level else name
+    return f"the {name} store ({level})" if level else name
 
 
 def panel(df: pd.DataFrame) -> Panel:
@@ -132,7 +132,7 @@ def panel(df: pd.DataFrame) -> Panel:
 
         return heat(
             tables(df),
-            x_label="shape of the partition",
+            x_label="shape of the partition among five servers",
             y_label="",
             number=".0f",
             columns=list(SHAPES.values()),
@@ -140,7 +140,7 @@ def panel(df: pd.DataFrame) -> Panel:
         )
 
     return Panel(
-        title="What each partition takes",
+        title="Availability and linearizability by shape of partition",
         caption="Operations served while the partition lasts, and histories that are linearizable; means over trials.",
         draw=draw,
     )
@@ -148,7 +148,7 @@ def panel(df: pd.DataFrame) -> Panel:
 
 sweep = Sweep(
     name="partition_shapes",
-    question="What does each shape of partition take from each system, and who is right meanwhile?",
+    question="How available is each system under each shape of partition, and does it stay linearizable?",
     grid={"system": list(SYSTEMS), "shape": list(SHAPES)},
     named=("shape",),
     trial=trial,
@@ -164,9 +164,9 @@ sweep = Sweep(
         "two servers are cut off from three (halves).",
     },
     biases=(
-        "Clients fall on a random side; each can reach the servers of its own side only.",
-        "The partition turns on Raft's leader; the other systems have none, so a random server is hit.",
-        "Operations are given up after 0.5 s: with more patience fewer fail, and they take longer.",
+        "Each client falls on a random side, and reaches only the servers of that side.",
+        "The partition is aimed at Raft's leader. The other systems have none, so it hits a random server.",
+        "Operations time out after 0.5 s. With a longer timeout fewer fail, and they take longer.",
     ),
 )
 

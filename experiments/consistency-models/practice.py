@@ -8,8 +8,8 @@ Three sites are 20 ms apart, with a server and six clients each. Every row gets 
 - at 16 s, when TCP has sent again all that the partition held up, every client reads once more.
 
 PostgreSQL, Redis, etcd, ZooKeeper, MongoDB and Consul are real servers. DynamoDB, Cassandra and Spanner are models:
-this project's protocols with the products' published defaults. practice.md lists the sources, and what each model
-leaves out.
+this project's protocols with the products' published defaults. The section's README.md lists the sources, and what
+each model leaves out.
 """
 
 from __future__ import annotations

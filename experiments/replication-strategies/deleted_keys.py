@@ -1,7 +1,7 @@
-"""How long must tombstones be kept, for no deleted key to come back from a server that was away?
+"""How long must tombstones be kept so that no deleted key comes back?
 
-Every key is written, one server goes down, and every key is deleted. Long after it is back each key is read.
-Nobody keeps hints, as after an outage that is longer than these are kept.
+Every key is written, one server goes down, and every key is deleted. Five minutes after its return, each key is read.
+No hints are stored, as after an outage that outlasts them.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ RATE = 2000
 QUIET_S = 300.0
 CLIENTS = 8
 SHARE = "bounded-staleness.stale_share"
-"""Nothing but reads after everything was deleted: whoever finds a value reads what is stale."""
+"""All reads follow the deletes, so a read that finds a value is stale."""
 
 
 def trial(every_s: float, longer_s: float) -> Trial:
@@ -92,20 +92,20 @@ def panel(result: SweepResult) -> Panel:
             few, many = (
                 [100 * float(v) for v in mine[mine["every_s"] == each][SHARE]] for each in (often[0], often[-1])
             )
-            rows.append((f"outage + {longer:g} s", few, many))
-        names = tuple(f"trees compared every {each:g} s" for each in (often[0], often[-1]))
+            rows.append((f"tombstones kept for outage + {longer:g} s", few, many))
+        names = tuple(f"repair every {each:g} s" for each in (often[0], often[-1]))
         return dots(rows, x_label="deleted keys that came back [%]", names=names)
 
     return Panel(
         title="Deleted keys that came back, by the grace period",
-        caption="The seldomer trees are compared, the longer repair takes.",
+        caption="The less often Merkle trees are compared, the longer repair takes.",
         draw=draw,
     )
 
 
 sweep = Sweep(
     name="deleted_keys",
-    question="How long must tombstones be kept, for no deleted key to come back?",
+    question="How long must tombstones be kept so that no deleted key comes back?",
     grid={"every_s": [1.0, 20.0], "longer_s": [1.0, 5.0, 20.0, 100.0]},
     trial=trial,
     seeds=3,
@@ -117,7 +117,7 @@ sweep = Sweep(
         "longer_s": "How much longer than the outage tombstones are kept, as with Cassandra's gc_grace_seconds. A key "
         "comes back if its tombstone expires before repair has delivered it.",
     },
-    biases=("Seconds stand for the hours of production, where repair is run once in days.",),
+    biases=("Time is compressed: a production cluster runs a repair every few days, not every few seconds.",),
 )
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""Hints or trees: which makes a server equal again that has missed few writes, or many?
+"""Do hints or anti-entropy bring a server up to date sooner after an outage?
 
-One server is down while nearly every key is written once. Then nobody asks anything any more, and the clock runs until
-all replicas are equal. Intervals are the defaults.
+One server is down while nearly every key is written once. Then the load ends, and the trial runs until all replicas are
+equal. Hints and comparisons of Merkle trees have their default intervals.
 """
 
 from __future__ import annotations
@@ -69,7 +69,10 @@ def conclude(result: SweepResult) -> Conclusion:
         for (keys, repairs), rows in df.groupby(["keys", "repairs"], sort=False)
         if (late := int(rows[AFTER].isna().sum()))
     ]
-    columns = {f"equal after, {keys:,} missed": only(statistic(AFTER, "s"), keys=keys) for keys in df["keys"].unique()}
+    columns = {
+        f"time to converge, {keys:,} writes missed": only(statistic(AFTER, "s"), keys=keys)
+        for keys in df["keys"].unique()
+    }
     table = compared(df, "repairs", columns, recommended={"repairs": best})
     return Conclusion(answer=answer, table=table, details=details, panels=[panel(result)])
 
@@ -89,19 +92,19 @@ def panel(result: SweepResult) -> Panel:
                 [float(v) for v in mine[mine["keys"] == each][AFTER].dropna()] for each in (sizes[0], sizes[-1])
             )
             rows.append((str(name), few, many))
-        names = (f"{sizes[0]:,} keys missed", f"{sizes[-1]:,} keys missed")
+        names = (f"{sizes[0]:,} writes missed", f"{sizes[-1]:,} writes missed")
         return dots(rows, x_label="time until all replicas are equal [s]", names=names)
 
     return Panel(
         title="Time to converge, by what repairs and how much was missed",
-        caption="Hints go out a few at a time, each server's for itself; trees find a whole page of keys at once.",
+        caption="Each server sends a few hints at a time. A comparison of trees finds a whole page of keys at once.",
         draw=draw,
     )
 
 
 sweep = Sweep(
     name="long_outages",
-    question="Do hints or trees make a server equal sooner that was away?",
+    question="Do hints or anti-entropy bring a server up to date sooner after an outage?",
     grid={"repairs": list(REPAIRS), "keys": [1000, 10_000]},
     trial=trial,
     seeds=3,

@@ -1,6 +1,7 @@
-"""How large should read and write quorums be? N / R / W as text, such as ``3/2/2``.
+"""How large should read and write quorums be?
 
-Every R and W of every N: what an operation takes, how stale reads are, and who can still be served with a replica down.
+For every R and W of each N, the sweep measures latency and stale reads, and computes the availability. Quorums are
+written as N/R/W, such as ``3/2/2``.
 """
 
 from __future__ import annotations

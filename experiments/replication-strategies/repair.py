@@ -1,7 +1,7 @@
-"""What do read repair, hinted handoff and anti-entropy each do for replicas that have missed writes, and at what cost?
+"""What do read repair, hinted handoff and anti-entropy each do for replicas that missed writes?
 
-One server is cut off for a second, in which clients write on. Then, or after two more seconds of load, nobody asks
-anything any more, and the clock runs until all replicas are equal.
+One server is cut off for one second while clients keep writing. The load ends with the partition or two seconds later,
+and the trial runs until all replicas are equal, for at most 20 s.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from bench.faults.spec import Partition
 from bench.network.presets import network
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.comparisons import compared, share_of, statistic
+from bench.sweep.comparisons import compared, statistic
 from bench.sweep.subsets import one_world, only
 from bench.trial import Trial
 from bench.units import nanoseconds, plural
@@ -74,7 +74,7 @@ def conclude(result: SweepResult) -> Conclusion:
             f"{repairs}, load for {after:g} s more: {len(done)} of {plural(len(rows), 'trial')} became equal, {took}; "
             f"{rows['convergence.messages'].median():.0f} messages and "
             f"{rows['convergence.bytes'].median() / 1e3:.1f} kB "
-            f"between servers after the load; {rows['messages_per_operation'].median():.1f} messages an "
+            f"between servers after the load; {rows['messages_per_operation'].median():.1f} messages per "
             f"operation during it; "
             f"{rows['bounded-staleness.stale_share'].mean():.2%} of reads stale."
         )
@@ -86,10 +86,12 @@ def conclude(result: SweepResult) -> Conclusion:
         answer += f" Do not rely on {' or '.join(others)}, with which they sometimes stayed different." * bool(others)
     soonest = df["after_s"].min()
     columns = {
-        "trials that became equal": share_of("equal"),
-        f"equal after, with {soonest:g} s more load": only(statistic("convergence.after_s", "s"), after_s=soonest),
+        f"trials converged, {after:g} s more load": only(statistic("equal", "share", "mean"), after_s=after)
+        for after in df["after_s"].unique()
+    }
+    columns |= {
+        f"time to converge, {soonest:g} s more load": only(statistic("convergence.after_s", "s"), after_s=soonest),
         "messages per operation": statistic("messages_per_operation"),
-        "stale reads": statistic("bounded-staleness.stale_share", "share", "mean"),
     }
     return Conclusion(answer=answer, table=compared(df, "repairs", columns), details=details, panels=[panel(result)])
 
@@ -101,18 +103,13 @@ def panel(result: SweepResult) -> Panel:
         from bench.report.plots import dots
 
         df = known(result)
-        times = sorted(df["after_s"].unique())
-        rows = []
-        for name in REPAIRS:
-            mine = df[df["repairs"] == name]
-            few, many = (
-                [float(v) for v in mine[mine["after_s"] == each]["convergence.after_s"].dropna()]
-                for each in (times[0], times[-1] if len(times) > 1 else math.nan)
-            )
-            label = name if few or many else f"{name} (never)"
-            rows.append((label, few, many))
-        names = ("load ends with the partition", f"{times[-1]:g} s later")
-        return dots(rows, x_label="time until all replicas are equal, after the load [s]", names=names)
+        soonest = df["after_s"].min()
+        rows: list[tuple[str, list[float], list[float]]] = []
+        for name, mine in df[df["after_s"] == soonest].sort_values("cell").groupby("repairs", sort=False):
+            took = [float(each) for each in mine["convergence.after_s"].dropna()]
+            rows.append((str(name) if took else f"{name} (never equal)", took, []))
+        names = (f"the load ends {soonest:g} s after the partition" if soonest else "no load after the partition", "")
+        return dots(rows, x_label="time until all replicas are equal [s]", names=names)
 
     return Panel(
         title="Time to converge once the load has ended, by what repairs",
@@ -138,7 +135,7 @@ sweep = Sweep(
     },
     biases=(
         "Hints are handed over every 0.25 s and trees compared every 0.5 s on average: production systems wait longer.",
-        "The server that was cut off keeps its disk. One that lost it is filled from the others before it answers.",
+        "The server that was cut off keeps its disk. One that has lost it copies from the others before it answers.",
     ),
 )
 

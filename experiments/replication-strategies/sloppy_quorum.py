@@ -1,6 +1,7 @@
-"""What does a sloppy quorum buy, and what does it cost?
+"""What does a sloppy quorum gain, and what does it cost?
 
-Two of a key's three replicas are down for a while. A strict quorum refuses; a sloppy one lets other servers stand in.
+Two of five servers are down or cut off for half of the run. A strict quorum refuses a key that has two of its three
+replicas there. A sloppy quorum lets other servers stand in for them.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ if TYPE_CHECKING:
 
 
 def trial(sloppy: bool, trouble: str) -> Trial:
-    """Five servers, three replicas a key, majorities; for 1.5 of 3 seconds two servers are down, or three cut off."""
+    """Five servers, three replicas a key, majorities; for 1.5 of 3 seconds two servers are down or cut off."""
     at, length = nanoseconds(0.75), nanoseconds(1.5)
     down = (Crash(at=at, target="n1", down=length), Crash(at=at, target="n2", down=length))
     cut = (Partition(at=at, shape="halves", target="n1", length=length),)
@@ -46,13 +47,14 @@ def trial(sloppy: bool, trouble: str) -> Trial:
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """Served, stale, and how long it takes to bring writes home."""
+    """Operations served and stale reads, by fault and quorum."""
     df = result.complete()
     if df.empty:
         return Conclusion(answer="No trial was complete.")
     df = one_world(df)
     df = df.assign(
         served=df["ok"] / (df["ok"] + df["fail"] + df["info"]),
+        failed=1 - df["ok"] / (df["ok"] + df["fail"] + df["info"]),
         stale=df["bounded-staleness.stale_share"],
         broken=df["holds.register"] == "invalid",
         quorum=df["sloppy"].map({True: "sloppy", False: "strict"}),
@@ -74,9 +76,8 @@ def conclude(result: SweepResult) -> Conclusion:
         "operations served": statistic("served", "share", "mean"),
         "stale reads": statistic("stale", "share", "mean"),
         "histories not linearizable": share_of("broken"),
-        "replicas equal after the load": statistic("convergence.after_s", "s"),
     }
-    table = compared(df.sort_values(["trouble", "sloppy"]), ["trouble", "quorum"], columns)
+    table = compared(df.sort_values(["trouble", "sloppy"]), ["trouble", "quorum"], columns, heading="fault, quorum")
     return Conclusion(answer=answer, table=table, panels=[panel(df)])
 
 
@@ -95,20 +96,20 @@ def panel(df: object) -> Panel:
                 ),
             )
             for trouble in sorted(df["trouble"].unique())  # type: ignore[index]
-            for what, column in (("operations served", "served"), ("reads stale", "bounded-staleness.stale_share"))
+            for what, column in (("failed operations", "failed"), ("stale reads", "stale"))
         ]
-        return dots(rows, x_label="% of operations, over the whole run", names=("strict", "sloppy"))
+        return dots(rows, x_label="share over the whole run [%]", names=("strict quorum", "sloppy quorum"))
 
     return Panel(
-        title="Strict and sloppy quorums under the same trouble",
-        caption="Medians over trials with their intervals. The trouble lasts half of the run.",
+        title="Strict and sloppy quorums under the same fault",
+        caption="The fault lasts half of the run.",
         draw=draw,
     )
 
 
 sweep = Sweep(
     name="sloppy_quorum",
-    question="What does a sloppy quorum buy, and what does it cost?",
+    question="What does a sloppy quorum gain, and what does it cost?",
     grid={"sloppy": [False, True], "trouble": ["two servers down", "halves"]},
     trial=trial,
     seeds=5,
@@ -120,7 +121,7 @@ sweep = Sweep(
         "trouble": "The fault, which lasts half of the run: two of the five servers crash (two servers down), or the "
         "network splits them into two groups (halves).",
     },
-    biases=("Clients reach any server that is up: with clients cut off as well, no quorum would help.",),
+    biases=("In the partition, each client falls on a random side, and reaches only the servers of that side.",),
 )
 
 if __name__ == "__main__":

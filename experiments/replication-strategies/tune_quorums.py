@@ -1,8 +1,8 @@
 """Which read and write quorums, and which read repair, for a target of staleness on a given network?
 
-Three replicas, each operation coordinated by a server that is none of them, and nobody fails: what is compared is what
-waiting for more replicas costs in latency, and what not waiting costs in stale reads; beside it, the usual defaults.
-Between regions (``network=``) each client asks the server beside it, which may be a replica.
+A key has three replicas, a fourth server coordinates, and no server fails. The study weighs the latency of waiting for
+more replicas against the stale reads of not waiting, and compares the result with Cassandra's ONE and QUORUM.
+Between regions (``network=``), each client asks the server of its own region, which may be a replica.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ def beside(network: Network, nodes: int) -> Network:
 
 
 def trial(network: str, nodes: int, delay_s: float, jitter: float, read: int, write: int, repair: str) -> Trial:
-    """A second of load on few keys, a third of it writes: the harder case for whoever reads too early."""
+    """A second of load on few keys, a third of it writes: the harder case for staleness."""
     between_servers, longest_s = between(network, 2 * delay_s, jitter, 0.0)
     return Trial(
         protocol="leaderless",
@@ -76,7 +76,7 @@ study = Study(
     },
     settings={"network": EVEN, "nodes": REPLICAS + 1, "delay_s": 0.005, "jitter": 0.8},
     of_even_network=("delay_s", "jitter"),
-    cannot={"stall": "nobody fails or stands still in its trials"},
+    cannot={"stall": "no server fails or pauses in its trials"},
     trial=trial,
     objectives=[
         Objective("median response", "p50_s", key="median"),
@@ -97,7 +97,7 @@ study = Study(
     looks=(3, 8),
     confirm=70,
     biases=(
-        "Nobody fails: with a replica down, quorums of three serve nobody, and hints and repair begin to matter.",
+        "No server fails. With a replica down, a quorum of three fails, and hints and repair begin to matter.",
         "Reads and writes of the mix are judged together; a load that mostly reads weighs R more.",
         "Cassandra and ScyllaDB have no repair in the background of a read: bench ask quorums answers in their keys.",
     ),

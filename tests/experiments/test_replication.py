@@ -78,9 +78,9 @@ def test_the_worst_shape_and_who_is_right_follow_the_data() -> None:
     shapes = script(ROOT / "experiments" / "consistency-models" / "partition_shapes.py")
     df = rows(raft={"none": 100, "isolate": 40}, one={"none": 99, "isolate": 98, "halves": 70})
     said = shapes.conclude(Frame(df))
-    assert "the store (ONE) serves the most operations (70%)" in said.answer
+    assert "the leaderless store (ONE) serves the most operations (70%)" in said.answer
     worst = [(row.setting, row.metrics[1].text, row.metrics[2].text) for row in said.table.rows]
-    assert worst == [("Raft", "isolate", "40%"), ("store, ONE", "halves", "70%")]
+    assert worst == [("Raft", "isolate", "40%"), ("leaderless, ONE", "halves", "70%")]
     assert "1 of 3 histories linearizable" in said.details[1]
     tables = dict(shapes.tables(df.assign(served=df["ok"] / 100, right=df["holds.register"] == "valid")))
     served = tables["operations served [%]"]
