@@ -83,7 +83,7 @@ def conclude(result: SweepResult) -> Conclusion:
     answer = "No setting made replicas equal every time."
     if always:
         answer = f"Replicas became equal in every trial with {listed(always)}."
-        answer += f" Do not rely on {' or '.join(others)}, with which they sometimes stayed different." * bool(others)
+        answer += f" They sometimes stayed different with {' or '.join(others)}." * bool(others)
     soonest = df["after_s"].min()
     columns = {
         f"trials converged, {after:g} s more load": only(statistic("equal", "share", "mean"), after_s=after)
