@@ -1,6 +1,7 @@
-"""Does the hash function matter? Good ones and a bad one, on sequential, random, zipfian and adversarial keys.
+"""Does the hash function matter?
 
-Keys go to 64 buckets by their hash; how even that is is compared with a fair die (chi-square).
+Four good functions and a bad one put sequential, random and adversarial keys into 64 buckets. A chi-square test
+compares the result with a uniform distribution.
 """
 
 from __future__ import annotations
@@ -42,9 +43,9 @@ def key_sets(count: int, seed: int) -> dict[str, tuple[list[str], np.ndarray[Any
 def spread(keys: int, kind: str, function: str, seed: int) -> dict[str, float]:
     """How full the fullest and the emptiest bucket are, how likely so uneven a spread is, and what the hash costs."""
     chosen, load = key_sets(keys, seed)[kind]
-    began = time.perf_counter()
+    began = time.thread_time()  # not wall time, which counts the waits for a shared core
     hashes = hash_keys(chosen, function)
-    took = time.perf_counter() - began
+    took = time.thread_time() - began
     buckets = (hashes % np.uint64(BUCKETS)).astype(np.int64)
     even = balance(buckets, BUCKETS, load)
     return {
@@ -72,18 +73,17 @@ def conclude(result: SweepResult) -> Conclusion:
         "busiest bucket / mean, zipfian requests": only(statistic("peak", source="computed"), zipfian=True),
         "time per key": statistic("hash_ns", "ns", source="measured"),
     }
-    table = compared(df.assign(zipfian=df["kind"] == "zipfian requests"), "function", columns)
-    panel = tables(
-        df, "kind", "function",
-        {
-            f"fullest of {BUCKETS} buckets over the mean": lambda rows: rows["peak"].median(),
-            "chance that a fair die is as uneven [%]": lambda rows: 100 * rows["chi_square_p"].median(),
-        },
-        title="How even hash functions are", x_label="hash function", y_label="keys",
-        caption="By chance the fullest bucket has a little more than the mean, and any percentage is as likely as any "
-        "other. Requests are drawn by Zipf's law, for which no hash function is to blame.",
-    )  # fmt: skip
-    return Conclusion(answer=" ".join(answer), table=table, panels=[panel])
+    table = compared(df.assign(zipfian=df["kind"] == "zipfian requests"), "function", columns, heading="hash function")
+    panels = [
+        tables(df, "kind", "function",
+               {f"load of the fullest of {BUCKETS} buckets / mean": lambda rows: rows["peak"].median()},
+               title="How evenly each function spreads the load", x_label="hash function", y_label="keys",
+               caption="Chance alone puts the fullest bucket a little above the mean."),
+        tables(df, "kind", "function", {"p-value of the chi-square test": lambda rows: rows["chi_square_p"].median()},
+               title="Whether chance explains the spread of the keys", x_label="hash function", y_label="keys",
+               caption="A value near 0 means a biased function. The test counts keys, not requests."),
+    ]  # fmt: skip
+    return Conclusion(answer=" ".join(answer), table=table, panels=panels)
 
 
 sweep = Sweep(
@@ -103,7 +103,7 @@ sweep = Sweep(
         "function": "The hash function: xxHash64, MurmurHash3 as in Cassandra, MD5, BLAKE2b, or the sum of the key's "
         "bytes as a bad example.",
     },
-    biases=("Hashes are timed while the other cores compute as well; --jobs 1 times them alone.",),
+    biases=("Times are the CPU time of one batch on this machine, so compare only their orders of magnitude.",),
 )
 
 if __name__ == "__main__":

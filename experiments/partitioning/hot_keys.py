@@ -1,8 +1,7 @@
-"""What does a hot key cost, and what do salting, a cache and another placement do about it?
+"""What does a hot key cost, and how much do salting, a cache and hashing help?
 
-Eight servers with a single copy of each record, simulated with service times, so that a hot server saturates: each can
-answer a thousand reads or take two thousand writes a second. The busiest server's share of the work bounds what all
-together serve.
+Eight servers hold one copy of each record. Each can answer 1,000 reads or take 2,000 writes per second of simulated
+time, so the server with the hot key limits the throughput of all. This is also called the celebrity problem.
 """
 
 from __future__ import annotations
@@ -19,10 +18,11 @@ import msgspec
 from bench.errors import HarnessError
 from bench.network import Constant, Network
 from bench.report.results.answer import Comparison, shown
-from bench.report.results.grid import describe
+from bench.report.results.grid import describe, listed
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import filled
 from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes, Trial
@@ -190,20 +190,29 @@ def served(seed: int, **cell: Any) -> dict[str, float | None]:
 # --- what follows ----------------------------------------------------------------------------------------------------
 
 
-def hottest(hot: pd.DataFrame) -> tuple[str, Comparison]:
-    """Writes per second with the least and the most skew; ``share`` is the hottest key's, in percent."""
-    least, most = hot["share"].min(), hot["share"].max()
-    rates = hot[hot["share"] == most].groupby("table", sort=False)["served_ops_s"].median()
-    answer = f"With {most:.0f}% of the writes for one key, eight servers take {shown(rates.min())} writes per second"
-    best = rates.idxmax() if rates.max() > 1.1 * rates.min() else None  # less is within what trials vary by
-    answer += f", or {shown(rates[best])} as a '{best}'." if best else "."
-    if best and "salts" in TABLES[best][1]:
-        answer += " Salt only keys that are seldom read, because a read must ask every piece."
+def salting(salts: int) -> str:
+    """How tables and plots name a number of pieces."""
+    return f"{salts} salts per key" if salts > 1 else "no salting"
+
+
+def hottest(df: pd.DataFrame) -> tuple[str, Comparison]:
+    """Writes per second with the least and the most skew, beside what the same salting does to reads."""
+    hot = df[df["part"] == "one hot key"]
+    least, most = hot["skew"].min(), hot["skew"].max()
+    rates = hot[hot["skew"] == most].groupby("salting", sort=False)["served_ops_s"].median()
+    answer = (
+        f"With {shares(most)[0]:.0%} of the writes for one key, eight servers take "
+        f"{listed([f'{shown(rate)} writes per second with {name}' for name, rate in rates.items()])}. "
+        "Salt only keys that are seldom read, because a read must ask every piece."
+    )
+    rate = statistic("served_ops_s")
     columns = {
-        f"writes per second, {share:.0f}% for one key": only(statistic("served_ops_s"), share=share)
-        for share in (least, most)
+        f"writes per second, {shares(skew)[0]:.0%} for one key": only(rate, part="one hot key", skew=skew)
+        for skew in (least, most)
     }
-    return answer, compared(hot, "table", columns, recommended={"table": best})
+    for name, writes in (("operations per second, half reads", 0.5), ("reads per second", 0.0)):
+        columns[f"{name}, {shares(HOT_SKEW)[0]:.0%} for one key"] = only(rate, part="salts", cut=0, writes=writes)
+    return answer, filled(compared(df[df["salting"].isin(rates.index)], "salting", columns))
 
 
 def other_part(rows: pd.DataFrame) -> tuple[str, Comparison]:
@@ -231,34 +240,39 @@ def conclude(result: SweepResult) -> Conclusion:
     """What is left of the throughput, part by part."""
     df = result.complete()
     points = {cell: model(rows.iloc[0].to_dict()) for cell, rows in df.groupby("cell")}
-    df = df.assign(model=df["cell"].map(points).astype(float))
+    # Without salts, the store and the table place keys alike and serve the same rate.
+    pieces = [
+        TABLES[row.table][1].get("salts", 1) if row.part == "one hot key" else row.salts or 1 for row in df.itertuples()
+    ]
+    df = df.assign(model=df["cell"].map(points).astype(float), salting=[salting(each) for each in pieces])
     rates = df.groupby("cell")["served_ops_s"].median()
     off = (rates / df.groupby("cell")["model"].first() - 1).dropna().abs()
     panels = []
     hot, salts, cached, inserted = (df[df["part"] == part] for part in PARTS)
     if len(hot):
         hot = hot.assign(share=[100 * shares(skew)[0] for skew in hot["skew"]])
-        panels.append(lines(hot, "share", "served_ops_s", by="table", model="model", y_label="operations/s",
-                            x_label="writes for the hottest key [%]", title="What a hot key leaves"))
+        panels.append(lines(hot, "share", "served_ops_s", by="salting", model="model", y_label="writes per second",
+                            x_label="share of the writes that go to the hottest key [%]",
+                            title="Throughput with a hot key"))
     if len(salts):
-        names = [f"{writes:.0%} writes{f', {cut} keys cut' if cut else ''}"
+        names = [f"{writes:.0%} writes{f', {cut} keys salted' if cut else ''}"
                  for writes, cut in zip(salts["writes"], salts["cut"], strict=True)]
         panels.append(lines(salts.assign(mix=names), "salts", "served_ops_s", by="mix", model="model", log_x=True,
-                            x_label="pieces of a key", y_label="operations/s", title="What pieces of keys bring",
+                            x_label="salts per key", y_label="operations per second", title="Throughput with salting",
                             caption=f"The hottest key has {shares(HOT_SKEW)[0]:.0%} of the requests."))
     if len(cached):
         cached = cached.assign(answers=[predicted_answers(ttl) for ttl in cached["ttl_s"]],
                                model=[predicted_stale(ttl) for ttl in cached["ttl_s"]])
         for column, said, scale, title, label in (
-            ("busiest_ops_s", "answers", 1.0, "What a cache saves", "answers/s of the busiest server"),
+            ("busiest_ops_s", "answers", 1.0, "What a cache saves", "answers per second, busiest server"),
             ("stale", "model", 100.0, "What a cache costs", "stale reads [%]"),
         ):
             panels.append(lines(cached, "ttl_s", column, model=said, scale=scale, log_x=True, title=title,
                                 x_label="lifetime in the cache [s]", y_label=label))
     if len(inserted):
-        panels.append(pairs(inserted, "insert", {"measured": "served_ops_s", "model": "model"},
-                            title="Keys inserted in their order", x_label="operations/s"))
-    answer, table = hottest(hot) if len(hot) else other_part(df[df["part"] == df["part"].iloc[0]])
+        panels.append(pairs(inserted, "insert", {"simulated": "served_ops_s", "predicted": "model"},
+                            title="Keys inserted in ascending order", x_label="inserts per second"))
+    answer, table = hottest(df) if len(hot) else other_part(df[df["part"] == df["part"].iloc[0]])
     return Conclusion(
         answer=answer,
         table=table,
@@ -275,7 +289,7 @@ PARTS = {
 }
 sweep = Sweep(
     name="hot-keys",
-    question="What does a hot key cost, and what do salting, a cache and another placement do about it?",
+    question="What does a hot key cost, and how much do salting, a cache and hashing help?",
     grid={
         "part": list(PARTS),
         "table": list(TABLES),
@@ -314,6 +328,7 @@ sweep = Sweep(
         "clients": "Number of clients, each with one operation in flight. Trials with a cache always have 24.",
     },
     renamed={"duration": "duration_s", "skews": "skew", "ttls": "ttl_s"},
+    biases=("An answer that waits for the disk costs no simulated CPU time, so a write is cheaper than a read.",),
 )
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""Which join of two partitioned tables moves less, what does denormalising save, and what does a range scan touch?
+"""Which distributed join moves less data, and what do denormalisation and range scans cost?
 
-The joins run as messages between simulated workers, on tables whose sizes, and the skew of whose attribute, vary; every
-answer is compared with that of pandas.
+Simulated workers exchange rows as messages. The sizes of the tables and the skew of the join attribute vary, and every
+result is compared with that of pandas.
 """
 
 from __future__ import annotations
@@ -236,13 +236,13 @@ def cheaper(found: list[dict[str, Any]]) -> tuple[str, Comparison]:
     last = max(found, key=lambda each: (each["same"] == "bytes", each["workers"]))
     answer = (
         f"On {last['workers']} workers, broadcast the smaller table if the other is more than {last['ratio']:.1f} "
-        f"times as large, and repartition both otherwise. This goes by {last['same']}, and assumes that no value of "
-        "the join attribute is hot."
+        f"times as large, and repartition both otherwise. This minimises the {last['same']}, and assumes that no "
+        "value of the join attribute is hot."
     )
     columns = {
-        "broadcast moves less from a ratio of": only(statistic("ratio"), same="bytes"),
-        "the model's ratio": statistic("model", source="computed"),
-        "broadcast is faster from a ratio of": only(statistic("ratio"), same="time"),
+        "size ratio above which a broadcast moves less": only(statistic("ratio"), same="bytes"),
+        "predicted ratio": statistic("model", source="computed"),
+        "size ratio above which a broadcast is faster": only(statistic("ratio"), same="time"),
     }
     return answer, compared(pd.DataFrame(found), "workers", columns)
 
@@ -278,28 +278,30 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(joins):
         middle = sorted(joins["workers"].unique())[joins["workers"].nunique() // 2]
         panels.append(lines(joins[joins["workers"] == middle], "ratio", "moved", by="strategy", model="model",
-                            title=f"What a join moves between {middle} workers", y_label="moved [MB]", scale=1e-6,
-                            log_x=True, x_label="rows of the right table over those of the left"))
+                            title=f"What a join moves between {middle} workers", scale=1e-6, log_x=True,
+                            y_label=f"data sent between {middle} workers [MB]",
+                            x_label="rows of the larger table / rows of the smaller one"))
     if found:
         frame = pd.DataFrame(found).assign(trial="complete", runtime="sim", cell=range(len(found)))
         panels.append(lines(frame, "workers", "ratio", by="same", model="model", y_label="ratio of the tables' sizes",
-                            title="From which ratio on a broadcast is cheaper", caption="By bytes and by time."))
+                            title="The ratio above which a broadcast is cheaper", caption="By bytes and by time."))
     if len(skews):
         panels.append(lines(skews, "skew", "busiest", by="way", model="model",
                             title="What skew does to the busiest worker",
-                            x_label="Zipf exponent of the joined attribute", y_label="its rows over the mean"))
+                            x_label="Zipf exponent of the join attribute", y_label="rows of the busiest worker / mean"))
     details += [
-        f"With {copies} copies a change writes {rows['written'].median():g} rows; {rows['changes'].median():,.0f} "
-        "changes weigh as much as a join."
+        f"With {copies} copies, a change writes {rows['written'].median():g} rows, and the extra writes of "
+        f"{rows['changes'].median():,.0f} changes have as many bytes as one join moves."
         for copies, rows in changes.groupby("copies")
         if rows["changes"].notna().any()
     ]
     if len(scans):
         common: dict[str, Any] = {"by": "placement", "log_x": True, "x_label": f"keys scanned, of {SCAN_KEYS}"}
         panels += [
-            lines(scans, "width", "asked", model="model", title="Servers that a scan asks", y_label="servers",
-                  **common),
-            lines(scans, "width", "late", scale=100.0, title="Scans that are slow", y_label="late [%]", **common),
+            lines(scans, "width", "asked", model="model", title="Servers that a scan asks",
+                  y_label=f"servers asked, of {SCAN_SERVERS}", **common),
+            lines(scans, "width", "late", scale=100.0, title="Scans that are slow",
+                  y_label=f"scans slower than {shown(SLOW_S / 2, 's')} [%]", **common),
         ]
     answer, table = cheaper(found) if found else beside_model(df[df["part"] == df["part"].iloc[0]])
     return Conclusion(answer=answer, table=table, details=details, panels=panels)  # fmt: skip
@@ -313,7 +315,7 @@ PARTS = {
 }
 sweep = Sweep(
     name="joins",
-    question="Which join of two partitioned tables moves less, what do copies save, and what does a scan touch?",
+    question="Which distributed join moves less data, and what do denormalisation and range scans cost?",
     grid={
         "part": list(PARTS),
         "left": [1000],

@@ -1,4 +1,8 @@
-"""Every placement strategy on the same keys: how even, what a join and a leave move, look-up time, memory."""
+"""How even is each placement strategy, and how many keys move when a node joins or leaves?
+
+Every strategy places the same keys. The fair share of a change is what has to move: 1/n of the keys, where n counts the
+node that joins or leaves.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +14,7 @@ from typing import Any
 
 import numpy as np
 
+from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs
@@ -26,7 +31,9 @@ from protocols.partitioning.ring import Ring, even_tokens
 FIXED = 1024
 """Partitions of the strategy with a fixed number of them."""
 RANGES = 8
-"""A node."""
+"""Per node."""
+TIE = 1.02
+"""Strategies whose fullest nodes differ by less than this factor count as equally even: the keys drawn decide that."""
 
 
 @cache
@@ -112,9 +119,9 @@ def measured(keys: int, nodes: int, strategy: str, seed: int) -> dict[str, float
         return np.array(among)[way.place(way.build(among, names, placed), placed, hashes)]
 
     made = way.build(names, names, placed)
-    began = time.perf_counter()
+    began = time.thread_time()  # not wall time, which counts the waits for a shared core
     found = way.place(made, placed, hashes)
-    took = time.perf_counter() - began
+    took = time.thread_time() - began
     before, balanced = np.array(names)[found], balance(found, nodes)
     joined, left = movement(before, owners([*names, f"n{nodes}"])), movement(before, owners(names[:-1]))
     return {
@@ -129,25 +136,33 @@ def measured(keys: int, nodes: int, strategy: str, seed: int) -> dict[str, float
     }
 
 
+def label(strategy: str) -> str:
+    """A value of the axis as tables and plots name it."""
+    tokens = strategy.replace(" random", " random tokens").replace(" chosen", " chosen tokens")
+    return tokens.replace("a node, even at first", "per node")
+
+
 def conclude(result: SweepResult) -> Conclusion:
-    """The most even of those that move little more than they have to."""
+    """The most even of those that move no more than they have to."""
     df = result.complete()
+    df = df.assign(strategy=df["strategy"].map(label))
     medians = df.groupby("strategy", sort=False).median(numeric_only=True)
-    sparing = medians[medians[["join_needless", "leave_needless"]].max(axis=1) < 0.01].sort_values("peak")
-    best = sparing.index[0] if len(sparing) else None
+    peaks = medians.loc[medians[["join_needless", "leave_needless"]].max(axis=1) < 0.01, "peak"]
+    best = peaks[peaks <= TIE * peaks.min()]
     details = [
-        f"{name}: the fullest node has {row.peak:.2f} of the mean, the emptiest {row.least:.2f}; a join moves "
-        f"{row.join_moves:.2f} of its due ({row.join_needless:.2f} needlessly), a leave {row.leave_moves:.2f} "
-        f"({row.leave_needless:.2f}); {row.lookup_ns:.0f} ns a look-up, {row.bytes:,.0f} B."
+        f"With {name}, a leave moves {row.leave_moves:.2f} times the fair share, and the placement takes "
+        f"{row.bytes:,.0f} bytes."
         for name, row in medians.iterrows()
     ]
-    if best is None:
+    if best.empty:
         answer = "Every strategy tried moves keys needlessly when a node joins or leaves."
     else:
+        names = [f"'{name}'" for name in best.index]
+        names = names if len(names) <= 3 else [*names[:2], f"{len(names) - 2} others"]
         answer = (
-            f"Of the strategies that move no key needlessly, '{best}' is the most even: its fullest node has "
-            f"{sparing.loc[best, 'peak']:.2f} times the mean. This assumes that all keys are equally popular, and that "
-            "the node that leaves is the one that joined last."
+            f"Of the strategies that move no key needlessly, {listed(names)} {'are' if len(best) > 1 else 'is'} the "
+            f"most even: the fullest node has at most {best.max():.2f} times the mean. This assumes that all keys are "
+            "equally popular, and that the node that leaves is the one that joined last."
         )
     columns = {
         "fullest node / mean": statistic("peak", source="computed"),
@@ -155,24 +170,25 @@ def conclude(result: SweepResult) -> Conclusion:
         "moved needlessly / fair share": statistic("join_needless", source="computed"),
         "time per look-up": statistic("lookup_ns", "ns", source="measured"),
     }
+    marked = df.assign(best=df["strategy"].isin(best.index))
     return Conclusion(
         answer=answer,
-        table=compared(df, "strategy", columns, recommended={"strategy": best}),
+        table=compared(marked, "strategy", columns, recommended={"best": True}),
         details=details,
         panels=[
-            pairs(df, "strategy", {"fullest": "peak", "emptiest": "least"}, title="How even placements are",
-                  x_label="keys of a node over the mean"),
-            pairs(df, "strategy", {"join": "join_moves", "leave": "leave_moves"}, log=True,
-                  title="What moves when a node comes or goes", x_label="keys moved, over the due"),
+            pairs(df, "strategy", {"fullest node": "peak", "emptiest node": "least"}, title="How even placements are",
+                  x_label="keys on a node / mean"),
+            pairs(df, "strategy", {"a node joins": "join_moves", "a node leaves": "leave_moves"}, log=True,
+                  title="What moves when a node joins or leaves", x_label="keys moved / fair share"),
             pairs(df, "strategy", {"look-up": "lookup_ns"}, log=True, title="How long a look-up takes",
-                  caption="Of many at once.", x_label="[ns]"),
+                  caption="All keys are looked up in one batch.", x_label="time per look-up [ns]"),
         ],
     )  # fmt: skip
 
 
 sweep = Sweep(
     name="placement",
-    question="What does each placement cost when a node comes or goes, and how even is it meanwhile?",
+    question="How even is each placement strategy, and how many keys move when a node joins or leaves?",
     grid={"keys": [200_000], "nodes": [20], "strategy": list(STRATEGIES)},
     named=("strategy",),
     compute=measured,
@@ -186,7 +202,7 @@ sweep = Sweep(
         "rendezvous, jump or Maglev hashing, or ranges of keys. A ring is consistent hashing with that many random or "
         "chosen tokens per node, and bounded caps a node at 1.25 times the mean load.",
     },
-    biases=("Look-ups are timed while the other cores compute as well; --jobs 1 times them alone.",),
+    biases=("Times are the CPU time of one batch on this machine, so compare only their orders of magnitude.",),
 )
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""What do several Raft groups bring over one: throughput, and how much of the data does a crash take away?
+"""How many Raft groups should a cluster run?
 
-Every partition is a Raft group of three servers. Simulated with service times, so that leaders saturate; with six
-servers one group leaves half of them idle. A second part kills a server and counts what had to wait.
+Every partition is a Raft group of three servers. Messages cost simulated CPU time, so leaders saturate. A second part
+kills a server and counts the operations that have to wait for an election.
 """
 
 from __future__ import annotations
@@ -72,27 +72,34 @@ def conclude(result: SweepResult) -> Conclusion:
     """The best number of groups, and what a crash takes away with as many groups as servers."""
     df = one_world(result.complete())
     df = df.assign(model=[led(row.servers, row.groups) for row in df.itertuples()])
+    df = df.assign(cluster=[plural(servers, "server") for servers in df["servers"]])
     fast, crashed = df[df["part"] == "throughput"], df[df["part"] == "crash"]
     answers, columns, panels = [], {}, []
     if len(fast):
         rates = fast.groupby(["servers", "groups"])["throughput_ops_s"].median()
         best = {servers: each.idxmax()[1] for servers, each in rates.groupby("servers")}
-        found = [f"{servers} servers do most with {plural(groups, 'group')}" for servers, groups in best.items()]
-        answers.append(f"Of the numbers of groups tried, {listed(found)}.")
+        found = [f"{plural(groups, 'group')} on {servers} servers" for servers, groups in best.items()]
+        answers.append(f"Of the numbers of groups tried, throughput is highest with {listed(found)}.")
         for servers in best:
             throughput = only(statistic("throughput_ops_s"), part="throughput", servers=servers)
             columns[f"operations per second, {servers} servers"] = throughput
-        panels.append(lines(fast, "groups", "throughput_ops_s", by="servers", log_x=True, x_label="Raft groups",
-                            title="What several groups bring", y_label="operations/s"))
+        panels.append(lines(fast, "groups", "throughput_ops_s", by="cluster", log_x=True, x_label="Raft groups",
+                            title="Throughput by the number of groups", y_label="operations per second"))
     if len(crashed):
         waited = crashed.groupby(["servers", "groups"])["waited"].mean()
-        answers.append(f"At best, the crash of one server holds up {waited.min():.0%} of the operations.")
+        size = crashed["servers"].max()
+        groups = min(waited[size].index, key=lambda each: abs(each - size))
+        answer = f"If one of {size} servers crashes, {waited[size, groups]:.0%} of the operations wait for an election"
+        answer += f" with {plural(groups, 'group')}"
+        if (fewest := waited[size].index.min()) != groups:
+            answer += f", and {waited[size, fewest]:.0%} with {plural(fewest, 'group')}"
+        answers.append(f"{answer}.")
         for servers in crashed["servers"].unique():
             held_up = only(statistic("waited", "share", "mean"), part="crash", servers=servers)
-            columns[f"held up by a crash, {servers} servers"] = held_up
-        panels.append(lines(crashed, "groups", "waited", by="servers", model="model", scale=100.0, log_x=True,
-                            mean=True, title="What a crash takes away", x_label="Raft groups",
-                            caption="The model: the groups that the killed server leads.",
+            columns[f"operations delayed by a crash, {servers} servers"] = held_up
+        panels.append(lines(crashed, "groups", "waited", by="cluster", model="model", scale=100.0, log_x=True,
+                            mean=True, title="How much a crash delays", x_label="Raft groups",
+                            caption="The model is the share of the groups that the killed server leads.",
                             y_label="operations that wait for an election [%]"))
     table = compared(df, "groups", columns, heading="Raft groups")
     return Conclusion(answer=" ".join(answers), table=table, panels=panels)  # fmt: skip
@@ -100,7 +107,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="raft-groups",
-    question="What do several Raft groups bring over one, and how much of the data does a crash take away?",
+    question="How many Raft groups should a cluster run?",
     grid={
         "part": ["throughput", "crash"],
         "servers": [3, 6],
@@ -122,6 +129,10 @@ sweep = Sweep(
         "the servers, but each batches fewer requests.",
         "delay_s": "Typical one-way delay of a message; 0 adds none.",
     },
+    biases=(
+        "Clients without a leader retry every 0.1 s. Much faster retries can keep the servers too busy to elect one.",
+        "Heartbeats are sent per group, so a store that coalesces them pays less for many groups.",
+    ),
 )
 
 if __name__ == "__main__":

@@ -1,8 +1,7 @@
-"""What does it cost to move data while it is served: how long does it take, and what do clients notice?
+"""How long does it take to move a fifth of the data to a new server, and what do clients notice?
 
-Four servers serve; a fifth joins after four seconds, and a fifth of the partitions move to it. Simulated with service
-times (a byte costs 10 ns of CPU), so that copying and serving share the servers. The throttle is a pause after each
-part of a move; what is copied at once is the part's size.
+A fifth server joins four others after four seconds. Each byte costs 10 ns of simulated CPU time, so copying competes
+with serving. Data moves in chunks, and a pause after each chunk throttles the move.
 """
 
 from __future__ import annotations
@@ -88,37 +87,36 @@ def conclude(result: SweepResult) -> Conclusion:
     df = result.complete()
     cells = df.groupby(["cell", "runtime", "trial", "chunk", "partitions", "pause_s"], as_index=False)
     medians = cells.median(numeric_only=True)
-    told = [
-        f"{'live, ' if row.runtime == 'ray' else ''}{row.partitions} partitions, parts of {row.chunk}, "
-        f"{1e3 * row.pause_s:g} ms between them: {row.moved:g} moved in {row.moving_s:.3g} s, p99 "
-        f"{1e3 * row.p99_before_s:.1f}, then {1e3 * row.p99_during_s:.1f} ms, longest {1e3 * row.max_before_s:.1f}, "
-        f"then {1e3 * row.max_during_s:.1f} ms."
+    details = [
+        f"{'Live, with' if row.runtime == 'ray' else 'With'} {row.partitions} partitions, {row.chunk} keys per chunk "
+        f"and pauses of {shown(row.pause_s, 's')}, the p99 during the move is {shown(row.p99_during_s, 's')} and the "
+        f"slowest operation takes {shown(row.max_during_s, 's')}."
         for row in medians.itertuples()
     ]
     worst = one_world(medians).groupby("chunk")["p99_during_s"].max()
-    answer = f"While data moves in parts of {worst.idxmin()} pairs, the p99 is at most {shown(worst.min(), 's')}"
+    answer = f"While data moves in chunks of {worst.idxmin()} keys, the p99 is at most {shown(worst.min(), 's')}"
     if len(worst) > 1:
-        answer += f", against up to {shown(worst.max(), 's')} with the worst size tried"
+        answer += f", against up to {shown(worst.max(), 's')} with chunks of {worst.idxmax()}"
     trials = one_world(df)
     settings = [
-        f"{row.partitions} partitions, parts of {row.chunk}, pause {shown(row.pause_s, 's')}"
+        f"{row.partitions} partitions, {row.chunk} keys per chunk, pause {shown(row.pause_s, 's')}"
         for row in trials.itertuples()
     ]
     columns = {
-        "moved after": moving,
-        "p99 before": statistic("p99_before_s", "s"),
-        "p99 meanwhile": statistic("p99_during_s", "s"),
+        "duration of the move": moving,
+        "p99 before the move": statistic("p99_before_s", "s"),
+        "p99 during the move": statistic("p99_during_s", "s"),
     }
-    medians["how"] = [f"parts of {row.chunk}, {row.partitions} partitions" for row in medians.itertuples()]
+    medians["how"] = [f"{row.partitions} partitions, {row.chunk} keys per chunk" for row in medians.itertuples()]
     panel = lines(
         medians, "moving_s", "p99_during_s", by="how", scale=1e3, log_x=True, title="What clients notice of a move",
-        caption="Along a line pauses get longer from left to right.", x_label="time until all has moved [s]",
-        y_label="p99 meanwhile [ms]",
+        caption="Along a line, the pause grows from left to right.", y_label="p99 latency during the move [ms]",
+        x_label="duration of the move, lengthened by pauses [s]",
     )  # fmt: skip
     return Conclusion(
-        answer=f"{answer}. This assumes that copying and serving share each server's CPU.",
+        answer=f"{answer}. This assumes values of 16 KiB, and that copying and serving share each server's CPU.",
         table=compared(trials.assign(setting=settings), "setting", columns),
-        details=told,
+        details=details,
         panels=[panel],
     )
 
@@ -143,9 +141,9 @@ sweep = Sweep(
     axes={
         "partitions": "Fixed number of partitions, of which a fifth move to the new server. Numbers other than 64 run "
         "only with chunk=64 and no pause.",
-        "chunk": "Number of key-value pairs that a server copies in one part of a move. It answers nobody meanwhile, "
-        "so larger parts raise the p99.",
-        "pause_s": "Pause after each part of a move. A longer pause throttles the move and makes it take longer.",
+        "chunk": "Number of key-value pairs that a server copies in one chunk of a move. It answers nobody meanwhile, "
+        "so larger chunks raise the p99.",
+        "pause_s": "Pause after each chunk of a move. A longer pause throttles the move and makes it take longer.",
         "rate": "Operations per second from all clients, of which half are writes.",
         "keys": "Number of keys, each with a value of 16 KiB. The amount of data to move grows with it.",
     },

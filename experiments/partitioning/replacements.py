@@ -1,6 +1,6 @@
-"""Rings whose nodes are replaced: do chosen tokens stay even?
+"""Does a ring stay even when its nodes are replaced?
 
-Three replicas a key. Again and again a node leaves, and one with another name joins.
+Each key has three replicas. In each replacement, a random node leaves and one with another name joins.
 """
 
 from __future__ import annotations
@@ -43,21 +43,21 @@ def conclude(result: SweepResult) -> Conclusion:
         f"{worst[1]} tokens per node"
     )
     answer += f", and {ends[best]:.2f} times with {best[1]} ones" * (best[1] != worst[1])
-    answer += f". This assumes {REPLICAS} replicas per key."
+    answer += f". This assumes {REPLICAS} replicas per key, and that a new node does not inherit the old one's tokens."
     columns = {
-        f"fullest / mean after {count}": only(statistic("peak", source="computed"), replaced=count)
+        f"fullest node / mean, {count} replaced": only(statistic("peak", source="computed"), replaced=count)
         for count in medians.columns
     }
     panel = lines(
-        df, "replaced", "peak", by="tokens", title="How even rings stay whose nodes are replaced",
-        x_label="nodes replaced", y_label="fullest node over the mean", from_zero=False,
+        df.assign(tokens=df["tokens"] + " tokens"), "replaced", "peak", by="tokens", from_zero=False,
+        title="How even a ring stays", x_label="nodes replaced", y_label="load of the fullest node / mean",
     )  # fmt: skip
     return Conclusion(answer=answer, table=compared(df, ["tokens", "nodes"], columns), panels=[panel])
 
 
 sweep = Sweep(
     name="ring-replacements",
-    question="Do chosen tokens stay as even as they were chosen, when nodes are replaced?",
+    question="Does a ring stay even when its nodes are replaced?",
     grid={"nodes": [30], "tokens": list(RINGS), "replaced": [0, 30, 60, 120]},
     named=("tokens",),
     compute=fullest,

@@ -1,7 +1,7 @@
-"""A secondary index beside its records, or apart from them: what do reads, writes and staleness cost?
+"""Should a secondary index be local or global, and synchronous or asynchronous?
 
-Queries over more and more servers when one exchange in a hundred is slow (Dean and Barroso: The Tail at Scale, CACM
-2013); writes, also while a server is down; and how late an asynchronous index is.
+Queries run on up to 100 servers while one exchange of messages in a hundred is slow (Dean and Barroso, The Tail at
+Scale, CACM 2013). Further parts measure writes, also while a server is down, and the lag of an asynchronous index.
 """
 
 from __future__ import annotations
@@ -202,22 +202,31 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 # --- what follows ----------------------------------------------------------------------------------------------------
 
 
-KINDS = {"global": "global, synchronous", "sync": "global, synchronous", "async": "global, asynchronous"}
-"""The rows of the table, by the values of the axes ``query`` and ``index``; the others keep their names."""
+HEDGED = "local index, hedged requests"
+KINDS = {
+    "local": "local index",
+    "local, asked again": HEDGED,
+    "global": "global synchronous index",
+    "sync": "global synchronous index",
+    "async": "global asynchronous index",
+}
+"""How sentences, tables and plots name the values of the axes ``query`` and ``index``."""
+SLOWER = f"queries slower than {shown(LATE_S, 's')}"
 
 
 def summary(df: pd.DataFrame) -> tuple[str, Comparison]:
     """One row per kind of index and one column per part; the answer names the extremes of the first two columns."""
-    df = df.assign(kind=[KINDS.get(name, name) for name in df["query"] + df["index"]])
+    df = df.copy()
     queries, written, down, stale, few = (df[df["part"] == part] for part in PARTS)
     written, stale = written if len(written) else few, stale if len(stale) else few
     most = queries["servers"].max()
     longest = stale["flush_s"] == stale.groupby("kind")["flush_s"].transform("max")
+    delay = shown(stale["flush_s"].max() if len(stale) else 0, "s")
     parts = [
-        (f"slow queries on {most} servers", queries[queries["servers"] == most], "late", "share", "mean"),
-        ("write latency", written, "write_p50_s", "s", "median"),
-        ("writes held up with a server down", down, "held_up", "share", "mean"),
-        ("look-ups that miss at the longest flush interval", stale[longest], "missed", "share", "mean"),
+        (f"{SLOWER} on {most} servers", queries[queries["servers"] == most], "late", "share", "mean"),
+        ("median write latency", written, "write_p50_s", "s", "median"),
+        ("writes that wait while one of 8 servers is down", down, "held_up", "share", "mean"),
+        (f"look-ups that miss, asynchronous updates every {delay}", stale[longest], "missed", "share", "mean"),
     ]
     columns, sentences = {}, []
     for name, rows, metric, unit, how in parts:
@@ -226,61 +235,66 @@ def summary(df: pd.DataFrame) -> tuple[str, Comparison]:
         df[name] = rows[metric]
         columns[name] = statistic(name, unit, how)
         values = rows.groupby("kind", sort=False)[metric].agg(how)
-        found = f"The {'share of ' * (unit == 'share')}{name} is {shown(values.max(), unit)}"
-        found += f" with the index '{values.idxmax()}'"
+        values = values.drop(HEDGED, errors="ignore") if len(values) > 2 else values
+        found = f"The {'share of ' * (unit == 'share')}{name} is {shown(values.max(), unit)} with a {values.idxmax()}"
         if values.min() < values.max():
-            found += f", and lowest with '{values.idxmin()}'"
-        sentences.append(f"{found}.")
+            found += f", and {shown(values.min(), unit)} with a {values.idxmin()}"
+        sentences.append(found + f", if {SLOW:.0%} of the exchanges are slow" * (metric == "late") + ".")
     return " ".join(sentences[:2]), compared(df, "kind", columns, heading="index")
+
+
+def gathering(flush_s: float) -> str:
+    """The flush interval as a clause, if there is one."""
+    return f" that gathers updates for {shown(flush_s, 's')}" if flush_s else ""
 
 
 def conclude(result: SweepResult) -> Conclusion:
     """Each part beside its model."""
     df = result.complete("lag_s")
+    df = df.assign(kind=[KINDS[name] for name in df["query"] + df["index"]])
     queries, written, down, stale, few = (df[df["part"] == part] for part in PARTS)
     details, panels = [], []
     if len(queries):
         queries = queries.assign(model=[predicted_late(row.query, row.servers) for row in queries.itertuples()])
-        common: dict[str, Any] = {"x_label": "servers", "by": "query", "log_x": True}
+        common: dict[str, Any] = {"x_label": "servers", "by": "kind", "log_x": True}
         panels += [
-            lines(queries, "servers", "late", model="model", scale=100.0, mean=True, title="Queries that meet a slow "
-                  "server", caption=f"{SLOW:.0%} of the exchanges are slow.", y_label="late [%]", **common),
-            lines(queries, "servers", "read_p50_s", scale=1e3, title="The median of queries", y_label="[ms]",
-                  log_y=True, **common),
-            lines(queries, "servers", "read_p99_s", scale=1e3, title="The p99 of queries", y_label="[ms]", log_y=True,
-                  **common),
+            lines(queries, "servers", "late", model="model", scale=100.0, mean=True, title="Slow queries",
+                  caption=f"{SLOW:.0%} of the exchanges are slow.", y_label=f"{SLOWER} [%]", **common),
+            lines(queries, "servers", "read_p50_s", scale=1e3, title="Median latency of queries",
+                  y_label="median query latency [ms]", log_y=True, **common),
+            lines(queries, "servers", "read_p99_s", scale=1e3, title="Tail latency of queries",
+                  y_label="p99 query latency [ms]", log_y=True, **common),
         ]
     if len(written):
         hops = {"sync": 4 * FAST_S + 3 * FSYNC_S}
         written = written.assign(model=[hops.get(index, 2 * FAST_S + FSYNC_S) for index in written["index"]])
-        medians = written.groupby("index", sort=False)[["write_p50_s", "messages_per_operation"]].median()
-        details += [f"A write with an index that is {index} takes {row.messages_per_operation:.1f} messages between "
-                    "servers." for index, row in medians.iterrows()]
-        panels.append(pairs(written, "index", {"median": "write_p50_s", "model": "model"}, scale=1e3,
-                            title="What a write takes, by the index", x_label="median [ms]"))
+        messages = written.groupby("kind", sort=False)["messages_per_operation"].median()
+        details += [f"With a {kind}, a write takes {count:.1f} messages between servers."
+                    for kind, count in messages.items()]
+        panels.append(pairs(written, "kind", {"measured": "write_p50_s", "predicted": "model"}, scale=1e3,
+                            title="Latency of writes", x_label="median write latency [ms]"))
     if len(down):
         down = down.assign(model=[predicted_held_up(index) for index in down["index"]])
-        panels.append(pairs(down, "index", {"measured": "held_up", "model": "model"}, scale=100.0,
-                            title="Writes held up while one of eight servers is down", x_label="held up [%]"))
+        panels.append(pairs(down, "kind", {"measured": "held_up", "predicted": "model"}, scale=100.0,
+                            title="Writes while one of eight servers is down", x_label="writes that wait for it [%]"))
     if len(stale):
-        missed = stale.groupby(["index", "flush_s"], sort=False)["missed"].mean()
-        details += [f"Look-ups that miss what was just seen, index {index}, updates gather for {1e3 * flush:g} ms: "
-                    f"{share:.1%}." for (index, flush), share in missed.items()]
+        missed = stale.groupby(["kind", "flush_s"], sort=False)["missed"].mean()
+        details += [f"With a {kind}{gathering(flush)}, {share:.1%} of the look-ups miss a record that was just read."
+                    for (kind, flush), share in missed.items()]
         late = stale[stale["index"] == "async"]
         said = np.array([predicted_stale(flush) for flush in late["flush_s"]]).reshape(-1, 2)
         late = late.assign(lag=said[:, 0], miss=said[:, 1])
-        common = {"x_label": "updates gather for [s]", "mean": True}
+        common = {"x_label": "time for which updates are gathered [s]", "mean": True}
         panels += [
             lines(late, "flush_s", "lag_s", model="lag", scale=1e3, title="How late an asynchronous index is",
-                  y_label="mean [ms]", **common),
+                  y_label="mean lag of the index [ms]", **common),
             lines(late, "flush_s", "missed", model="miss", scale=100.0, title="Look-ups that miss what was just seen",
-                  y_label="missed [%]", **common),
+                  y_label="look-ups that miss a record [%]", **common),
         ] * bool(len(late))
     details += [
-        f"{'Live' if runtime == 'ray' else 'Simulated'}, three servers, index {index}, updates gather for "
-        f"{1e3 * flush:g} ms: a write takes {1e3 * rows['write_p50_s'].median():.2f} ms, {rows['missed'].mean():.1%} "
-        "of the look-ups miss."
-        for (runtime, index, flush), rows in few.groupby(["runtime", "index", "flush_s"], sort=False)
+        f"On three {'live' if runtime == 'ray' else 'simulated'} servers with a {kind}{gathering(flush)}, a write "
+        f"takes {shown(rows['write_p50_s'].median(), 's')} and {rows['missed'].mean():.1%} of the look-ups miss."
+        for (runtime, kind, flush), rows in few.groupby(["runtime", "kind", "flush_s"], sort=False)
     ]
     answer, table = summary(one_world(df))
     return Conclusion(answer=answer, table=table, details=details, panels=panels)  # fmt: skip
@@ -296,7 +310,7 @@ PARTS = {
 """The last one is small enough to be run live on one machine."""
 sweep = Sweep(
     name="secondary-indexes",
-    question="Should index entries be beside their records, or together by attribute, and kept at once or later?",
+    question="Should a secondary index be local or global, and synchronous or asynchronous?",
     grid={
         "part": list(PARTS),
         "query": list(QUERIES),

@@ -1,11 +1,7 @@
-"""What do partitions bring that are split and merged, by size, by load, or for newcomers, over a fixed number of them?
+"""Should partitions be fixed, split by size, or split by load?
 
-Simulated with service times, so that a hot server saturates: each takes 500 writes a second.
-
-- *load*: eight servers, all operations are writes, and neighbours are hot together (Zipf's law over keys in order).
-- *insert*: the same with new keys in their order.
-- *size*: a store that grows; how many partitions it is in, and how full the fullest server is.
-- *join*: a fifth server joins four; how much moves, and how even it is afterwards.
+Under load, each of eight servers takes 500 writes per second of simulated time, and either neighbouring keys are hot
+together or new keys ascend. Two further parts let a store grow, and let a fifth server join four.
 """
 
 from __future__ import annotations
@@ -25,6 +21,8 @@ from bench.workload.choosing import zipf_bounds
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
+    import pandas as pd
+
     from bench.trial.record import RunRecord
 
 SERVERS, KEYS = 8, 1000
@@ -119,60 +117,79 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 
 FULLEST = {"fullest server / mean": statistic("fullest")}
+NAMES = {
+    "hash, 64 fixed": "64 hashed partitions",
+    "range, never split": "one range",
+    "range, split by size": "ranges split by size",
+    "range, split by load": "ranges split by load",
+    "64 fixed": "64 fixed partitions",
+    "split by size": "partitions split by size",
+    "8 a server": "8 partitions per server",
+    "32 a server": "32 partitions per server",
+}
+"""How sentences, tables and plots name the values of the axes ``store`` and ``join``."""
+MODELLED = ("range, never split", "range, split by load")
+"""The stores that can reach what :func:`predicted` says."""
+
+
+def contrast(rows: pd.DataFrame) -> str:
+    """The highest and the lowest throughput; one range is left out where two other stores were tried."""
+    rates = rows.groupby("partitioning", sort=False)["throughput_ops_s"].median()
+    if len(several := rates.drop(NAMES["range, never split"], errors="ignore")) > 1:
+        rates = several
+    text = f"{shown(rates.max())} operations per second with {rates.idxmax()}"
+    return text + f", and {shown(rates.min())} with {rates.idxmin()}" * (len(rates) > 1)
 
 
 def conclude(result: SweepResult) -> Conclusion:
     """Throughput by way to split, and what a newcomer gets."""
     df = one_world(result.complete("partitions", "fullest", "moved"))
+    df = df.assign(partitioning=[NAMES.get(row.store or row.join, "") for row in df.itertuples()])
     load, insert, size, join = (df[df["part"] == part] for part in PARTS)
-    answers, columns, details, panels, table = [], {}, [], [], None
+    answers, columns, panels, table = [], {}, [], None
     if len(load):
         load = load.assign(share=[100 * hottest(row.skew) for row in load.itertuples()],
-                           model=[predicted(row.store, row.skew) for row in load.itertuples()])
-        most = load[load["share"] == load["share"].max()].groupby("store", sort=False)["throughput_ops_s"].median()
-        answers.append(f"With {load['share'].max():.0f}% of the writes for one key, '{most.idxmax()}' serves the most: "
-                       f"{shown(most.max())} operations per second.")
+                           model=[predicted(row.store, row.skew) if row.store in MODELLED else None
+                                  for row in load.itertuples()])
+        most = load[load["share"] == load["share"].max()]
+        answers.append(f"If neighbouring keys are hot and one gets {load['share'].max():.0f}% of the writes, eight "
+                       f"servers reach {contrast(most)}.")
         for skew in (load["skew"].min(), load["skew"].max()):
             name = f"operations per second, {shown(hottest(skew), 'share')} for one key"
             columns[name] = only(statistic("throughput_ops_s"), part="load", skew=skew)
-        panels.append(lines(load, "share", "throughput_ops_s", by="store", model="model", title="What splits bring",
-                            caption="The model: no server is busier than it must be.", y_label="operations/s",
-                            x_label="writes for the hottest key [%]"))
+        panels.append(lines(load, "share", "throughput_ops_s", by="partitioning", model="model",
+                            title="Throughput when neighbouring keys are hot", y_label="operations per second",
+                            caption="In the model, no server is busier than it must be.",
+                            x_label="share of the writes that go to the hottest key [%]"))
     if len(insert):
-        rates = insert.groupby("store", sort=False)["throughput_ops_s"].median()
-        answers.append(f"New keys in ascending order are written fastest with '{rates.idxmax()}'.")
+        answers.append(f"Ascending keys reach {contrast(insert)}.")
         columns["operations per second, ascending keys"] = only(statistic("throughput_ops_s"), part="insert")
-        panels.append(pairs(insert, "store", {"": "throughput_ops_s"}, title="Keys inserted in their order",
-                            x_label="operations/s"))
+        panels.append(pairs(insert, "partitioning", {"": "throughput_ops_s"}, x_label="operations per second",
+                            title="Keys inserted in ascending order"))
     if len(size):
         largest = size[size["size"] == size["size"].max()]
         answers.append(f"A store of {size['size'].max():,} keys ends up in {shown(largest['partitions'].median())} "
                        "partitions.")
         table = compared(size, "size", {"partitions": statistic("partitions"), **FULLEST}, heading="keys")
         bounds = size.assign(model=size["size"] / SPLIT_KEYS)
-        panels.append(lines(bounds, "size", "partitions", model="model", title="How many partitions a store is in",
-                            caption=f"Split above {SPLIT_KEYS} keys. The model: all are full; they may be half full.",
+        panels.append(lines(bounds, "size", "partitions", model="model", title="Partitions of a growing store",
+                            caption=f"A partition splits above {SPLIT_KEYS} keys. In the model, all are full.",
                             x_label="keys", y_label="partitions"))
     if len(join):
-        moved = join.groupby("join", sort=False)["moved"].median()
-        fairest = (moved - 0.2).abs().idxmin()
-        answers.append(f"A fifth server comes closest to its fair share with '{fairest}': {moved[fairest]:.0%} of the "
-                       "keys.")
-        details += [f"With '{way}', a fifth server gets {share:.0%} of the keys." for way, share in moved.items()]
-        table = compared(join, "join", {"keys moved": statistic("moved", "share"), **FULLEST}, heading="partitions")
-        more = join.assign(over=join["fullest"] - 1)
-        panels.append(pairs(more, "join", {"keys moved": "moved", "fullest server over the mean, less 1": "over"},
-                            title="What a newcomer gets, of the fifth that is its due", scale=100.0, x_label="[%]"))
+        moved = join.groupby("partitioning", sort=False)["moved"].median()
+        answers += [f"With {way}, a fifth server gets {share:.0%} of the keys." for way, share in moved.items()]
+        table = compared(join, "partitioning", {"keys moved": statistic("moved", "share"), **FULLEST})
+        panels.append(pairs(join, "partitioning", {"": "moved"}, title="What a fifth server gets", scale=100.0,
+                            caption="Its fair share is 20%.", x_label="keys moved to the fifth server [%]"))
     if columns:
-        table = compared(df[df["part"].isin(["load", "insert"])], "store", columns)
-    details = [*answers[2:], *details]
-    return Conclusion(answer=" ".join(answers[:2]), table=table, details=details, panels=panels)  # fmt: skip
+        table = compared(df[df["part"].isin(["load", "insert"])], "partitioning", columns)
+    return Conclusion(answer=" ".join(answers[:2]), table=table, details=answers[2:], panels=panels)  # fmt: skip
 
 
 PARTS = {"load": ("store", "skew"), "insert": ("store",), "size": ("size",), "join": ("join",)}
 sweep = Sweep(
     name="split-merge",
-    question="What do partitions bring that are split and merged, over a fixed number of them?",
+    question="Should partitions be fixed, split by size, or split by load?",
     grid={
         "part": list(PARTS),
         "store": list(STORES),

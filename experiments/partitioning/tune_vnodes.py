@@ -91,7 +91,7 @@ study = Study(
     looks=(5, 20),
     confirm=60,
     biases=(
-        "Load is the share of the key space: keys that are asked for more often than others are another matter.",
+        "Load is the share of the key space, so hot keys are not covered.",
         "Tokens are chosen for one replica, as Cassandra's simpler allocator does; its other one weighs replicas too.",
         "All nodes are alike and in one zone.",
     ),

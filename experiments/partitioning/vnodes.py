@@ -1,6 +1,6 @@
-"""Virtual nodes: what more tokens a node buy, and what they cost.
+"""How even is a ring with more tokens (virtual nodes) per node?
 
-Rings of 5 to 300 nodes with 1 to 512 tokens each, drawn at random or chosen one by one.
+Rings have 5 to 300 nodes with 1 to 512 tokens each, drawn at random or chosen one by one.
 """
 
 from __future__ import annotations
@@ -42,9 +42,9 @@ def ring(nodes: int, tokens: int, allocation: str, seed: int) -> dict[str, float
     balance = spread_of(made.shares())
     hashes = np.random.default_rng(number).integers(0, 2**64, LOOKUPS, dtype=np.uint64)
     made.owners_of(hashes[:1000])
-    began = time.perf_counter()
+    began = time.thread_time()  # not wall time, which counts the waits for a shared core
     made.owners_of(hashes)
-    took = time.perf_counter() - began
+    took = time.thread_time() - began
     return {
         "deviation": balance.deviation,
         "formula": load_deviation(nodes, tokens) if allocation == "random" else None,
@@ -97,8 +97,8 @@ def conclude(result: SweepResult) -> Conclusion:
     df = result.complete()
     sizes = sorted(df["nodes"].unique())
     details = [
-        f"{nodes} nodes, {plural(tokens, f'{allocation} token')}: the fullest has {row.peak:.2f} of the mean, "
-        f"a join moves {row.joins_move:.2f} of its due, {row.bytes / 1024:.0f} KiB."
+        f"{nodes} nodes, {plural(tokens, f'{allocation} token')}: the fullest has {row.peak:.2f} times the mean, "
+        f"a join moves {row.joins_move:.2f} times the fair share, and the ring takes {row.bytes:,.0f} bytes."
         for (nodes, tokens, allocation), row in df.groupby(["nodes", "tokens", "allocation"])[
             ["peak", "joins_move", "bytes"]
         ]
@@ -122,16 +122,16 @@ def conclude(result: SweepResult) -> Conclusion:
         details=details,
         panels=[
             panel("peak", "How full the fullest node is", "load of the fullest node / mean"),
-            panel("deviation", "How much shares vary", "standard deviation over the mean", "formula", True),
-            panel("joins_move", "What a join moves", "over its due"),
-            panel("lookup_ns", "How long a look-up takes, of many at once", "[ns]"),
+            panel("deviation", "How much shares vary", "standard deviation of the load / mean", "formula", True),
+            panel("joins_move", "What a join moves", "keys moved by a join / fair share"),
+            panel("lookup_ns", "How long a look-up takes in a batch", "time per look-up [ns]"),
         ],
     )
 
 
 sweep = Sweep(
     name="vnodes",
-    question="What do more tokens a node buy at 5 to 300 nodes, and what do they cost?",
+    question="How even is a ring with more tokens (virtual nodes) per node?",
     grid={
         "nodes": [5, 10, 30, 100, 300],
         "tokens": [1, 2, 4, 8, 16, 32, 64, 128, 256, 512],
@@ -151,7 +151,7 @@ sweep = Sweep(
         "from the fullest nodes. Chosen rings are built only up to 20,000 tokens in all.",
     },
     renamed={"rings": "seeds"},
-    biases=("Look-ups are timed while the other cores compute as well; --jobs 1 times them alone.",),
+    biases=("Times are the CPU time of one batch on this machine, so compare only their orders of magnitude.",),
 )
 
 if __name__ == "__main__":

@@ -34,6 +34,12 @@ def test_only_hash_mod_n_moves_nearly_everything() -> None:
     assert "hash mod N" not in small.concluded("partitioning/placement", result).answer
 
 
+def test_placements_that_differ_by_chance_are_recommended_together() -> None:
+    result = small.run("partitioning/placement", "keys=50000", "nodes=4", "strategy=rendezvous,jump,ring, 1 token")
+    table = small.concluded("partitioning/placement", result).table
+    assert table is not None and [row.setting for row in table.rows if row.recommended] == ["rendezvous", "jump"]
+
+
 def test_the_bad_hash_is_found_and_the_good_ones_pass() -> None:
     result = small.run("partitioning/hash_quality", "keys=5000")
     df = result.frame()
@@ -60,8 +66,8 @@ def test_a_split_by_load_helps_where_one_by_size_does_not() -> None:
     assert joins.loc["64 fixed", "moved"] == pytest.approx(0.19, abs=0.03)
     assert joins.loc["32 a server", "moves"] == 32
     found = small.concluded("partitioning/split_merge", result)
-    assert "'range, split by load' serves the most" in found.answer
-    assert "With '64 fixed', a fifth server gets 19% of the keys." in found.details
+    assert "operations per second with ranges split by load, and" in found.answer
+    assert "With 64 fixed partitions, a fifth server gets 19% of the keys." in found.details
 
 
 @pytest.mark.long
@@ -72,7 +78,8 @@ def test_as_many_raft_groups_as_servers_and_no_more() -> None:
     assert rates[3] > 1.5 * rates[1] and rates[3] > 1.5 * rates[24]
     waited = df["waited"]["crash"]
     assert waited[1] == 1 and waited[24] < 0.6
-    assert "3 servers do most with 3 groups" in small.concluded("partitioning/raft_groups", result).answer
+    answer = small.concluded("partitioning/raft_groups", result).answer
+    assert "highest with 3 groups on 3 servers" in answer and "100% with 1 group" in answer
 
 
 @pytest.mark.long
