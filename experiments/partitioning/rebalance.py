@@ -110,7 +110,7 @@ def conclude(result: SweepResult) -> Conclusion:
     medians["how"] = [f"{row.partitions} partitions, {row.chunk} keys per chunk" for row in medians.itertuples()]
     panel = lines(
         medians, "moving_s", "p99_during_s", by="how", scale=1e3, log_x=True, title="What clients notice of a move",
-        caption="Along a line, the pause grows from left to right.", y_label="p99 latency during the move [ms]",
+        caption="Along a line, the pause grows from left to right.", y_label="p99 during the move [ms]",
         x_label="duration of the move, lengthened by pauses [s]",
     )  # fmt: skip
     return Conclusion(
