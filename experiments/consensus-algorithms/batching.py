@@ -1,6 +1,7 @@
-"""What do batching and pipelining buy a Raft leader (dissertation, section 10.2)?
+"""What do batching and pipelining gain a Raft leader?
 
-Entries a message at most, and entries under way at most: one message at a time, or as many as the window lets.
+64 clients write while the leader puts more or fewer entries into a message, and sends either one message at a time or
+up to 64 without waiting (section 10.2 of Ongaro's dissertation).
 """
 
 from __future__ import annotations
@@ -13,7 +14,8 @@ from bench.network.presets import network as named
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import by_axis, one_world
+from bench.sweep.panels import lines, one_world
+from bench.sweep.subsets import only
 from bench.trial import ServiceTimes, Trial
 from bench.trial.presets import closed_loop
 from bench.units import nanoseconds
@@ -80,34 +82,32 @@ def conclude(result: SweepResult) -> Conclusion:
         medians = rows.groupby(["window", "max_entries"])["throughput_ops_s"].median()
         for (window, size), rate in medians.items():
             details.append(
-                f"{network}, {'live' if runtime == 'ray' else 'simulated'}, {window}, {size} entries a message: "
-                f"{rate:,.0f} operations/s."
+                f"{network}, {'live' if runtime == 'ray' else 'simulated'}, {window}, max_entries={size}: "
+                f"{rate:,.0f} operations per second."
             )
     world = one_world(df)
     ends = world[world["max_entries"].isin([world["max_entries"].min(), world["max_entries"].max()])]
-    columns = {"operations per second": statistic("throughput_ops_s"), "median latency": statistic("p50_s", "s")}
+    sizes = sorted(world["max_entries"].unique())
+    columns = {
+        f"operations per second, batches of {size}": only(statistic("throughput_ops_s"), max_entries=size)
+        for size in dict.fromkeys([sizes[0], *sizes[-3:]])
+    }
+    world = world.assign(setting=world["network"] + ", " + world["window"])
     return Conclusion(
         answer=f"{_gains(ends)} This assumes 64 clients, and links that keep order as TCP does.",
-        table=compared(ends, ["network", "window", "max_entries"], columns),
+        table=compared(world, "setting", columns, heading="network and sending"),
         details=details,
         panels=[
-            by_axis(
-                df[df["network"] == network],
-                "max_entries",
-                "throughput_ops_s",
-                by="window",
-                title=f"Batching and pipelining on {network}",
-                x_label="entries a message, at most",
-                y_label="operations/s, 64 clients",
-            )
-            for network in dict.fromkeys(df["network"])
+            lines(world, "max_entries", "throughput_ops_s", by="setting", title="Batching and pipelining",
+                  x_label="largest batch [entries per message]", y_label="operations per second", log_x=True,
+                  log_y=True)
         ],
-    )
+    )  # fmt: skip
 
 
 sweep = Sweep(
     name="batching",
-    question="What do batching and pipelining buy a Raft leader?",
+    question="What do batching and pipelining gain a Raft leader?",
     grid={"network": ["lan", "continent"], "window": list(WINDOWS), "max_entries": [1, 4, 16, 64]},
     trial=trial,
     seeds=5,
@@ -123,9 +123,9 @@ sweep = Sweep(
         "of its round trip.",
     },
     biases=(
-        "Simulated: a message costs 15 us however many entries it carries; real ones cost something an entry.",
-        "Links keep order. Where messages overtake each other, a follower refuses what comes too early, and a pipeline "
-        "of small messages is slower than one message at a time.",
+        "A simulated message costs 15 us however many entries it carries. A real one also has a cost per entry.",
+        "Links keep order. Where messages overtake each other, a follower rejects those that come too early, which "
+        "slows a pipeline of small messages.",
     ),
 )
 

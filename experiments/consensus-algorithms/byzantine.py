@@ -1,11 +1,11 @@
-"""What does it cost that one server may lie, and what does a lie cost that was not paid for?
+"""What does it cost to tolerate a lying server, and what does a lie do to Raft?
 
-PBFT on four servers beside Raft on three: each serves with one server lost, only one with a server that lies. First the
-price on a network in one building: messages, signatures, latency, throughput. Then one server lies to both, and their
-histories and their replicas are judged.
+PBFT on four servers is compared with Raft on three. Both survive the loss of one server, but only PBFT tolerates one
+that lies. The first part measures messages, signatures, latency and throughput on a local network. In the second, one
+server lies, and the histories and replicas are checked.
 
-Signatures are charged at what Ed25519 costs live (:data:`SIGN` and :data:`VERIFY`, measured with this machine's
-library), also without that charge: between the two lies a PBFT with authenticators, as the paper has it.
+Signatures take as long as Ed25519 does, or no time at all. The paper's PBFT, which uses message authentication codes,
+lies between the two.
 """
 
 from __future__ import annotations
@@ -238,13 +238,13 @@ def conclude(result: SweepResult) -> Conclusion:
         for system, rows in prices.groupby("system", sort=False):
             few = rows.sort_values("clients").iloc[0]
             details.append(
-                f"{system}, clients {few['clients']}: {few['messages']:.0f} messages between servers an operation, "
-                f"{few['signed']:.0f} signatures made and {few['verified']:.0f} checked."
+                f"{system}, {plural(int(few['clients']), 'client')}: {few['messages']:.0f} server messages per "
+                f"operation, {few['signed']:.0f} signatures made and {few['verified']:.0f} checked."
             )
         answers.append(_peaks(prices))
         panels.append(
-            lines(prices, "rate_ops_s", "median_s", by="system", title="What it costs that one server may lie",
-                  caption="A closed loop of more and more clients.", x_label="operations/s",
+            lines(prices, "rate_ops_s", "median_s", by="system", title="Latency by throughput",
+                  caption="The number of clients grows along each line.", x_label="operations per second",
                   y_label="median latency [ms]", scale=1e3, log_x=True)
         )  # fmt: skip
     if len(lies):
@@ -258,17 +258,17 @@ def conclude(result: SweepResult) -> Conclusion:
             found = [name for name in df if name.startswith("by.") and rows[name].any()]
             details += [f"{lie} broke: {', '.join(name.removeprefix('by.') for name in found)}."] if found else []
         panels.append(
-            tables(lies, "told", "protocol", {"broken promises [% of trials]": lambda of: 100 * of["broken"].mean()},
-                   title="Which lies break what is promised", x_label=" ", y_label="lie")
+            tables(lies, "told", "protocol", {"trials with a violation [%]": lambda of: 100 * of["broken"].mean()},
+                   title="Which lies break safety", x_label=" ", y_label="lie", harm=True)
         )  # fmt: skip
         if len(borne := lies.dropna(subset="outage_s")):
-            panels.append(pairs(borne, "lie", {"": "outage_s"}, title="What a lie costs that breaks nothing", scale=1e3,
-                                x_label="nobody served [ms]"))  # fmt: skip
+            panels.append(pairs(borne, "lie", {"": "outage_s"}, title="Outages from tolerated lies", scale=1e3,
+                                x_label="outage [ms]"))  # fmt: skip
     return Conclusion(answer=" ".join(answers), table=_table(prices, lies), details=details, panels=panels)
 
 
 def known(part: str, system: str, clients: int, lie: str) -> bool:
-    """True; what cannot be is refused before any work."""
+    """Always true; an invalid value is refused before any trial runs."""
     if part == "price" and clients < 1:
         raise UsageError(f"clients {clients} is out of range: at least 1")
     return True
@@ -277,7 +277,7 @@ def known(part: str, system: str, clients: int, lie: str) -> bool:
 PARTS = {"price": ("system", "clients"), "lies": ("lie",)}
 sweep = Sweep(
     name="byzantine",
-    question="What does it cost that one server may lie, and what does a lie cost that was not paid for?",
+    question="What does it cost to tolerate a lying server, and what does a lie do to Raft?",
     grid={"part": list(PARTS), "system": list(SYSTEMS), "clients": list(CLIENTS), "lie": list(LIES)},
     named=("system", "lie"),
     parts=PARTS,
@@ -299,8 +299,10 @@ sweep = Sweep(
         "README describes its lies.",
     },
     biases=(
-        "Signatures take as long as Ed25519 took on one core: 60 us to sign, 172 us to check. The paper's PBFT has "
-        "authenticators, which lie between that and no charge.",
+        "Signatures take as long as Ed25519 took on one core: 60 us to sign and 172 us to verify. The paper's PBFT "
+        "uses message authentication codes, which cost less.",
+        "Lies about a replica's past or its state take effect only in a view change or a state transfer, which these "
+        "trials may not reach.",
     ),
 )
 

@@ -1,7 +1,7 @@
-"""What does a larger Raft cluster cost, and what does it buy?
+"""What does a larger Raft cluster cost, and what does it gain?
 
-The same load on one to nine servers, simulated and live: throughput, latency, and what an operation costs each of the
-busiest server's resources. What it buys is arithmetic: how many may be down at once.
+The same load runs on one to nine servers, simulated and live. The cost is lower throughput and higher latency; the gain
+is that more servers may be down at once.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from bench.sweep.panels import by_axis, one_world
 from bench.theory.quorums import kth_of_n
 from bench.trial import Trial
 from bench.trial.presets import closed_loop
+from bench.units import plural
 
 UP = 0.99
 """Of the time, one server: for the arithmetic."""
@@ -41,8 +42,8 @@ def conclude(result: SweepResult) -> Conclusion:
     for nodes, rows in simulated.groupby("nodes"):
         n = int(nodes)
         details.append(
-            f"{n} servers, simulated: {rows['throughput_ops_s'].median():,.0f} operations/s, p50 "
-            f"{rows['p50_s'].median() * 1e3:.2f} ms, {rows['messages_per_operation'].median():.2f} messages an "
+            f"{plural(n, 'server')}, simulated: {rows['throughput_ops_s'].median():,.0f} operations/s, p50 "
+            f"{rows['p50_s'].median() * 1e3:.2f} ms, {rows['messages_per_operation'].median():.2f} messages per "
             f"operation between servers; {(n - 1) // 2} may be down; with each up {UP:.0%} of the time a majority is "
             f"up {kth_of_n(UP, n // 2 + 1, n):.6%} of it."
         )
@@ -58,9 +59,9 @@ def conclude(result: SweepResult) -> Conclusion:
         rate = median(each.throughput_ops_s for each in live)
         projected = median(each.projection.cpu_ops_s for each in live if each.projection is not None)
         details.append(
-            f"{nodes} servers, live: {rate:,.0f} operations/s on one machine; "
-            f"the busiest server spends {cpu:.1f} us of CPU, {sent:,.0f} bytes and {syncs:.2f} syncs an operation, and "
-            f"would saturate at {projected:,.0f} operations/s on a machine of its own."
+            f"{plural(nodes, 'server')}, live: {rate:,.0f} operations/s on one machine; "
+            f"the busiest server spends {cpu:.1f} us of CPU, {sent:,.0f} bytes and {syncs:.2f} syncs per operation, "
+            f"and would saturate at {projected:,.0f} operations/s on a machine of its own."
         )
     world = one_world(df)
     rates = world.groupby("nodes")["throughput_ops_s"].median()
@@ -74,13 +75,13 @@ def conclude(result: SweepResult) -> Conclusion:
         left = rates.iloc[-1] / rates.iloc[0]
         answer += (
             f" From {rates.index[0]} to {rates.index[-1]} servers throughput {'falls' if left < 1 else 'rises'} to "
-            f"{left:.0%}."
+            f"{left:.0%}{' in simulation' * bool(len(simulated))}."
         )
     columns = {
         "operations per second": statistic("throughput_ops_s"),
         "median latency": statistic("p50_s", "s"),
-        "may be down": lambda rows: number((rows["nodes"].iloc[0] - 1) // 2, "", "computed"),
-        f"no majority, if each is up {UP:.0%}": lambda rows: number(
+        "servers that may be down": lambda rows: number((rows["nodes"].iloc[0] - 1) // 2, "", "computed"),
+        f"time without a majority, if each is up {UP:.0%}": lambda rows: number(
             _no_majority(int(rows["nodes"].iloc[0])), "share", "computed"
         ),
     }
@@ -95,7 +96,7 @@ def conclude(result: SweepResult) -> Conclusion:
                 "throughput_ops_s",
                 title="Throughput by cluster size",
                 x_label="servers",
-                y_label="operations/s, 32 clients",
+                y_label="operations per second, 32 clients",
             ),
             by_axis(
                 df,
@@ -112,7 +113,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="cluster_size",
-    question="What does a larger Raft cluster cost, and what does it buy?",
+    question="What does a larger Raft cluster cost, and what does it gain?",
     grid={"nodes": [1, 3, 5, 7, 9]},
     trial=trial,
     seeds=10,
@@ -124,8 +125,8 @@ sweep = Sweep(
         "messages.",
     },
     biases=(
-        "Live servers share the cores of one machine: their throughput falls with their number for that reason, too. "
-        "The projection to separate machines is what the busiest one's CPU alone would allow.",
+        "Live servers share the cores of one machine, which also lowers their throughput as their number grows. The "
+        "projection to separate machines is what the busiest server's CPU alone would allow.",
     ),
 )
 

@@ -1,9 +1,9 @@
-"""What does a cluster across continents gain without a leader, and what if its clients write the same keys?
+"""What does EPaxos gain across continents, and what if clients write the same keys?
 
-Five replicas and five clients in five regions, one of each a region, with the round trips measured on EC2 in 2013. With
-EPaxos each client uses the replica of its region; with Raft all depend on where the leader is. Nine operations in ten
-are writes, to more or fewer keys: the fewer, the more often two use the same at once. EPaxos answers when a command is
-executed. That may be later than it is committed, for what it depends on must be executed before.
+Each of five regions has one replica and one client, with the round trips measured on EC2 in 2013. With EPaxos a client
+uses the replica of its region, and with Raft the leader. Nine operations in ten are writes; the fewer keys there are,
+the more often two conflict. EPaxos answers once a command is executed, which can be later than its commit, because the
+commands that it depends on are executed first.
 """
 
 from __future__ import annotations
@@ -126,14 +126,14 @@ def _over_regions(metric: str) -> Column:
 
 def _winner(long: pd.DataFrame) -> str:
     """Up to which share of conflicts EPaxos answers sooner than Raft with its best leader."""
-    times = {name: _mean_s(rows, "answered_s") for name, rows in long.groupby("setting")}
+    times = {name: _mean_s(rows, "answered_s") for name, rows in long.groupby("setting", observed=True)}
     best = min(times, key=lambda name: times[name])
     raft = [times[name] for name in long[long["protocol"] == "raft"]["setting"].unique()]
     keys = sorted(long[long["protocol"] == "epaxos"]["keys"].unique(), reverse=True)
     if not raft or not keys:
         return f"Writes are answered soonest, after {shown(times[best], 's')}, by {best}."
     faster = list(takewhile(lambda each: times[setting("epaxos", each, -1)] < min(raft), keys))
-    rival = f"Raft with its best leader ({shown(min(raft), 's')})"
+    rival = f"Raft with the best leader tried ({shown(min(raft), 's')})"
     if not faster:
         return f"Even with the fewest conflicts tried, EPaxos answers writes no sooner than {rival}."
     return (
@@ -148,31 +148,29 @@ def conclude(result: SweepResult) -> Conclusion:
     if df.empty:
         return Conclusion(answer="The leader changed in every trial, so there is nothing to compare.")
     df = df.assign(setting=[setting(*row) for row in zip(df["protocol"], df["keys"], df["leader"], strict=True)])
+    df = df.sort_values(["leader", "cell"], kind="stable")
+    df["setting"] = df["setting"].astype("category").cat.set_categories(df["setting"].unique())
     long = unfolded(df, ["committed_s", "answered_s"], "client", REGIONS)
     columns = {
         "write committed after": _over_regions("committed_s"),
         "write answered after": _over_regions("answered_s"),
-        "slow path": statistic("slow", "share", "mean"),
+        "writes on the slow path": statistic("slow", "share", "mean"),
     }
     return Conclusion(
         answer=f"{_winner(long)} Times are averages over five regions with one client each.",
         table=compared(long, "setting", columns),
         panels=[
-            tables(
-                long, "setting", "client",
-                {
-                    "committed after [ms]": lambda rows: 1e3 * rows["committed_s"].median(),
-                    "executed and answered after [ms]": lambda rows: 1e3 * rows["answered_s"].median(),
-                },
-                title="When a write is committed, and when its client knows", x_label="client in", y_label=" ",
-            )
+            tables(long, "setting", "client",
+                   {f"write {what} after [ms]": lambda rows, what=what: 1e3 * rows[f"{what}_s"].median()},
+                   title=f"When a write is {what}", x_label="client's region", y_label=" ")
+            for what in ("answered", "committed")
         ],
     )  # fmt: skip
 
 
 sweep = Sweep(
     name="epaxos-wan",
-    question="What does a cluster across continents gain without a leader, and what if clients write the same keys?",
+    question="What does EPaxos gain across continents, and what if clients write the same keys?",
     grid={"protocol": ["epaxos", "raft"], "keys": list(KEYS)},
     where=lambda protocol, keys: protocol == "epaxos" or keys == KEYS[0],  # Raft does not care
     enough=lambda protocol, keys: 10 if protocol == "epaxos" else None,  # Raft's trials are grouped by their leader
@@ -187,6 +185,9 @@ sweep = Sweep(
         "keys": "Number of keys that the five clients share. With fewer keys more operations conflict, which slows "
         "EPaxos but not Raft.",
     },
+    biases=(
+        "Raft's leader is wherever the first election puts it, so with few seeds some regions never lead.",
+    ),
 )
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""Does the advice of tune_election spare real etcd needless elections, and what does it cost after a crash?
+"""Do the advised settings spare real etcd needless elections, and what do they cost after a crash?
 
-The leader stalls six times and is then killed. A member of etcd draws its timeout once a term, so all stalls of a trial
-meet the same draws: a trial is one observation, and many trials are needed.
+The leader stalls six times and is then killed. An etcd member draws its timeout once per term, so all stalls of a trial
+meet the same draws. A trial is therefore one observation, and many are needed.
 """
 
 from __future__ import annotations
@@ -131,7 +131,7 @@ def outages_of(title: str, case: pd.DataFrame) -> Panel:
 
 sweep = Sweep(
     name="etcd-stalls",
-    question="Does the advised setting spare real etcd needless elections, and what does it cost after a crash?",
+    question="Do the advised settings spare real etcd needless elections, and what do they cost after a crash?",
     grid={
         "setting": ["1000ms/100ms", "1020ms/20ms", "1500ms/100ms"],
         "network": ["ec2-2013:VA+OR+CA"],

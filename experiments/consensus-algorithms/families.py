@@ -1,7 +1,7 @@
-"""What do the consensus protocols cost, at the same load, with servers to survive the loss of one?
+"""What do the consensus protocols cost at the same load?
 
-Simulated: what an operation costs in delays and messages, how many fit into a second, what clients on three continents
-wait for, and how long nobody is served after the server that leads was killed.
+Each protocol has enough servers to survive the loss of one. The sweep measures the delays and messages of a write, the
+throughput in one data centre, the latency across three continents, and the outage after the leader is killed.
 """
 
 from __future__ import annotations
@@ -147,7 +147,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="consensus-families",
-    question="What do the consensus protocols cost, at the same load, with servers to survive the loss of one?",
+    question="What do the consensus protocols cost at the same load?",
     grid={"family": list(WAYS), "setting": list(SETTINGS)},
     named=("setting",),
     enough=lambda family, setting: 2 if setting in ("one client", "64 clients") else None,  # little is left to chance

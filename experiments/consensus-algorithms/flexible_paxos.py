@@ -1,10 +1,9 @@
-"""What does a smaller replication quorum bring a Paxos cluster, and what does it cost?
+"""What does a smaller replication quorum gain a Paxos cluster, and what does it cost?
 
-Five servers. A value is chosen when Q2 of them have voted for it, and a leader needs promises from 6 - Q2: every quorum
-of one phase then meets every one of the other, which is all that safety needs (Howard, Malkhi, Spiegelman 2016).
-Measured are the time of an operation, and of an election, where the servers are on three continents; the time of an
-operation where some are slow; and how long nobody is served when some are down for two seconds, with and without the
-leader among them.
+Of five servers, Q2 must vote for a value, and a leader needs promises from 6 - Q2. Every quorum of one phase then
+intersects every quorum of the other, which is all that safety needs (Howard, Malkhi and Spiegelman, 2016). The sweep
+measures operations and elections across three continents, and latency and outages on a local network while some servers
+are slow or down.
 """
 
 from __future__ import annotations
@@ -142,35 +141,41 @@ def _table(df: pd.DataFrame, beside_s: dict[int, float]) -> Comparison:
         source: Source = "simulated" if df["runtime"].iloc[0] == "sim" else "measured"
         columns = {
             "latency beside the leader": of_quorum(lambda phase2: beside_s.get(phase2, np.nan), "s", source),
-            "election": lambda rows: statistic("elect_s", "s")(rows.dropna(subset="leader")),
+            "election takes": lambda rows: statistic("elect_s", "s")(rows.dropna(subset="leader")),
         }
     columns["followers that may be down"] = of_quorum(lambda phase2: SERVERS - phase2, "", "computed")
     columns["any servers that may be down"] = of_quorum(_survives, "", "computed")
     return compared(df, "phase2", columns, heading="replication quorum")
 
 
+def same_regions(far: pd.DataFrame) -> pd.DataFrame:
+    """The trials of the regions that led with every quorum, if any did: the region matters as much as the quorum."""
+    everywhere = far.groupby("region")["phase2"].transform("nunique") == far["phase2"].nunique()
+    return far[everywhere] if everywhere.any() else far
+
+
 def conclude(result: SweepResult) -> Conclusion:
-    """What each size of the phase 2 quorum brings beside the leader, and what it bears."""
+    """What each size of the phase 2 quorum brings beside the leader, and which failures it tolerates."""
     df = one_world(result.complete("leader", "beside_s", "elect_s"))
     df["unavailable_s"] = df["unavailable_s"].fillna(0.0)
     beside_s, details, panels = {}, [], []
     far = df.dropna(subset="leader")
-    far = far.assign(region=[REGIONS[int(place)] for place in far["leader"]])
+    far = same_regions(far.assign(region=[REGIONS[int(place)] for place in far["leader"]]))
     for phase2, rows in far.groupby("phase2"):
         medians = rows.groupby("region")["beside_s"].median() * 1e3
         beside_s[int(phase2)] = medians.mean() / 1e3
         told = ", ".join(f"{region} {ms:.1f} ({predicted_ms(region, phase2):.1f})" for region, ms in medians.items())
         elected = rows["elect_s"].dropna() * 1e3
         details.append(
-            f"Q2 = {phase2}, Q1 = {SERVERS + 1 - phase2}: an operation beside the leader takes {told} ms (by the "
-            f"model); {f'an election {elected.median():.0f} ms' if len(elected) else 'nobody was elected'}."
+            f"Q2 = {phase2}, Q1 = {SERVERS + 1 - phase2}: an operation beside the leader takes {told} ms (the "
+            f"model in brackets); {f'an election {elected.median():.0f} ms' if len(elected) else 'nobody was elected'}."
         )
-    axis = "votes that choose a value, of 5 servers; a leader needs 6 less as many"
+    axis = "replication quorum, of 5 servers"
     if len(far):
         far["region"] = far["region"].astype("category").cat.set_categories(REGIONS)
-        beside = {"an operation beside the leader [ms]": lambda rows: 1e3 * rows["beside_s"].median()}
+        beside = {"latency for a client beside the leader [ms]": lambda rows: 1e3 * rows["beside_s"].median()}
         panels.append(tables(far, "region", "phase2", beside, title="What a smaller quorum saves between continents",
-                             x_label=axis, y_label="leader in"))  # fmt: skip
+                             x_label=axis, y_label="leader's region"))  # fmt: skip
     near = df[df["setting"] != "continents"]
     if len(near):
 
@@ -178,12 +183,12 @@ def conclude(result: SweepResult) -> Conclusion:
             return lambda rows: scale * rows[rows["setting"] == setting][column].median()
 
         values = {
-            f"an operation while followers answer {SLOW_MS} ms late [ms]": of("followers slow", "p50_s", 1e3),
-            f"nobody served, followers down for {DOWN_S:g} s [s]": of("followers down", "unavailable_s", 1),
-            f"nobody served, leader and others down for {DOWN_S:g} s [s]": of("leader down", "unavailable_s", 1),
+            f"latency while followers answer {SLOW_MS} ms late [ms]": of("followers slow", "p50_s", 1e3),
+            f"outage, followers down for {DOWN_S:g} s [s]": of("followers down", "unavailable_s", 1),
+            f"outage, leader and others down for {DOWN_S:g} s [s]": of("leader down", "unavailable_s", 1),
         }
-        panels.append(tables(near, "affected", "phase2", values, title="What a quorum bears", x_label=axis,
-                             y_label="servers"))  # fmt: skip
+        panels.append(tables(near, "affected", "phase2", values, title="Slow and failed servers", x_label=axis,
+                             y_label="affected"))  # fmt: skip
     return Conclusion(
         answer=_answer(beside_s, int(df["phase2"].min())),
         table=_table(df, beside_s),
@@ -194,7 +199,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="flexible-paxos",
-    question="What does a smaller replication quorum bring a Paxos cluster, and what does it cost?",
+    question="What does a smaller replication quorum gain a Paxos cluster, and what does it cost?",
     grid={"setting": list(SETTINGS), "phase2": [1, 2, 3, 4], "affected": [0, 1, 2, 3, 4]},
     named=("setting",),
     where=lambda setting, phase2, affected: (setting == "continents") == (affected == 0),
@@ -212,6 +217,10 @@ sweep = Sweep(
         "affected": "Number of servers that are slow or down. The setting continents takes 0, and the others at "
         "least 1.",
     },
+    biases=(
+        "The leader is wherever the first election puts it. Latency is the mean over the regions that led with every "
+        "quorum.",
+    ),
 )
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
-"""Can a scheduler keep Raft from electing a leader, for ever, and lose nothing?
+"""Can a scheduler keep Raft from electing a leader without losing a message?
 
-Fischer, Lynch and Paterson (1985): no deterministic protocol decides in an asynchronous system if one process may fail.
-Randomized timeouts (dissertation, section 3.4) do not refute that: a scheduler that sees what is in the messages keeps
-each granted vote under way until the election it was cast in is over. Every message arrives, no link is cut, nobody
-crashes. A scheduler that is *oblivious*, with the same delays dealt out without a look inside, loses quickly.
+Fischer, Lynch and Paterson (1985) showed that no deterministic protocol always decides in an asynchronous system in
+which one process may crash. Randomized timeouts do not refute that. An adaptive scheduler reads the messages and delays
+each granted vote until its election is over, although every message arrives and no server crashes. An oblivious
+scheduler applies the same delays to random messages, and soon fails to prevent a leader.
 """
 
 from __future__ import annotations
@@ -162,37 +162,38 @@ def conclude(result: SweepResult) -> Conclusion:
         others = rows["oblivious_s"]
         never = f", {others.isna().sum()} without one after {HORIZON_S:g} s" if others.isna().any() else ""
         details.append(
-            f"No leader wished for {setting}: there was none before {rows['adaptive_s'].min():.2f} s, and no "
-            f"vote was held for more than {rows['held_s'].max():.2f} s. The same delays, dealt out without a look "
-            f"inside, let a leader emerge after {others.median():.2f} s (median; {others.max():.2f} s at most{never})."
+            f"Target {setting}: the adaptive scheduler allowed no leader before {rows['adaptive_s'].min():.2f} s, and "
+            f"delayed no vote by more than {rows['held_s'].max():.2f} s. With the same delays applied at random, a "
+            f"leader was elected after {others.median():.2f} s (median; {others.max():.2f} s at most{never})."
         )
-    named = df.rename(columns={"adaptive_s": "leader_s.adaptive", "oblivious_s": "leader_s.oblivious"})
-    both = unfolded(named, ["leader_s"], "scheduler", ["adaptive", "oblivious"])
+    schedulers = {"adaptive_s": "targeted delays", "oblivious_s": "random delays"}
+    named = df.rename(columns={column: f"leader_s.{name}" for column, name in schedulers.items()})
+    both = unfolded(named, ["leader_s"], "scheduler", list(schedulers.values()))
     middle = df["oblivious_s"].fillna(float("inf")).median()
     blind = f"after {shown(middle, 's')} (median)" if middle < float("inf") else "in at most half of the trials"
     columns = {
-        "adaptive: earliest leader": statistic("adaptive_s", "s", "min"),
+        "shortest election, targeted delays": statistic("adaptive_s", "s", "min"),
         "longest delay of a vote": statistic("held_s", "s", "max"),
-        "oblivious: median leader": statistic("oblivious_s", "s"),
-        "oblivious: latest leader": statistic("oblivious_s", "s", "max"),
+        "median election, random delays": statistic("oblivious_s", "s"),
+        "longest election, random delays": statistic("oblivious_s", "s", "max"),
     }
     return Conclusion(
-        answer=f"A scheduler that reads messages kept every leader away for as long as it wished in {kept} of "
+        answer=f"A scheduler that reads messages prevented a leader for as long as it tried in {kept} of "
         f"{plural(len(df), 'trial')}, and lost {plural(lost, 'message') if lost else 'no message'}. With the same "
-        f"delays dealt out at random, a leader was elected {blind}.",
-        table=compared(df, "setting", columns, heading="no leader wished for"),
+        f"delays applied at random, a leader was elected {blind}.",
+        table=compared(df, "setting", columns, heading="scheduler tries for"),
         details=details,
         panels=[
             by_axis(
-                both, "setting", "leader_s", by="scheduler", title="When there is a leader",
-                x_label="no leader wished for", y_label="first leader after [s]",
+                both, "setting", "leader_s", by="scheduler", title="Time to the first leader",
+                x_label="how long the scheduler tries to prevent a leader", y_label="time to the first leader [s]",
             )
         ],
     )  # fmt: skip
 
 
 def known(pre_vote: bool, wish_s: float) -> bool:
-    """True; what cannot be is refused before any work."""
+    """Always true; an invalid value is refused before any trial runs."""
     if wish_s < 0:
         raise UsageError(f"wish {wish_s:g} is out of range: seconds, at least 0")
     return True
@@ -200,7 +201,7 @@ def known(pre_vote: bool, wish_s: float) -> bool:
 
 sweep = Sweep(
     name="flp",
-    question="Can a scheduler keep Raft from electing a leader, for ever, and lose nothing?",
+    question="Can a scheduler keep Raft from electing a leader without losing a message?",
     grid={"pre_vote": [False, True], "wish_s": [2.0, 10.0]},
     where=known,
     compute=measured,

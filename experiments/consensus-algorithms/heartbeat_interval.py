@@ -1,8 +1,7 @@
 """How often should a Raft leader send heartbeats?
 
-Followers stand when they hear nothing for an election timeout. Few heartbeats cost little, but where messages are lost
-a follower hears nothing although the leader lives. The leader is also killed once, to see what heartbeats do to the
-time without one.
+A follower starts an election when it hears nothing for an election timeout. Rare heartbeats save messages, but a few
+lost ones then depose a healthy leader. The leader is also killed once, to show the effect on the outage.
 """
 
 from __future__ import annotations
@@ -13,7 +12,7 @@ from bench.network.presets import network
 from bench.report.results.grid import show
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, share_of, statistic
-from bench.sweep.panels import by_axis, one_world
+from bench.sweep.panels import by_axis, lines, one_world
 from bench.trial import Trial
 from bench.trial.presets import leader_crash
 from bench.units import nanoseconds, plural
@@ -61,7 +60,7 @@ def conclude(result: SweepResult) -> Conclusion:
             details.append(
                 f"{loss:.0%} lost, a heartbeat every {show('heartbeat_s', heartbeat)}: {rows['needless'].mean():.2f} "
                 f"needless elections in 8 s, {rows['recovered'].median() * 1e3:.0f} ms (median) from the crash to the "
-                f"next commit, {rows['rate'].median():,.0f} messages/s between servers."
+                f"next commit, {rows['rate'].median():,.0f} server messages per second."
             )
             if rows["needless"].mean() <= CALM:
                 calm.append(float(heartbeat))
@@ -76,8 +75,8 @@ def conclude(result: SweepResult) -> Conclusion:
     advice = (
         "No interval tried avoids needless elections."
         if chosen is None
-        else f"Send a heartbeat every {show('heartbeat_s', chosen)}: it is the longest interval tried that caused next "
-        f"to no needless elections in {plural(int((world['heartbeat_s'] == chosen).sum()), 'trial')}."
+        else f"Send a heartbeat every {show('heartbeat_s', chosen)}: it is the longest interval tried that caused "
+        f"hardly any needless elections in {plural(int((world['heartbeat_s'] == chosen).sum()), 'trial')}."
     )
     lost = f"up to {most:.0%} of the messages" if (most := world["loss"].max()) else "no messages"
     columns = {
@@ -85,21 +84,25 @@ def conclude(result: SweepResult) -> Conclusion:
         for loss in sorted(world["loss"].unique())[-3:]
     }
     columns["server messages per second"] = _at(world["loss"].min(), statistic("rate"))
-    label = df.assign(lost=[f"{loss:.0%} lost" for loss in df["loss"]])
+    label = df.assign(
+        lost=[f"{loss:.0%} loss" for loss in df["loss"]], ms=df["heartbeat_s"] * 1e3, hit=df["needless"] > 0
+    )
     return Conclusion(
         answer=f"{advice} This assumes that {lost} are lost, and election timeouts of "
         f"{show('election_timeout_s', TIMEOUT_S)} without PreVote.",
-        table=compared(world, "heartbeat_s", columns, recommended={"heartbeat_s": chosen}),
+        table=compared(world, "heartbeat_s", columns, recommended={"heartbeat_s": chosen}, heading="heartbeat every"),
         details=details,
         panels=[
-            by_axis(
+            lines(
                 label,
-                "heartbeat_s",
-                "needless",
+                "ms",
+                "hit",
                 by="lost",
-                title="Elections that no crash asked for",
-                x_label="heartbeat interval",
-                y_label="needless elections in 8 s",
+                title="Needless elections",
+                x_label="heartbeat interval [ms]",
+                y_label="trials with a needless election [%]",
+                scale=100.0,
+                mean=True,
             ),
             by_axis(
                 label,
@@ -129,7 +132,10 @@ sweep = Sweep(
         "heartbeat_s": "Time between two heartbeats of the leader. A longer interval saves messages, but fewer lost "
         "heartbeats then suffice to start an election.",
     },
-    biases=("Losses are independent: a burst that swallows several heartbeats in a row is as good as a pause.",),
+    biases=(
+        "Messages are lost independently. A burst that drops several heartbeats in a row acts like a pause of the "
+        "leader.",
+    ),
 )
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
-"""How many servers does it take to bear one that lies, or two?
+"""How many servers does it take to tolerate one that lies, or two?
 
-From 0.5 s on the first servers, which lead first, lie or say nothing at all. Lies are against safety, silence is
-against liveness; PBFT promises both with n >= 3f + 1 servers, and Raft, whose servers may only be silent, with 2f + 1.
+After 0.5 s, the servers that lead first begin to lie or fall silent. Lies attack safety, and silence attacks liveness.
+For f faulty servers, PBFT promises both with 3f + 1 servers. Raft tolerates only silence, and needs 2f + 1.
 """
 
 from __future__ import annotations
@@ -122,7 +122,8 @@ def _table(df: pd.DataFrame) -> Comparison:
             share_of("failed")(rows[~enough]),
         )
         choices.append(Choice(f"{case}, {faulty} faulty", cells))
-    columns = ("servers needed", "fewest without a failure", "trials failed with enough", "trials failed with too few")
+    columns = ("servers needed", "fewest servers without a failure", "failed trials, enough servers",
+               "failed trials, too few servers")  # fmt: skip
     return Comparison(columns, tuple(choices), "case")
 
 
@@ -145,29 +146,29 @@ def panel(df: pd.DataFrame) -> Panel:
                 for faulty in counts
             ]
 
-        what = {"lying": "whose servers lie: safety violated", "silent": "whose servers fall silent: nobody served"}
+        what = {"lying": "lying servers: trials with a violation", "silent": "silent servers: trials without service"}
         figure = heat(
-            [(f"{case.split()[1]}, {what[case.split()[0]]} [% of trials]", table(case)) for case in cases],
-            x_label="servers",
-            y_label="of them faulty",
+            [(f"{case.split()[1]}, {what[case.split()[0]]} [%]", table(case)) for case in cases],
+            x_label="servers in the cluster",
+            y_label="faulty",
             columns=[str(size) for size in sizes],
             rows_named=[str(count) for count in counts],
-            line=[[size >= 3 * count + 1 for size in sizes] for count in counts],
             one_scale=True,
+            harm=True,
         )
         figure.set_figheight(1.5 * len(cases) + 0.3)
         return figure
 
     return Panel(
-        title="Trials that went wrong, by the number of servers and of those that lie or are silent",
-        caption="Right of the line there are at least 3f + 1 servers for f faulty ones.",
+        title="Failed trials by the number of servers, and of those that lie or are silent",
+        caption="For f faulty servers, PBFT needs 3f + 1 and Raft 2f + 1.",
         draw=draw,
     )
 
 
 sweep = Sweep(
     name="liars",
-    question="How many servers does it take to bear one that lies, or two?",
+    question="How many servers does it take to tolerate one that lies, or two?",
     grid={"case": list(CASES), "faulty": [1, 2], "servers": [3, 4, 5, 6, 7]},
     trial=trial,
     measure=measure,
@@ -181,9 +182,9 @@ sweep = Sweep(
         "servers": "Number of servers, the faulty ones included. PBFT needs 3f + 1, and Raft 2f + 1.",
     },
     biases=(
-        "Two lies of seven are told, those that break most where too many lie; liars do not conspire beyond telling "
+        "Only two of PBFT's lies are told, equivocate and forged-result. The liars do not conspire beyond telling "
         "the same lie at the same time.",
-        "The first servers are the faulty ones: in PBFT they lead first, so each costs a view's timeout.",
+        "The first servers are the faulty ones. In PBFT they lead first, so each costs one view timeout.",
     ),
 )
 

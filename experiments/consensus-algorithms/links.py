@@ -1,7 +1,8 @@
-"""What does a protocol lose if its messages travel as Ray actor calls instead of over TCP between the actors?
+"""What does a protocol lose if its messages travel as Ray actor calls instead of over TCP?
 
-The null protocol (a request and its answer, nothing else) shows what the links themselves do; Raft, with a leader, two
-followers and a disk, shows how much of that is left to see in a protocol. Live trials only: the simulator has no links.
+The null protocol, which only answers requests, shows the cost of the links alone. Raft on three servers shows how much
+of that cost remains visible beside replication and syncs. The trials are live, because the simulator has neither kind
+of link.
 """
 
 from __future__ import annotations
@@ -19,6 +20,8 @@ from bench.units import plural
 if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.figure import Figure
+
+RATE, LATENCY = "operations per second", "median latency [ms]"
 
 
 def trial(protocol: str, link: Literal["tcp", "ray"], clients: int) -> Trial:
@@ -87,7 +90,7 @@ def sentence(protocol: str, found: Sequence[Loss]) -> str:
     many = (
         f"reaches {most.share:.0%} of the throughput it has over TCP"
         if most.clear
-        else "reaches a throughput that cannot be told from that over TCP"
+        else "reaches a throughput that is not clearly different from that over TCP"
     )
     return f"{name} {one}, and {many} with {most.clients}."
 
@@ -103,7 +106,7 @@ def conclude(result: SweepResult) -> Conclusion:
     answer = _answer(found)
     violated = int((df["verdict"] == "invalid").sum())
     if violated:
-        answer = f"{plural(violated, 'trial')} broke a property that must hold, so trust no figure here yet. {answer}"
+        answer = f"{plural(violated, 'trial')} broke a property that must hold, so do not trust these numbers. {answer}"
     return Conclusion(answer=answer, table=_table(found), details=[*details, *map(detail, found)], panels=[panel(df)])
 
 
@@ -115,7 +118,7 @@ def _answer(found: Sequence[Loss]) -> str:
     advice = "Use TCP" if shares[-1] < 1 else "Use actor calls" if shares[0] > 1 else "Neither link is always faster"
     span = " to ".join(dict.fromkeys(f"{share:.0%}" for share in (shares[0], shares[-1])))
     some = ", where the trials tell them apart" * (len(shares) < len(found))
-    return f"{advice}: actor calls reach {span} of the throughput of TCP{some}."
+    return f"{advice}: actor calls reach {span} of the throughput of TCP{some}. All processes share one machine."
 
 
 def _table(found: Sequence[Loss]) -> Comparison:
@@ -123,7 +126,7 @@ def _table(found: Sequence[Loss]) -> Comparison:
     for loss in found:
         cells = (
             number(loss.throughput["tcp"], "", "measured"),
-            number(loss.share, "share", "measured") if loss.clear else words("not told apart"),
+            number(loss.share, "share", "measured") if loss.clear else words("no clear difference"),
             number(loss.p50_s["tcp"], "s", "measured"),
             number(loss.p50_s["ray"], "s", "measured"),
         )
@@ -135,7 +138,7 @@ def _table(found: Sequence[Loss]) -> Comparison:
 def detail(loss: Loss) -> str:
     p50, rate = loss.p50_s, loss.throughput
     clients = f"{loss.clients} client{'s' if loss.clients > 1 else ''}"
-    doubt = "" if loss.clear else " (not told apart)"
+    doubt = "" if loss.clear else " (no clear difference)"
     return (
         f"{loss.protocol}, {clients}: median latency {p50['tcp'] * 1e3:.3g} ms over TCP and {p50['ray'] * 1e3:.3g} ms "
         f"over actor calls; {rate['tcp']:.0f} and {rate['ray']:.0f} operations/s{doubt}."
@@ -152,14 +155,13 @@ def panel(df: pd.DataFrame) -> Panel:
 
         from bench.report.plots import HEIGHT, WIDTH, style
 
-        rows = usable(df).rename(columns={"p50_s": "median latency [s]", "throughput_ops_s": "operations/s"})
+        rows = usable(df)
+        rows = rows.assign(**{RATE: rows["throughput_ops_s"], LATENCY: rows["p50_s"] * 1e3})
         rows = rows.assign(link=rows["link"].map({"tcp": "TCP", "ray": "Ray actor calls"}))
         clients = sorted(rows["clients"].unique())
         with style() as palette:
             figure = Figure(figsize=(WIDTH, 1.7 * HEIGHT))
-            for axes, column in zip(
-                figure.subplots(2, sharex=True), ("operations/s", "median latency [s]"), strict=True
-            ):
+            for axes, column in zip(figure.subplots(2, sharex=True), (RATE, LATENCY), strict=True):
                 sns.lineplot(
                     rows,
                     x="clients",
@@ -174,12 +176,12 @@ def panel(df: pd.DataFrame) -> Panel:
                     err_style="bars",
                     palette=palette[:2],
                     ax=axes,
-                    legend="brief" if column == "operations/s" else False,
+                    legend="brief" if column == RATE else False,
                 )
                 axes.set_xscale("log", base=2)
                 axes.set_yscale("log")
                 axes.set_xticks(clients, [f"{each:g}" for each in clients])
-                axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
+                axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,g}"))
                 axes.yaxis.set_minor_formatter(NullFormatter())
             handles, labels = figure.axes[0].get_legend_handles_labels()
             if (drawn := figure.axes[0].get_legend()) is not None:
@@ -212,12 +214,13 @@ sweep = Sweep(
         "clients": "Number of clients. Each sends its next operation when the last one is answered.",
     },
     biases=(
-        "All processes share one machine's cores: a link that needs more CPU also takes it from the nodes and from the "
-        "load, which on machines of their own it would not.",
-        "A closed loop sends less when answers take longer: at the same number of clients the two links do not carry "
-        "the same load.",
-        "Both links keep the order of sending, which Ray's calls alone do not: a call that overtook another waits.",
-        "The null protocol has one server and no disk; Raft has three servers and syncs before it answers.",
+        "All processes share one machine's cores, so a link that needs more CPU also takes it from the servers and "
+        "the load.",
+        "A closed loop sends less when answers take longer, so the two links do not carry the same load at the same "
+        "number of clients.",
+        "Both links keep the order of sending. Ray's calls alone do not, so a call that overtakes another waits for "
+        "it.",
+        "The null protocol has one server and no disk. Raft has three servers and syncs before it answers.",
     ),
 )
 

@@ -1,7 +1,7 @@
 """What does it cost to change the members of a Raft cluster while it serves?
 
-One server at a time or all at once through joint consensus; newcomers with an empty disk; the leader removed; a leader
-that is stopped with and without handing over. And who is removed without being told: whether it can disturb the rest.
+Servers are added with an empty disk, removed, or replaced one at a time or by joint consensus. A leader is stopped with
+and without handing over. Finally a server is removed while it is cut off, to see whether it later disturbs the rest.
 """
 
 from __future__ import annotations

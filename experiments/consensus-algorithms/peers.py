@@ -1,8 +1,8 @@
-"""How does Raft here compare with systems that people run, under the same load and the same faults?
+"""How does this project's Raft compare with real servers under the same load and faults?
 
-Throughput and latency of mostly writes in 1 to 256 closed loops, then 16 clients while the leader is killed, or cut off
-from the others, at each system's own election timeout and at one that all have. Every history is judged. Systems that
-are not installed are left out and named.
+The first part measures throughput and latency with 1 to 256 clients that mostly write. In the second, the leader is
+killed or cut off, at each system's default election timeout and at 1 s. Every history is checked. The real servers do
+much more than a replicated log, and those that are not installed are left out.
 """
 
 from __future__ import annotations
@@ -16,14 +16,13 @@ from bench.report.results.answer import Metric, Source, number, words
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared
-from bench.sweep.panels import pairs
+from bench.sweep.panels import lines, pairs
 from bench.trial import Trial
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
     import pandas as pd
-    from matplotlib.figure import Figure
 
 PEERS = ("etcd", "pysyncobj", "zookeeper", "postgres")
 LACKING = {name: reason for name in PEERS if (reason := system_named(name).missing())}
@@ -104,9 +103,9 @@ def conclude(result: SweepResult) -> Conclusion:
     struck = frame[frame["fault"] != "none"]
     censored = struck["unavailable_censored"].astype(bool)
     struck = struck.assign(silent_s=struck["unavailable_s"].mask(censored, math.inf))
-    silences = [f"{name} serves nobody for {silence(group)}." for name, group in struck.groupby("system", sort=False)]
+    silences = [f"{name} is unavailable for {silence(group)}." for name, group in struck.groupby("system", sort=False)]
     valid = int((frame["verdict"] == "valid").sum())
-    panels = ([curve_panel(curves)] if len(curves) else []) + ([silence_panel(struck)] if len(struck) else [])
+    panels = (curve_panels(curves) if len(curves) else []) + ([silence_panel(struck)] if len(struck) else [])
     if ratios and "raft" in rates:
         silences.insert(0, f"Operations per second of our Raft: {'; '.join(ratios)}.")
     columns: dict[str, Column] = {}
@@ -132,7 +131,7 @@ def _answer(rates: pd.Series[float], struck: pd.DataFrame) -> str:
         if peer in names and ours & set(rates[peer].index):
             return (
                 f"Our Raft reaches {ratio(rates, 'raft', peer)} the throughput of {peer}, depending on the load. "
-                "The systems offer different features, and share one machine with their clients."
+                f"It is a bare replicated log in Python, while {peer} also has {system_named(peer).does_more}."
             )
     if len(rates):
         return f"The highest throughput is {rates.max():,.0f} operations per second, by {rates.idxmax()[0]}."
@@ -184,24 +183,15 @@ def silence(group: pd.DataFrame) -> str:
     return ", ".join(found)
 
 
-def curve_panel(curves: pd.DataFrame) -> Panel:
-    """Median latency over throughput, a line a system, a point a number of clients."""
-
-    def draw() -> Figure:
-        from bench.report import plots
-
-        found = curves.groupby(["system", "clients"], sort=False)[["throughput_ops_s", "p50_s"]].median()
-        lines = [
-            (name, found.loc[name]["throughput_ops_s"].tolist(), (found.loc[name]["p50_s"] * 1e3).tolist())
-            for name in dict.fromkeys(curves["system"])
-        ]
-        return plots.curves(lines, x_label="operations/s", y_label="median latency [ms]", log_x=True, log_y=True)
-
-    return Panel(
-        title="Latency by throughput",
-        caption="Medians over trials; along each line the number of clients grows, as in the table.",
-        draw=draw,
-    )
+def curve_panels(curves: pd.DataFrame) -> list[Panel]:
+    """Throughput and latency by the number of clients, with a line for each system."""
+    metrics = (("Throughput", "throughput_ops_s", "operations per second", 1.0),
+               ("Latency", "p50_s", "median latency [ms]", 1e3))  # fmt: skip
+    return [
+        lines(curves, "clients", metric, by="system", title=f"{title} by the number of clients", y_label=label,
+              scale=scale, log_x=True, log_y=True)
+        for title, metric, label, scale in metrics
+    ]  # fmt: skip
 
 
 def silence_panel(struck: pd.DataFrame) -> Panel:
@@ -214,17 +204,17 @@ def silence_panel(struck: pd.DataFrame) -> Panel:
     return pairs(
         rows,
         "who",
-        {"election timeout 1 s": "common", "its own": "own"},
-        title="Nobody is served",
+        {"election timeout 1 s": "common", "default timeout": "own"},
+        title="Outages",
         caption="After the leader's death, and while it is cut off from the others. What was not served before the "
         "load ended is not drawn.",
-        x_label="longest silence [s]",
+        x_label="outage [s]",
     )
 
 
 sweep = Sweep(
     name="peers",
-    question="How does Raft here compare with systems that people run, under the same load and the same faults?",
+    question="How does this project's Raft compare with real servers under the same load and faults?",
     grid={
         "system": ["raft", "raft-shared", *INSTALLED],
         "clients": [1, 16, 64, 256],
@@ -249,10 +239,10 @@ sweep = Sweep(
     },
     biases=(
         *(f"{name} is left out: {reason}." for name, reason in LACKING.items()),
-        "Servers and load share this machine. A point at which the load fills its core is marked, and tells the "
-        "load's speed.",
+        "The servers and the load share this machine. Where the load generator fills its core, a result shows the "
+        "generator's speed.",
         "PySyncObj does not sync its journal; the others sync what they acknowledge.",
-        *(f"{name} does, and ours does not: {system_named(name).does_more}." for name in INSTALLED),
+        *(f"Unlike our Raft, {name} has {system_named(name).does_more}." for name in INSTALLED),
     ),
 )
 

@@ -1,7 +1,8 @@
 """How should a Raft cluster answer reads, and what does each way rely on?
 
-Through the log, by asking a majority (ReadIndex), by a lease, or at any server that asks the leader for an index. First
-their cost, for a load of nine reads in ten; then what becomes of the lease when clocks are worse than it assumes.
+A read goes through the log, is confirmed by a majority (ReadIndex), is served by a follower that asks the leader for
+its commit index, or relies on a lease. The sweep measures throughput when nine operations in ten are reads, and then
+checks safety when clocks are worse than the lease assumes.
 """
 
 from __future__ import annotations
@@ -167,7 +168,9 @@ sweep = Sweep(
         "(index, Raft's ReadIndex), by any server that asks the leader for its commit index (follower), or by the "
         "leader alone while its lease lasts (lease).",
     },
-    biases=("Clients of the mode 'follower' read from a server of their own choice each, wherever it is.",),
+    biases=(
+        "With reads at followers, each client reads from a server of its own choice, however far away it is.",
+    ),
 )
 
 if __name__ == "__main__":

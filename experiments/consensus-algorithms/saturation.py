@@ -1,8 +1,8 @@
 """How much load does a Raft cluster carry, and does a queue at its leader explain it?
 
-Throughput against latency under an open load, for two cluster sizes, and the highest rate at which the p99 stays within
-a bound. Two models say what to expect: a leader that does everything for each operation alone, and one that takes what
-waits together. The simulator's service times are known, so neither model has a free parameter.
+The sweep measures latency under an open load for two cluster sizes, and searches for the highest rate at which the p99
+stays within 5 ms. Two models predict the latency: a leader that handles one operation at a time, and one that batches
+all that are waiting. The simulator's service times are known, so neither model has a free parameter.
 """
 
 from __future__ import annotations
@@ -123,7 +123,7 @@ def conclude(result: SweepResult) -> Conclusion:
         if each.rate is not None:
             carried.append((each.rate, setting["nodes"], limit, "at least " * (each.above is None)))
     bound = f"p99 within {BOUND_S * 1e3:g} ms"
-    columns = (f"operations per second with a {bound}", "no longer at", "limit without batching")
+    columns = (f"operations per second with a {bound}", "lowest rate that missed it", "limit without batching")
     head = f"No rate tried kept the {bound}."
     if carried:
         rate, nodes, limit, least = max(carried)
@@ -132,7 +132,7 @@ def conclude(result: SweepResult) -> Conclusion:
             f"is {rate / limit:.1f} times what a leader could do without batching."
         )
     if broken:
-        head = f"{plural(broken, 'trial')} broke a property that must hold, so trust no figure here yet."
+        head = f"{plural(broken, 'trial')} broke a property that must hold, so do not trust these numbers."
     grouped, single = overlay(result, TOGETHER), overlay(result, ALONE)
     return Conclusion(
         answer=head,
@@ -165,12 +165,13 @@ sweep = Sweep(
         "starts from these values.",
     },
     biases=(
-        "Simulated: a message costs the leader 15 us and a sync 250 us, whatever the machine; --service calibrated "
-        "takes them from its floor, and then the models, which keep the defaults, do not apply.",
-        "The simulator charges no CPU for messages that wait for a sync before they leave, as nearly every answer does "
-        "under load: a real leader saturates earlier.",
-        "A load lasts 0.3 s: a rate just above saturation has little time to show it, so the knee is a little high.",
-        "The models take stages for independent; at the leader they share one CPU.",
+        "A simulated message costs the leader 15 us and a sync 250 us, on any machine. With --service calibrated "
+        "they come from this machine's floor, and the models no longer apply.",
+        "The simulator charges no CPU for messages that wait for a sync before they leave, as nearly every answer "
+        "does under load. A real leader saturates earlier.",
+        "The load lasts 0.3 s. A rate just above saturation has little time to build a queue, so the limit found is "
+        "a little high.",
+        "The models treat the stages as independent, although at the leader they share one CPU.",
     ),
 )
 

@@ -1,7 +1,7 @@
-"""What does it buy when the threads of a client share a command, instead of each sending its own?
+"""What do the threads of a client gain by sharing a command?
 
-The same number of closed loops, either a client each or spread over four clients whose operations of one moment travel
-and are executed together (``max_batch``). Live trials only: what this saves is the work of real processes.
+Each closed loop is either a client of its own, or a thread of one of four clients that send simultaneous operations as
+one command (``max_batch``). The trials are live, because the saving is in the work of real processes.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ import msgspec
 from bench.report.results.answer import Choice, Comparison
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import statistic
-from bench.sweep.panels import by_axis, one_world
+from bench.sweep.panels import lines, one_world
 from bench.trial import Trial
 from bench.trial.presets import closed_loop
 
@@ -60,14 +60,15 @@ def conclude(result: SweepResult) -> Conclusion:
         table=Comparison(columns, tuple(choices), "closed loops"),
         details=details,
         panels=[
-            by_axis(
+            lines(
                 df,
                 "loops",
                 "throughput_ops_s",
                 by="commands",
-                title="Operations a second by the number of closed loops",
+                title="Throughput by the number of closed loops",
                 x_label="closed loops",
-                y_label="operations/s",
+                y_label="operations per second",
+                log_x=True,
             )
         ],
     )
@@ -75,7 +76,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="shared_commands",
-    question="What does it buy when the threads of a client share a command?",
+    question="What do the threads of a client gain by sharing a command?",
     grid={"loops": [4, 16, 64, 256], "commands": [ALONE, SHARED]},
     named=("commands",),
     trial=trial,
@@ -90,10 +91,10 @@ sweep = Sweep(
         "four clients that send simultaneous operations as one command (4 clients that share commands).",
     },
     biases=(
-        "All processes share one machine's cores, the load's too: of what is saved, about half is saved by the process "
-        "that plays the clients.",
-        "A closed loop's threads go on as soon as they are answered, so those whose operations shared a command "
-        "share the next one: independent callers come together less often.",
+        "The servers and the load share one machine's cores, and part of the saving is in the process that runs the "
+        "clients.",
+        "Threads in a closed loop continue as soon as they are answered, so those that shared one command also share "
+        "the next. Independent callers coincide less often.",
     ),
 )
 

@@ -1,7 +1,7 @@
 """How often should a Raft server take a snapshot?
 
-Each snapshot saves the whole state, in one go; between them the log grows, in memory and for who restarts. A follower
-is killed and comes back, and one is cut off for long enough to need the snapshot.
+A snapshot saves the whole state, so that the log before it can be dropped (log compaction). One follower is killed for
+2 s, and later one is cut off for 5 s. They need the snapshot if the entries that they missed have been dropped.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from bench.network.presets import network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import by_axis, one_world
+from bench.sweep.panels import one_world, pairs
 from bench.trial import Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -39,46 +39,38 @@ def trial(snapshot_entries: int) -> Trial:
 
 
 def _interval(every: int) -> str:
-    return "without snapshots" if every >= NEVER else f"with a snapshot every {every:,}"
+    return "without snapshots" if every >= NEVER else f"with a snapshot every {every:,} entries"
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """Log length against tail latency."""
+    """The length of the log against the number of snapshots."""
     df = one_world(result.complete("snapshot_safety.longest_log"))
     if df.empty:
         return Conclusion(answer="No trial was complete.")
     df = df.assign(longest=df["snapshot_safety.longest_log"])
-    details = []
-    coverage = {row.point["snapshot_entries"]: row.result.coverage for row in result.rows}
-    for every, rows in df.groupby("snapshot_entries"):
-        marks = coverage[every]
-        details.append(
-            f"a snapshot every {every:,} entries: longest log {rows['longest'].median():,.0f} entries, p50 "
-            f"{rows['p50_s'].median() * 1e3:.2f} ms; in one trial {marks.get('snapshot', 0)} taken, "
-            f"{marks.get('installed', 0)} installed at a follower."
-        )
+    marks = {(row.point["snapshot_entries"], row.result.runtime, row.result.seed): row.result.coverage
+             for row in result.rows}  # fmt: skip
+    counts = [marks[each] for each in zip(df["snapshot_entries"], df["runtime"], df["seed"], strict=True)]
+    df = df.assign(**{name: [each.get(name, 0) for each in counts] for name in ("snapshot", "installed")})
     longest = df.groupby("snapshot_entries")["longest"].max().dropna()
     answer = "The length of the log was not measured in these trials."
     if len(longest):
         ends = [f"{shown(longest[every])} entries {_interval(every)}" for every in longest.index[[0, -1]].unique()]
         answer = f"A server's log grew to {', and to '.join(ends)}."
-    columns = {"longest log, in entries": statistic("longest", how="max"), "median latency": statistic("p50_s", "s")}
-    named = df.assign(interval=df["snapshot_entries"].map(_interval))
+    columns = {
+        "longest log, in entries": statistic("longest", how="max"),
+        "snapshots taken per trial": statistic("snapshot", how="mean"),
+        "snapshots installed at followers per trial": statistic("installed", how="mean"),
+    }
+    named = df.assign(every=df["snapshot_entries"].map(lambda n: "never" if n >= NEVER else f"every {n:,} entries"))
     return Conclusion(
         answer=f"{answer} The simulator charges nothing for writing a snapshot, so measure that cost live.",
-        table=compared(named, "interval", columns, heading="setting"),
-        details=details,
+        table=compared(named, "every", columns, heading="snapshot"),
         panels=[
-            by_axis(
-                df,
-                "snapshot_entries",
-                "longest",
-                title="What a server keeps of its log",
-                x_label="entries from one snapshot to the next",
-                y_label="longest log [entries]",
-            ),
+            pairs(named, "every", {"": "longest"}, title="Length of the log by how often a snapshot is taken",
+                  x_label="longest log of a server [entries]")
         ],
-    )
+    )  # fmt: skip
 
 
 sweep = Sweep(
@@ -94,8 +86,8 @@ sweep = Sweep(
         "snapshots keep the log short, but a follower that falls behind then needs one sooner.",
     },
     biases=(
-        "The simulator charges nothing for writing the state out: what a snapshot costs shows in live trials only, and "
-        "there with a state of 500 small values.",
+        "The simulator charges nothing for writing a snapshot. That cost shows only in live trials, whose state is "
+        "500 small values.",
     ),
 )
 

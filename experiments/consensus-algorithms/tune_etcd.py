@@ -1,8 +1,8 @@
-"""Which election timeout should etcd have on a given network? Asked of etcd itself.
+"""Which election timeout should real etcd have on a given network?
 
-Three members of the real etcd, with the network's delay between them, are left alone for some seconds; then the leader
-is killed. A short timeout notices that sooner. One that is short for the network, or for a member that waits for its
-disk or its processor, elects without need: while nothing is wrong.
+Three etcd members, with the network's delay between them, run undisturbed for some seconds before the leader is killed.
+A short timeout detects the crash sooner. One that is too short for the network, the disk or the CPU causes needless
+elections.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Where should a Raft leader be when its cluster spans continents, and who pays?
+"""Where should the leader be when a Raft cluster spans continents?
 
-Five servers and five clients in five regions, one of each a region, with the round trips measured on EC2 in 2013. The
-leader is wherever the first election puts it; trials are grouped by where that is. A write goes to the leader and from
-there to the two nearest others and back, so its time follows from the table of round trips.
+Each of five regions has one server and one client, with the round trips measured on EC2 in 2013. Trials are grouped by
+where the first election puts the leader. A write takes a round trip to the leader, and one from there to the second
+nearest region.
 """
 
 from __future__ import annotations
@@ -161,7 +161,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="raft-wan",
-    question="Where should a Raft leader be when its cluster spans continents, and who pays?",
+    question="Where should the leader be when a Raft cluster spans continents?",
     grid={"reads": ["index", "follower", "lease"]},
     trial=trial,
     measure=measure,

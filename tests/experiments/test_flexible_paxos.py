@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pandas as pd
 import pytest
 
 from tests.experiments import small
@@ -26,3 +27,11 @@ def test_who_serves_when_three_of_five_followers_or_a_leader_and_another_are_dow
     assert outages["followers down", 3] == 0
     assert outages["leader down", 2] >= small.script(NAME).DOWN_S
     small.concluded(NAME, result)
+
+
+def test_quorums_are_compared_in_the_same_regions() -> None:
+    """A leader in Ireland that only one quorum happened to get would make that quorum look slow."""
+    same_regions = small.script(NAME).same_regions
+    far = pd.DataFrame({"phase2": [2, 2, 3], "region": ["OR", "EU", "OR"]})
+    assert list(same_regions(far)["region"]) == ["OR", "OR"]
+    assert len(same_regions(far[1:])) == 2

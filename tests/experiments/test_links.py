@@ -77,7 +77,7 @@ def by_protocol(df: pd.DataFrame) -> str:
 
 
 def test_the_answer_states_the_loss_at_both_ends_of_the_load() -> None:
-    assert answer(frame(RATES)) == "Use TCP: actor calls reach 5% to 50% of the throughput of TCP."
+    assert answer(frame(RATES)).startswith("Use TCP: actor calls reach 5% to 50% of the throughput of TCP. ")
     assert [row.metrics[1].value for row in experiment.conclude(Fake(frame(RATES))).table.rows] == [0.05, 0.5, 0.1, 0.2]
     assert by_protocol(frame(RATES)) == (
         "The null protocol takes 20.0 times as long over actor calls with 1 client, and reaches 50% of the throughput "
@@ -104,8 +104,8 @@ def test_overlapping_trials_are_not_told_apart() -> None:
         "Raft: these trials cannot tell the two links apart."
     )
     half = RATES | {("raft", "ray", 64): [1000.0, 18000.0]}
-    assert "and reaches a throughput that cannot be told from that over TCP with 64" in by_protocol(frame(half))
-    assert any("(not told apart)" in each for each in experiment.conclude(Fake(frame(half))).details)
+    assert "a throughput that is not clearly different from that over TCP with 64" in by_protocol(frame(half))
+    assert any("(no clear difference)" in each for each in experiment.conclude(Fake(frame(half))).details)
 
 
 @pytest.mark.parametrize("changes", [{"trial": "void"}, {"runtime": "sim"}, {"link": "tcp"}])
@@ -122,7 +122,7 @@ def test_the_figure_shows_both_protocols_over_both_links() -> None:
     (panel,) = experiment.conclude(Fake(frame(RATES))).panels
     figure = panel.draw()
     rates, latencies = figure.axes
-    assert rates.get_ylabel() == "operations/s" and latencies.get_ylabel() == "median latency [s]"
+    assert rates.get_ylabel() == "operations per second" and latencies.get_ylabel() == "median latency [ms]"
     drawn = {tuple(line.get_ydata()) for line in rates.get_lines() if list(line.get_xdata()) == [1, 64]}
     assert {(4200.0, 28000.0), (210.0, 14000.0), (1000.0, 17000.0), (100.0, 3400.0)} <= drawn
     (legend,) = figure.legends

@@ -155,4 +155,4 @@ def test_an_adaptive_scheduler_keeps_a_leader_away_and_loses_nothing(pre_vote: b
 def test_the_study_says_who_kept_a_leader_away() -> None:
     result = small.run("consensus-algorithms/flp", "wish_s=1", seeds=2)
     assert (result.complete()["oblivious_s"] < 1).all()
-    assert "for as long as it wished in 4 of 4 trials" in small.concluded("consensus-algorithms/flp", result).answer
+    assert "for as long as it tried in 4 of 4 trials" in small.concluded("consensus-algorithms/flp", result).answer

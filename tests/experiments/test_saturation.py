@@ -67,7 +67,7 @@ def test_swapped_capacities_swap_the_knees(tmp_path: Path, monkeypatch: pytest.M
 def test_a_violation_is_told_first(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     broken = run({3: 30_000, 5: 10_000}, tmp_path / "run", monkeypatch, verdict="invalid")
     answer = experiment.conclude(broken).answer
-    assert answer.splitlines()[0].endswith("so trust no figure here yet.")
+    assert answer.splitlines()[0].endswith("so do not trust these numbers.")
     assert "carries" not in answer
 
 
