@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...audit import Audit, Turn
+from ...audit import Turn
 from ...node import AddServer, Context, Drain, RemoveServer
 from ...requests import Read
-from ..rules import OTHER, Rule, answers, follows_rules, holds, sent
-from .audited import State, is_quorum, reached, state_of
+from ..rules import OTHER, Rule, answers, holds, sent
+from .audited import State, is_quorum, reached
 from .core import AMNESIAC, CANDIDATE, FOLLOWER, LEADER, PRE_CANDIDATE, Core
 from .messages import (
     Appended,
@@ -26,7 +26,8 @@ from .messages import (
 )
 
 
-def _always(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
+def always(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
+    """The rules for every turn in which a server may act."""
     if node.commit < before.commit:
         return f"went back from commit index {before.commit} to {node.commit}"
     if node.parked and node.parked[0][0] <= node.applied:
@@ -184,7 +185,9 @@ def _confirmed(node: Core, turn: Turn, before: State) -> str | None:
     said = 0 if outdated else turn.message.round
     if latest != (said if said > earlier else earlier) or latest > node.round:
         return f"takes round {latest} for confirmed by {source} in round {node.round}"
-    if latest == earlier or (members := node.log.members) is not before.members:
+    if latest == earlier or not (node.reads or node.rounds_sent):
+        return None
+    if (members := node.log.members) is not before.members:
         return None
     if node.reads and node.term_committed and reached(node.rounds, node.reads[0][0], members):
         return "does not answer a read that a quorum has confirmed"
@@ -197,7 +200,7 @@ def _appended(ctx: Context, node: Core, turn: Turn, before: State) -> str | None
     message, log, config = turn.message, node.log, node.config
     if (now := node.progress.get(turn.source or "")) is None:
         return None
-    was = before.peer(turn.source)
+    was = before.progress[turn.source or ""]
     if not message.success:
         fresh = message.prev_index + 1 == was.next if was.probing else message.prev_index > was.match
         backed_up = now.probing and was.match < now.next <= max(was.match + 1, message.prev_index)
@@ -320,8 +323,3 @@ RULES: dict[Any, Rule] = {
     AddServer: Rule(_takes_orders, _ordered),
     RemoveServer: Rule(_takes_orders, _ordered),
 }
-
-
-def rules() -> Audit:
-    """A fresh audit, for one run."""
-    return follows_rules(state_of, RULES, _always)
