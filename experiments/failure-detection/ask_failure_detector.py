@@ -1,6 +1,6 @@
-"""Which setting of Cassandra's or Akka's phi accrual failure detector rides out the pauses of the nodes?
+"""Which setting of Cassandra's or Akka's phi accrual failure detector tolerates the pauses of the nodes?
 
-A threshold of phi is a timeout in other words: 2.3 heartbeats per unit in Cassandra's exponential variant, and in
+A threshold of phi is another way to write a timeout: 2.3 heartbeats per unit in Cassandra's exponential variant, and in
 Akka's the acceptable pause plus a few standard deviations. So the pauses decide, and in Akka only the acceptable pause
 is changed: the other keys move the same timeout by less, or cost messages.
 """

@@ -1,9 +1,9 @@
 """When does one crash make a whole cluster suspect itself, and what prevents it?
 
-Eight workers answer requests, and each watches the others. One crashes; those that notice take its shards over, which
-is work: they rebuild what it held, and its requests come to them. Heartbeats wait behind that work in the same queue.
-If they wait for longer than the detector does, a worker that is only busy is suspected in turn, its shards move to
-those that are left, and so on. Simulated with service times: what a node does takes time, and one thing at a time.
+Eight workers answer requests and watch each other. When one crashes, the others rebuild its shards and take its
+requests. Heartbeats wait behind that work in the same queue. If they wait longer than the detector does, a busy worker
+is suspected too, and its shards move to the rest. The simulation uses service times, so a worker does one thing at a
+time.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from bench.report.results.answer import Comparison, Metric, number, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.panels import lines, unfolded
+from bench.sweep.panels import lines, tables, unfolded
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes
 from protocols.membership.heartbeat import DetectorConfig
@@ -198,8 +198,8 @@ def advice(df: pd.DataFrame, load: float) -> tuple[str, Comparison]:
 
     columns = {
         "cascades from a load of": begins,
-        f"shards taken over / needed at {load:.0%}": only(statistic("work", how="mean"), load=load),
-        f"requests answered at {load:.0%}": only(statistic("answered", "share", "mean"), load=load),
+        f"shard takeovers per needed one, at {load:.0%} load": only(statistic("work", how="mean"), load=load),
+        f"requests answered, at {load:.0%} load": only(statistic("answered", "share", "mean"), load=load),
         "crash noticed after": only(statistic("noticed_s", "s", "mean"), load=load),
     }
     return answer, compared(df, "detector", columns, recommended={"detector": best})
@@ -214,13 +214,14 @@ def conclude(result: SweepResult, shown: float = SHOWN) -> Conclusion:
         f"{detector}: {struck:.1f} live workers were suspected at a load of {shown:.0%}."
         for detector, struck in chosen.groupby("detector", sort=False)["struck"].mean().items()
     ]
-    df = df.assign(percent=100 * df["load"])
-    over_load = {"by": "detector", "mean": True, "x_label": "load before the crash, share of all workers' time [%]"}
+    df = df.assign(percent=100 * df["load"], share=[f"{100 * load:g}%" for load in df["load"]])
+    load_label = "CPU load before the crash"
+    over_load = {"by": "detector", "mean": True, "x_label": f"{load_label} [%]"}
+    needless = {"needless shard takeovers per needed one": lambda rows: max(0.0, rows["work"].mean() - 1)}
     panels = [
-        lines(df, "percent", "work", title="Work that one crash makes", log_y=True, **over_load,
-              y_label="shards taken over / needed"),
+        tables(df, "detector", "share", needless, title="Work that one crash causes", x_label=load_label, harm=True),
         lines(df, "percent", "answered", title="Requests that are answered", from_zero=False, scale=100, **over_load,
-              y_label="answered after the crash [%]"),
+              y_label="requests answered after the crash [%]"),
     ]  # fmt: skip
     if len(chosen):
         names = [str(second) for second in range(1, 1 + round(END_S)) if f"wrong.{second}" in df]
@@ -234,7 +235,7 @@ def conclude(result: SweepResult, shown: float = SHOWN) -> Conclusion:
 
 
 def known(detector: str, load: float) -> bool:
-    """True; what cannot be is refused before any work."""
+    """True; an invalid load is refused before any work."""
     if not 0 < load <= 5:
         raise UsageError(f"load {load:g} is out of range: above 0, at most 5; 1 is all that the workers can do")
     return True
@@ -257,7 +258,7 @@ sweep = Sweep(
         "load": "Share of all workers' CPU time that requests take before the crash. Above 0.875 the seven survivors "
         "cannot keep up.",
     },
-    biases=("What a request, a message and a rebuilt shard cost is assumed: 2 ms, 15 us and 1 s of CPU.",),
+    biases=("CPU times are assumed: 2 ms per request, 15 us per message and 1 s to rebuild a shard.",),
     renamed={"loads": "load"},
 )
 

@@ -1,7 +1,7 @@
-"""For how long do members disagree about who is in the group: by hearsay (SWIM) and by agreed views?
+"""For how long do members disagree about who is in the group, under SWIM and with agreed views?
 
-A member dies; ten seconds later another one may begin to lie, for five seconds: it says that somebody is dead who
-lives, or that the dead one lives. What the others, who do not lie, have on their lists is compared at every moment.
+One member crashes. Ten seconds later another may lie for five seconds: it says that a live member is dead, or that the
+dead one is alive. The member lists of the honest members are compared at every moment.
 """
 
 from __future__ import annotations
@@ -11,10 +11,11 @@ from typing import TYPE_CHECKING, Any
 from bench.faults.spec import Byzantine, Crash
 from bench.network import Lognormal, Network
 from bench.report.results.answer import shown
+from bench.report.results.grid import listed
 from bench.runtime.opinions import disagreement
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.subsets import one_world, only
+from bench.sweep.subsets import one_world
 from bench.trial import Result, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
@@ -77,21 +78,18 @@ def conclude(result: SweepResult) -> Conclusion:
         return Conclusion(answer="No trial was complete.")
     df = one_world(df)
     medians = df.groupby(["lie", "system"], sort=False)[[DISAGREED, WRONG]].median()
-    details = [
-        f"{system}, {lie}: lists differ for {row[DISAGREED]:.3g} s, somebody's is wrong for {row[WRONG]:.3g} s."
-        for (lie, system), row in medians.iterrows()
-    ]
     lies = list(df["lie"].unique())
-    differ = medians[DISAGREED]
-    first, (lie, system) = differ[lies[0]], differ.idxmax()
-    answer = (
-        f"In the case '{lies[0]}', member lists differ for the shortest time with {first.idxmin()}: "
-        f"{shown(first.min(), 's')}."
-    )
-    if differ.max() > first.min():
-        answer += f" They differ longest with {system} in the case '{lie}': {shown(differ.max(), 's')}."
-    columns = {f"lists differ, {each}": only(statistic(DISAGREED, "s"), lie=each) for each in lies}
-    return Conclusion(answer=answer, table=compared(df, "system", columns), details=details, panels=[panel(df)])
+    differ = [f"{shown(took, 's')} with {system}" for system, took in medians[DISAGREED][lies[0]].items()]
+    when = "After a crash" if not LIES[lies[0]] else f"If a member claims that {lies[0]}"
+    answer = f"{when}, member lists differ for {listed(differ)}."
+    if (lying := [lie for lie in lies if LIES[lie]]) and not LIES[lies[0]]:
+        answer += (
+            f" If a member also lies for {LIES_FOR_S:g} s, some list is wrong for at least "
+            f"{shown(medians.loc[lying, WRONG].min(), 's')} with each of them."
+        )
+    columns = {"member lists differ for": statistic(DISAGREED, "s"), "some list is wrong for": statistic(WRONG, "s")}
+    table = compared(df, ["lie", "system"], columns)
+    return Conclusion(answer=answer, table=table, panels=[panel(df)])
 
 
 def panel(df: pd.DataFrame) -> Panel:
@@ -105,8 +103,8 @@ def panel(df: pd.DataFrame) -> Panel:
             for system in [system for system in SYSTEMS if system in set(df["system"])]:
                 here = df[(df["system"] == system) & (df["lie"] == lie)]
                 rows.append((f"{lie}: {system}", [float(v) for v in here[DISAGREED]], [float(v) for v in here[WRONG]]))
-        names = ("lists differ", "a list is wrong")
-        figure = dots(rows, x_label="time in a trial of 22 s [s], logarithmic", names=names)
+        names = ("member lists differ", "some list is wrong")
+        figure = dots(rows, x_label=f"total time in a trial of {LOAD_S:g} s [s]", names=names)
         axes = figure.axes[0]
         axes.set_xscale("log")
         axes.set_xlim(0.001, LOAD_S)
@@ -140,8 +138,8 @@ sweep = Sweep(
         "tenth, and views agrees on each list of members by consensus.",
     },
     biases=(
-        "Either family is told its own form of the lie: news on each message in SWIM, a next view on which nobody has "
-        "agreed in the group. Neither promises anything against it.",
+        "The lie differs by protocol: in SWIM it is news on each message, and with views it is a next view on which "
+        "nobody has agreed. Neither protocol promises anything against a liar.",
     ),
 )
 

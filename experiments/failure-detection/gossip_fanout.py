@@ -1,7 +1,8 @@
-"""How far does a rumor get, at what cost, and how soon: by push or pull, by what makes a replica lose interest?
+"""How far does a rumor get, at what cost, and how soon?
 
-One replica is told something; the protocol runs in the simulator, in synchronised rounds, until nobody tells it any
-more. Beside it stand the means of Demers et al. (1987), and what the differential equations say of push.
+One replica receives an update, and the protocol runs in synchronised rounds until nobody spreads it any more. Rumors
+are pushed or pulled, and replicas lose interest by different rules. The results are compared with the means that
+Demers et al. (1987) published.
 """
 
 from __future__ import annotations
@@ -12,10 +13,11 @@ import numpy as np
 
 from bench.errors import UsageError
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.report.results.answer import Metric, shown, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import filled
 from bench.sweep.panels import pairs
 from bench.trial import ServiceTimes
 from protocols.gossip import Client, ClientConfig, GossipConfig, Server, formulas
@@ -112,6 +114,12 @@ def beside(df: pd.DataFrame) -> list[tuple[str, float]]:
     return found
 
 
+def in_paper(rows: pd.DataFrame) -> Metric:
+    """The share that never hears, as Demers et al. published it for this cell."""
+    residue = PUBLISHED.get((rows["way"].iloc[0], int(rows["members"].iloc[0])), {}).get("residue")
+    return words("-" if residue is None else shown(residue, "share"))
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """Means, beside those that were published."""
     df = result.complete("traffic")
@@ -136,11 +144,12 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(rumors) and rumors["residue"].max() > 0:
         answer.append("A rumor can die out before everyone has heard it, so back it with anti-entropy.")
     columns = {
-        f"never hear, of {sizes[-1]:,} members": statistic("residue", "share", "mean"),
+        f"share of {sizes[-1]:,} members that never hear": statistic("residue", "share", "mean"),
+        "the same in Demers et al.": in_paper,
         "updates sent per member": statistic("traffic", how="mean"),
         "rounds until the last one hears": statistic("rounds", how="mean"),
     }
-    table = compared(df[df["members"] == sizes[-1]], "way", columns)
+    table = filled(compared(df[df["members"] == sizes[-1]], "way", columns, heading="how the update spreads"))
     df = df.assign(**{f"rounds.{size}": df["rounds"].where(df["members"] == size) for size in sizes})
     return Conclusion(
         answer=" ".join(answer) or f"Everybody heard after {means['rounds'].max():.3g} rounds at most, on average.",
@@ -149,7 +158,7 @@ def conclude(result: SweepResult) -> Conclusion:
         panels=[
             *([price(rumors)] if len(rumors) else []),
             pairs(df, "way", {f"{size} members": f"rounds.{size}" for size in sizes},
-                  title="How soon the last one hears", x_label="rounds"),
+                  title="How soon the last one hears", x_label="rounds until the last member hears"),
         ],
     )  # fmt: skip
 
@@ -158,27 +167,38 @@ def price(means: pd.DataFrame) -> Panel:
     """Who never hears, against what is sent: ours, the published, and the curve that all push epidemics lie on."""
 
     def draw() -> Figure:
-        from bench.report.plots import INK, curves
+        from matplotlib.figure import Figure
+
+        from bench.report.plots import INK, style
+        from bench.report.scales import plain_log
 
         x = np.linspace(0.02, 5, 100)
-        figure = curves(
-            [(way, [row.traffic], [row.residue]) for (way, _), row in means.iterrows()],
-            dotted=[("", x, [formulas.residue_of_traffic(each) for each in x])],
-            x_label="updates sent per member", y_label="share that never hears of it", log_y=True,
-        )  # fmt: skip
-        for known in (PUBLISHED[place] for place in means.index if place in PUBLISHED):
-            figure.axes[0].plot(known["traffic"], known["residue"], "x", color=INK, markersize=8, zorder=1)
-        return figure
+        known = [PUBLISHED[place] for place in means.index if place in PUBLISHED]
+        theirs = [100 * each["residue"] for each in known]
+        with style() as palette:
+            figure = Figure(figsize=(5.4, 3.8))
+            axes = figure.subplots()
+            for (way, _), row in means.iterrows():
+                axes.plot(row.traffic, 100 * row.residue, "o", color=palette[list(WAYS).index(way)], label=way)
+            if known:
+                axes.plot([each["traffic"] for each in known], theirs, "x", color=INK, ms=9, mew=0.8, zorder=1,
+                          label="Demers et al.")  # fmt: skip
+            predicted = [100 * formulas.residue_of_traffic(each) for each in x]
+            axes.plot(x, predicted, ":", color=INK, zorder=1, label="predicted for push")
+            plain_log(axes, "y", [*(100 * means["residue"][means["residue"] > 0]), *theirs, *predicted])
+            axes.set(xlabel="updates sent per member", ylabel="members that never hear the rumor [%]")
+            figure.legend(loc="outside upper left", ncols=3, fontsize=8)
+            return figure
 
     return Panel(
-        title="What it costs that few miss a rumor",
-        caption="Means. Crosses: Demers et al. 1987. Dotted: push by the differential equations, exp(-traffic).",
+        title="Members that miss a rumor, against its traffic",
+        caption="Means over trials. The prediction is exp(-updates per member). A rumor that all heard has no dot.",
         draw=draw,
     )
 
 
 def known(way: str, members: int) -> bool:
-    """True; what cannot be is refused before any work."""
+    """True; an invalid size is refused before any work."""
     if members < 2:
         raise UsageError(f"members {members} is out of range: at least 2")
     return True

@@ -1,8 +1,8 @@
-"""How long should one wait for a heartbeat: a fixed time, or one that adapts?
+"""How long should a server wait for a heartbeat: a fixed time, or one that adapts?
 
-Four servers send heartbeats; one is killed (SIGKILL, live), and before that one stands still for a moment (SIGSTOP,
-live). A detector cannot tell a process that stands still from a dead one: whatever notices the crash in less time than
-the pause lasts must take the pause for a crash. Fixed timeouts, Chen's and Bertier's estimates and phi are compared.
+Four servers send heartbeats. One pauses for 0.6 s, and later another is killed (in live trials, by SIGSTOP and
+SIGKILL). A detector that notices the crash in less than 0.6 s must also suspect the paused server. The sweep compares
+fixed timeouts, Chen's and Bertier's estimates, and phi accrual.
 """
 
 from __future__ import annotations
@@ -72,29 +72,63 @@ def conclude(result: SweepResult) -> Conclusion:
     ]
     trials = one_world(df)
     quick, wrong = trials["detection_s"] < PAUSED_S, trials["mistakes"] >= 1
-    slower = f"{(wrong & ~quick).sum()} of {plural(int((~quick).sum()), 'trial')}"
-    if quick.any():
-        answer = (
-            f"A server that was up was suspected in {(wrong & quick).sum()} of {plural(int(quick.sum()), 'trial')} "
-            f"that noticed the crash sooner than the pause of {PAUSED_S:g} s ended."
-        )
-        details += [f"Of the slower trials, {slower} had a wrong suspicion."] * bool((~quick).any())
-    else:
-        answer = f"No detector was quicker than the pause of {PAUSED_S:g} s, and {slower} had a wrong suspicion."
+    found = [
+        f"{(wrong & these).sum()} of {plural(int(these.sum()), 'trial')} that noticed a crash {when}"
+        for these, when in ((quick, f"within the {PAUSED_S:g} s of the pause"), (~quick, f"after {PAUSED_S:g} s"))
+        if these.any()
+    ]
     columns = {}
     for network in trials["network"].unique():
         columns[f"crash noticed after, {network}"] = only(statistic("detection_s", "s"), network=network)
-        columns[f"mistakes per trial, {network}"] = only(statistic("mistakes", how="mean"), network=network)
+        columns[f"wrong suspicions per trial, {network}"] = only(statistic("mistakes", how="mean"), network=network)
     return Conclusion(
-        answer=f"{answer} Wait longer than the longest pause that you want to tolerate.",
+        answer="Wait longer than the longest pause that you want to tolerate. A live server was suspected in "
+        f"{', and in '.join(found)}.",
         table=compared(trials, "detector", columns),
         details=details,
-        panels=[panel(df, metric) for metric in ("mistakes", "detection_s")],
+        panels=[trade_off(trials), *(panel(df, metric) for metric in ("mistakes", "detection_s"))],
+    )
+
+
+def trade_off(df: pd.DataFrame) -> Panel:
+    """Wrong suspicions against detection time, on both sides of the pause's length."""
+
+    def draw() -> Figure:
+        from matplotlib.figure import Figure
+        from matplotlib.lines import Line2D
+
+        from bench.report.plots import INK, PAPER, style
+        from bench.report.scales import plain_log
+
+        cells = df.groupby(["detector", "network"]).agg({"detection_s": "median", "mistakes": "mean"}).reset_index()
+        with style() as palette:
+            figure = Figure(figsize=(5.4, 3.8))
+            axes = figure.subplots()
+            colours, markers = dict(zip(DETECTORS, palette, strict=False)), dict(zip(NETWORKS, "os", strict=True))
+            for cell in cells.to_dict("records"):
+                axes.plot(cell["detection_s"], cell["mistakes"], markers[cell["network"]], ms=7, mec=PAPER, mew=0.6,
+                          color=colours[cell["detector"]])  # fmt: skip
+            pause = axes.axvline(PAUSED_S, color=INK, linestyle=":", label="length of the pause")
+            plain_log(axes, "x", [PAUSED_S, *cells["detection_s"].dropna()])
+            axes.set_yscale("symlog", linthresh=1, linscale=0.4)
+            axes.set_yticks([0, 1, 3, 10, 30, 100], ["0", "1", "3", "10", "30", "100"])
+            axes.set_ylim(-0.3, max(100, 1.5 * cells["mistakes"].max()))
+            axes.set(xlabel="time until a crash is noticed [s]", ylabel="wrong suspicions per trial")
+            keys = [(name, "o", colours[name]) for name in DETECTORS if name in set(df["detector"])]
+            keys += [(f"{name} network", markers[name], INK) for name in NETWORKS if name in set(df["network"])]
+            marks = [Line2D([], [], ls="", label=name, marker=marker, color=colour) for name, marker, colour in keys]
+            figure.legend(handles=[*marks, pause], loc="outside upper left", ncols=3, fontsize=8)
+            return figure
+
+    return Panel(
+        title="Wrong suspicions against the time to notice a crash",
+        caption="Median times and mean counts. Three observers that suspect the paused server count as three.",
+        draw=draw,
     )
 
 
 def panel(df: pd.DataFrame, metric: str) -> Panel:
-    """One figure of all detectors by network."""
+    """One metric of all detectors by network."""
 
     def draw() -> Figure:
         from bench.report.plots import Series, distribution
@@ -119,7 +153,7 @@ def panel(df: pd.DataFrame, metric: str) -> Panel:
             figure.axes[0].set_ylim(bottom=-1)
         return figure
 
-    title = "From the crash to the suspicion" if metric == "detection_s" else "Servers suspected that were up"
+    title = "From the crash to the suspicion" if metric == "detection_s" else "Suspicions of live servers"
     return Panel(
         title=title,
         caption="Dots: simulated trials; diamonds: live ones (SIGKILL, SIGSTOP). A pause of 0.6 s is part of every "
@@ -130,7 +164,7 @@ def panel(df: pd.DataFrame, metric: str) -> Panel:
 
 sweep = Sweep(
     name="heartbeat_timeout",
-    question="How long should one wait for a heartbeat: a fixed time, or one that adapts?",
+    question="How long should a server wait for a heartbeat: a fixed time, or one that adapts?",
     grid={"network": list(NETWORKS), "detector": list(DETECTORS)},
     trial=trial,
     seeds=8,
@@ -145,8 +179,8 @@ sweep = Sweep(
         "Cassandra's (exponential) form.",
     },
     biases=(
-        "Live processes share the machine's cores: what the scheduler makes late counts against short timeouts.",
-        "A process that stands still is up, so suspecting it counts as a mistake; its users may see that differently.",
+        "Live processes share the machine's cores, so scheduling delays count against short timeouts.",
+        "A paused process is up, so suspecting it counts as a mistake, although it serves nobody meanwhile.",
     ),
 )
 

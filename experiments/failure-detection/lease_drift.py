@@ -1,7 +1,7 @@
 """What happens to a lease when clocks are worse than was assumed, and what does a larger bound cost?
 
-The holder is cut off, with some of the clients, twice a trial; another server takes over when the grants have run
-out. Every pair of actual drift (each clock runs within +- that of true speed) and assumed bound is simulated.
+Twice per trial, the holder is cut off together with some of the clients. Another server takes over when the grants
+have expired. Each clock runs at a speed drawn within the actual drift, and the protocol assumes the bound.
 """
 
 from __future__ import annotations
@@ -63,27 +63,33 @@ def conclude(result: SweepResult) -> Conclusion:
         for did, rows in (("kept", df[kept]), ("exceeded", df[~kept]))
         if len(rows)
     ]
+    least = df["drift"].min()
     columns = {
-        "two holders, drift within the bound": only(share_of("two_holders"), kept=True),
-        "two holders, drift beyond it": only(share_of("two_holders"), kept=False),
-        "longest outage, drift within the bound": only(statistic("outage_s", "s"), kept=True),
+        "trials with two holders, drift within the bound": only(share_of("two_holders"), kept=True),
+        "trials with two holders, drift beyond the bound": only(share_of("two_holders"), kept=False),
+        f"longest outage, at a drift of {shown(least, 'share')}": only(statistic("outage_s", "s"), drift=least),
     }
-    named = df.assign(kept=kept, assumed=[shown(bound, "share") for bound in df["bound"]])
-    panel = tables(
-        df, "drift", "bound",
-        {
-            "trials with two holders [%]": lambda rows: 100 * rows["two_holders"].mean(),
-            "histories not linearizable [%]": lambda rows: 100 * rows["not_linearizable"].mean(),
-            "longest outage of a trial, median [ms]": lambda rows: 1000 * rows["outage_s"].median(),
-        },
-        title="What clocks do to a lease", x_label="bound that is assumed", y_label="actual drift of clocks",
-    )  # fmt: skip
-    return Conclusion(
-        answer=f"Two servers held the lease in {', and in '.join(found)}. Assume the worst drift that your clocks can "
-        "have; the price is a longer wait for a new holder.",
-        table=compared(named, "assumed", columns, heading="assumed bound"),
-        panels=[panel],
+    named = df.assign(
+        kept=kept,
+        assumed=[shown(bound, "share") for bound in df["bound"]],
+        actual=[shown(drift, "share") for drift in df["drift"]],
     )
+    harms = {
+        "trials with two holders [%]": lambda rows: 100 * rows["two_holders"].mean(),
+        "histories that are not linearizable [%]": lambda rows: 100 * rows["not_linearizable"].mean(),
+    }
+    outage = {"longest outage of a trial, median [ms]": lambda rows: 1000 * rows["outage_s"].median()}
+    x_label, y_label = "drift bound that the lease assumes", "actual clock drift"
+    return Conclusion(
+        answer=f"Two servers held the lease at once in {', and in '.join(found)}. Assume the worst drift that your "
+        "clocks can have; the price is a longer wait for a new holder.",
+        table=compared(named, "assumed", columns, heading="assumed drift bound"),
+        panels=[
+            tables(named, "actual", "assumed", harms, title="What drift does to a lease", x_label=x_label,
+                   y_label=y_label, harm=True),
+            tables(named, "actual", "assumed", outage, title="What a bound costs", x_label=x_label, y_label=y_label),
+        ],
+    )  # fmt: skip
 
 
 sweep = Sweep(

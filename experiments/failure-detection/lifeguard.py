@@ -1,8 +1,8 @@
-"""How many healthy members does SWIM bury because others are slow, and how many fewer with each of Lifeguard's parts?
+"""How many fewer healthy members are declared dead with each of Lifeguard's extensions?
 
-A few members are slow: what they send and what is sent to them waits for seconds, as it does where CPU is short. What
-they miss, they blame on others. Counted are members declared dead that were up, and how long a real crash goes
-unnoticed, with each extension alone and with all.
+A few members are slow: their messages wait for seconds, as they do when CPU is short, and they blame healthy members
+for the replies that they miss. The sweep counts how often a live member is declared dead, and how long a real crash
+goes unnoticed, with each extension alone and with all three.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ def slowness(slow: int, late_s: float) -> tuple[AnyFault, ...]:
 
 
 def trial(extension: str, slow: int, late_s: float) -> Trial:
-    """Slow members for 100 s; then a healthy one crashes among healthy ones."""
+    """Slow members for 80 s; then a healthy one crashes among healthy ones."""
     params: dict[str, Any] = {
         "suspicion_mult": 5,
         "suspicion_max_mult": 6,
@@ -175,8 +175,8 @@ sweep = Sweep(
         "makes refutations arrive too late.",
     },
     biases=(
-        "A slow member is one whose messages wait, each for itself; real starvation delays all of them together.",
-        "Slow members that others declare dead are counted apart: no detector can tell slow from dead.",
+        "Each message of a slow member is delayed independently; real CPU starvation delays all of them together.",
+        "Slow members that others declare dead are counted separately, because no detector can prevent that.",
     ),
 )
 

@@ -1,7 +1,8 @@
-"""Which threshold, which shape and which window for a phi accrual failure detector, on which network?
+"""Which threshold, shape and window should a phi accrual failure detector use, on which network?
 
-Six servers send each other heartbeats every 100 ms; one of them is killed. A low threshold notices sooner and cries
-wolf more often. The front between the two is what a threshold can be chosen from, and it shows what 8 and 12 mean.
+Six servers send each other heartbeats every 100 ms, and one of them is killed. A lower threshold notices the crash
+sooner and suspects live servers more often. The sweep shows this trade-off, and what the common thresholds 8 and 12
+mean on each network.
 """
 
 from __future__ import annotations
@@ -275,10 +276,9 @@ sweep = Sweep(
         "notices a crash later.",
     },
     biases=(
-        "Delays are independent from message to message; real networks are late in bursts, which lengthens a run of "
-        "gaps and not one.",
-        "Suspicion begins when phi reaches the threshold; detectors that look only once a second notice up to a second "
-        "later.",
+        "Delays are independent from message to message; real networks delay several messages in a row.",
+        "Suspicion begins when phi reaches the threshold; a detector that checks only once per second notices up to a "
+        "second later.",
         "The load of 30 pairs is light: no server is late because it is busy.",
         "Akka's form is not run with a threshold below 1 on the jittery network. Its timeout shrinks to less than the "
         "period there, so it suspects live servers in every period.",

@@ -1,7 +1,7 @@
-"""Does our SWIM with memberlist's defaults behave as HashiCorp's serf, which has them?
+"""Does our SWIM notice a crash as soon as HashiCorp's serf does, with the same defaults?
 
-Eight members run as real processes, of serf and of ours; one is killed. How soon does the first of the others declare
-it dead, and how soon have all? Where serf is not installed, ours runs alone.
+Eight members run as real processes, and one is killed. The sweep measures when the first of the others declares it
+dead, and when all have. If serf is not installed, only our SWIM runs.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs
 from bench.trial import Trial
-from bench.units import nanoseconds
+from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
 
 MISSING = system_named("serf").missing()
@@ -47,26 +47,27 @@ def conclude(result: SweepResult) -> Conclusion:
     frame = result.complete()
     if frame.empty:
         return Conclusion(answer="No trial was complete.")
+    frame = frame.assign(system=frame["system"].replace({"swim": "our SWIM"}))
     live = frame["runtime"] == "ray"
     alike = frame[live] if live.any() else frame  # serf has only live trials
     medians = alike.groupby("system", sort=False)["detection_max_s"].median()
-    found = [f"{shown(took, 's')} with {'our SWIM' if name == 'swim' else name}" for name, took in medians.items()]
+    found = [f"{shown(took, 's')} with {name}" for name, took in medians.items()]
     columns = {
-        "first declaration after": statistic("detection_first_s", "s"),
-        "declared by all after": statistic("detection_max_s", "s"),
+        "first member declares it dead after": statistic("detection_first_s", "s"),
+        "all have declared it dead after": statistic("detection_max_s", "s"),
     }
-    named = frame.assign(world=live.map({True: "live", False: "simulated"}))
+    named = frame.assign(run=live.map({True: "live", False: "simulated"}))
     return Conclusion(
-        answer=f"All members have declared a killed one dead after {listed(found)} (medians). This assumes "
-        "memberlist's defaults for a local network.",
-        table=compared(named, ["system", "members", "world"], columns),
+        answer=f"All members have declared a killed one dead after {listed(found)} (medians, from "
+        f"{plural(len(alike), 'kill')} in all). This assumes memberlist's defaults for a local network.",
+        table=compared(named, ["system", "members", "run"], columns),
         panels=[
             pairs(
                 alike,
                 "system",
-                {"the first": "detection_first_s", "all": "detection_max_s"},
+                {"by the first member": "detection_first_s", "by all members": "detection_max_s"},
                 title="From the kill to the declaration",
-                x_label="seconds",
+                x_label="time until a killed member is declared dead [s]",
             )
         ],
     )
@@ -74,7 +75,7 @@ def conclude(result: SweepResult) -> Conclusion:
 
 sweep = Sweep(
     name="serf_peer",
-    question="Does our SWIM with memberlist's defaults behave as serf, which has them?",
+    question="Does our SWIM notice a crash as soon as serf does, with the same defaults?",
     grid={"system": ["swim"] if MISSING else ["swim", "serf"], "members": [8]},
     trial=trial,
     seeds=0,

@@ -1,9 +1,8 @@
-"""Can any failure detector tell a process that is slow from one that is dead?
+"""Can a failure detector distinguish a slow process from a dead one?
 
-In each trial a server is stopped (SIGSTOP, live) and continued after three seconds; later another is killed (SIGKILL).
-Simulated, one seed also has many lives: a server is killed, and in others stopped at the same moment and continued
-after a while. Until it is continued, the others observe the same in all of them, event by event; so whatever a
-detector makes of the one it makes of the other, at the same time. Which of the two it was only the future shows.
+In each trial one server is paused for 3 s, and later another is killed (in live trials, by SIGSTOP and SIGKILL). The
+simulator also repeats each seed with a kill, and with pauses of several lengths that begin at the same moment. Until
+the pause ends, the other servers observe the same events in all of these runs, so they react in the same way.
 """
 
 from __future__ import annotations
@@ -18,8 +17,9 @@ from bench.network import Lognormal, Network
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
+from bench.sweep.findings import filled
 from bench.sweep.panels import CAPTION, by_axis, tables, unfolded
-from bench.sweep.subsets import one_world
+from bench.sweep.subsets import only
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, TraceEvent
 from bench.units import nanoseconds, plural
@@ -137,7 +137,7 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """Whether a pause was ever told from a kill before its end."""
+    """Whether a pause was ever distinguished from a kill before its end."""
     counts = ["longer", "alike", "shorter", "forgiven", "observed", "same"]
     df = result.complete(*counts, "stopped_s", "killed_s")
     longer, alike, shorter, forgiven = (int(df[name].sum()) for name in counts[:4])
@@ -152,45 +152,47 @@ def conclude(result: SweepResult) -> Conclusion:
         by_axis(
             unfolded(short, ["noticed_s"], "server", ["killed", "stopped"]), "detector", "noticed_s", by="server",
             title="When the others suspect a server that was killed, and one that was stopped", x_label="detector",
-            y_label="suspected after [s]", caption=f"They are hit at different moments between heartbeats. {CAPTION}",
+            y_label="suspected after [s]", caption=f"The faults begin at different phases of a heartbeat. {CAPTION}",
         )
     ]  # fmt: skip
+    timed = "ray" if (df["runtime"] == "ray").any() else "sim"  # real signals, where they were sent
     columns = {
-        "a kill is noticed after": statistic("killed_s", "s"),
-        "a stop is suspected after": statistic("stopped_s", "s"),
-        "longer pauses treated exactly like a kill": share_of("alike", "longer"),
-        "shorter pauses not suspected": share_of("forgiven", "shorter"),
+        "longer pauses suspected exactly when a crash is": only(share_of("alike", "longer"), runtime="sim"),
+        "shorter pauses not suspected": only(share_of("forgiven", "shorter"), runtime="sim"),
+        "a kill is noticed after": only(statistic("killed_s", "s"), runtime=timed),
+        "a pause is suspected after": only(statistic("stopped_s", "s"), runtime=timed),
     }
-    table = compared(one_world(df), "detector", columns)
+    table = filled(compared(df.sort_values("cell", kind="stable"), "detector", columns))
     lived = df.dropna(subset="observed")
     if lived.empty:
-        answer = "Live trials alone cannot tell, because no two runs are equal. Run simulated trials too."
+        answer = "Live trials alone cannot decide this, because no two runs are equal. Run simulated trials too."
         return Conclusion(answer=answer, table=table, details=details, panels=panels)
     least, most = lived["observed"].min(), lived["observed"].max()
     details.append(
         f"Until they suspected it the others saw {least:.0f} to {most:.0f} events, the same for a kill and a pause in "
         f"{int(lived['same'].sum())} of {plural(len(lived), 'trial')}."
     )
-    panels.append(
+    panels.insert(
+        0,
         tables(
             unfolded(lived, ["suspected"], "pause", [f"{share:g}" for share in SHARES]), "detector", "pause",
-            {"pauses that are suspected [%]": lambda rows: 100 * rows["suspected"].mean()},
-            title="Which pauses are suspected", x_label="length of the pause / time to notice a kill",
-            caption="The time of the first that notices; who pulls asks at times of its own.",
-        )
+            {"observers that suspect the paused server [%]": lambda rows: 100 * rows["suspected"].mean()},
+            title="Which pauses are suspected", x_label="length of the pause / time until a crash is first noticed",
+            caption="Observers that pull ask at different times, so some of them notice later than the first.",
+        ),
     )  # fmt: skip
     details.append(f"Of {shorter} pauses at least 5% shorter than the detection time, {forgiven} were not suspected.")
     told = "No" if (alike, forgiven) == (longer, shorter) else "Some can"
     answer = (
         f"{told}: of {longer} pauses that outlasted the detection time, {alike} were suspected at exactly the moment "
-        "at which a kill is. Whatever relies on a detector must therefore survive a wrong suspicion."
+        "at which a crash is. Anything that relies on a detector must therefore survive a wrong suspicion."
     )
     return Conclusion(answer=answer, table=table, details=details, panels=panels)
 
 
 sweep = Sweep(
     name="slow-or-dead",
-    question="Can any failure detector tell a process that is slow from one that is dead?",
+    question="Can a failure detector distinguish a slow process from a dead one?",
     grid={"detector": list(DETECTORS)},
     trial=trial,
     measure=measure,

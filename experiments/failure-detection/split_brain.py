@@ -1,7 +1,8 @@
 """Which side of a partition survives, does the loser go on acting, and for how long does nobody act?
 
-Five servers, of which n1 has the one duty at first; n5 is the referee. Each strategy, with and without a fence, meets
-each disturbance for two seconds. Clients reach everybody, so whoever acts wrongly finds somebody to act for.
+One of five servers has a duty that no two may have. At first that is n1, and n5 is the referee. Each strategy meets
+each disturbance for two seconds, with and without a fence (STONITH). Clients reach every server, so a replaced one
+still gets requests.
 """
 
 from __future__ import annotations
@@ -10,7 +11,6 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import AnyFault, Crash, Cut, Pause
 from bench.network import Lognormal, Network
-from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import tables
@@ -80,41 +80,43 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 
 def conclude(result: SweepResult) -> Conclusion:
-    """The settings in which nobody acted who had been replaced, by their longest outage."""
+    """Whether a replaced server acted, with a fence or a lease and without, and what each setting costs."""
     df = one_world(result.complete())
+    if df.empty:
+        return Conclusion(answer="No trial was complete.")
     df = df.assign(setting=[f"{s}, fence" if f else s for s, f in zip(df["strategy"], df["fence"], strict=True)])
     outages = df.groupby(["setting", "shape"], sort=False)["unavailable_s"].median().groupby("setting").max()
     guarded = df["fence"] | (df["strategy"] == "lease-majority")
-    clean = df.groupby("setting")["double_acts"].transform("max") == 0
-    # Without a fence or a lease nothing is promised, so such a setting is advised only if there is no other.
-    safe = df[clean & guarded] if (clean & guarded).any() else df[clean]
-    best = outages[safe["setting"].unique()].idxmin() if len(safe) else None
-    if best is None:
-        answer = "With every setting, a server went on acting after it had been replaced."
-    else:
-        answer = (
-            f"Choose '{best}': no server acted after it had been replaced, and the outage in the worst disturbance "
-            f"tried was {shown(outages[best], 's')}."
-        )
-    if twice := int((df.loc[~guarded, "double_acts"] > 0).sum()):
-        answer += f" Without a fence or a lease, one did in {twice} of {plural(int((~guarded).sum()), 'trial')}."
+    twice = df["double_acts"] > 0
+    found = [
+        f"{twice[these].sum()} of {plural(int(these.sum()), 'trial')} with {guard}"
+        for these, guard in ((~guarded, "a strategy alone"), (guarded, "a fence or a lease"))
+        if these.any()
+    ]
+    answer = f"A replaced server went on acting in {', and in '.join(found)}."
+    # No single setting is advised: the shortest outage is that of a fence without a strategy, where both sides shoot.
+    if guarded.any() and twice.any() and not twice[guarded].any():
+        answer = f"Use a fence (STONITH) or a lease. {answer}"
     columns = {
         "trials in which a replaced server acted": share_of("double_acts"),
         "most such acts in a trial": statistic("double_acts", how="max"),
+        "servers killed by a fence per trial": statistic("killed", how="mean"),
         "outage in the worst disturbance": statistic("worst_s", "s"),
     }
-    worst = df.assign(worst_s=df["setting"].map(outages))
-    table = compared(worst, "setting", columns, recommended={"setting": best}, heading="strategy")
-    panel = tables(
-        df, "setting", "shape",
-        {
-            "acts of a server that had been replaced, most of a trial": lambda rows: rows["double_acts"].max(),
-            "longest outage, median [ms]": lambda rows: 1e3 * rows["unavailable_s"].median(),
-        },
-        title="Who acts, and for how long nobody does", x_label="disturbance, 2 s", y_label="strategy",
-        caption="Digits are servers; one in brackets still reaches both sides.",
-    )  # fmt: skip
-    return Conclusion(answer=answer, table=table, panels=[panel])
+    table = compared(df.assign(worst_s=df["setting"].map(outages)), "setting", columns, heading="strategy")
+    drawn = df.assign(guard=df["strategy"].mask(df["fence"], "any with a fence")).sort_values("fence", kind="stable")
+    drawn = drawn.assign(guard=drawn["guard"].astype("category").cat.reorder_categories(drawn["guard"].unique()))
+    acts = {"most acts of a replaced server in a trial": lambda rows: rows["double_acts"].max()}
+    outage = {"longest outage, median [ms]": lambda rows: 1e3 * rows["unavailable_s"].median()}
+    caption = "Digits are servers; one in brackets still reaches both sides. Server 1 has the duty at first."
+    shapes = "disturbance"
+    panels = [
+        tables(drawn, "shape", "guard", acts, title="Who acts after being replaced", caption=caption,
+               x_label="strategy", y_label=shapes, harm=True),
+        tables(drawn, "shape", "guard", outage, title="For how long nobody acts", caption=caption,
+               x_label="strategy", y_label=shapes),
+    ]  # fmt: skip
+    return Conclusion(answer=answer, table=table, panels=panels)
 
 
 sweep = Sweep(

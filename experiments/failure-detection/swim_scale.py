@@ -1,8 +1,8 @@
-"""How do SWIM's detection, dissemination and load change from 10 to 10,000 members?
+"""How do SWIM's detection, dissemination and load change with the size of the group?
 
-A member is killed; the simulator shows when the first of the others misses it, when the first declares it dead, when
-all know, and how many messages each member sends. The analysis says: detection does not depend on the size, load does
-not either, and dissemination grows with its logarithm.
+One member is killed. The sweep measures when the first of the others declares it dead, when all know, and how many
+messages each member sends. The paper predicts that the first missed probe and the load per member do not depend on the
+size, and that dissemination grows with its logarithm.
 """
 
 from __future__ import annotations
@@ -68,14 +68,12 @@ def conclude(result: SweepResult) -> Conclusion:
         return Conclusion(answer="No complete trial: nothing is known.")
     df = one_world(df)
     df = df.assign(load=df["messages_server"] / df["nodes"] / LOAD_S)
-    rows = df.groupby(["form", "nodes"])[["detection_first_s", "spread_s", "load", "mistakes", "took_s"]]
-    table = rows.agg({"detection_first_s": "mean", "spread_s": "mean", "load": "mean", "mistakes": "sum",
-                      "took_s": "median"}).reset_index()  # fmt: skip
+    rows = df.groupby(["form", "nodes"])[["detection_first_s", "spread_s", "load", "mistakes"]]
+    table = rows.agg({"detection_first_s": "mean", "spread_s": "mean", "load": "mean", "mistakes": "sum"}).reset_index()
     details = [
         f"{row['form']}, {row['nodes']} members: declared after {row['detection_first_s']:.2f} s "
         f"(formula {expected_first(row['form'], int(row['nodes'])):.2f}), known to all after {row['spread_s']:.2f} s, "
-        f"{row['load']:.2f} messages per member and second, {row['mistakes']:.0f} mistakes, {row['took_s']:.1f} s of "
-        "wall time per trial."
+        f"{row['load']:.2f} messages per member per second, {row['mistakes']:.0f} mistakes."
         for _, row in table.iterrows()
     ]
     sizes = table[table["form"] == table["form"].iloc[-1]]
@@ -83,11 +81,11 @@ def conclude(result: SweepResult) -> Conclusion:
     name = "bare SWIM" if large["form"] == "bare" else "memberlist's defaults"
     answer = f"With {name}, a group of {large['nodes']:,} knows of a crash after {shown(large['spread_s'], 's')}"
     if len(sizes) > 1:
-        answer += f", against {shown(small['spread_s'], 's')} in the smallest group"
+        answer += f", against {shown(small['spread_s'], 's')} in a group of {small['nodes']:,}"
     columns = {}
     for form in df["form"].unique():
-        columns[f"{form}: first declaration"] = only(statistic("detection_first_s", "s", "mean"), form=form)
-        columns[f"{form}: known to all"] = only(statistic("spread_s", "s", "mean"), form=form)
+        columns[f"{form}: known to all after"] = only(statistic("spread_s", "s", "mean"), form=form)
+        columns[f"{form}: messages per member per second"] = only(statistic("load", how="mean"), form=form)
     return Conclusion(
         answer=f"{answer}. This assumes that no message is lost and no member is slow.",
         table=compared(df, "nodes", columns, heading="members"),
@@ -103,6 +101,7 @@ def panel(df: pd.DataFrame) -> Panel:
         from matplotlib.figure import Figure
 
         from bench.report.plots import INK, style
+        from bench.report.scales import plain_log
 
         with style() as palette:
             figure = Figure(figsize=(5.4, 5.6))
@@ -111,22 +110,23 @@ def panel(df: pd.DataFrame) -> Panel:
                 here = df[df["form"] == form]
                 if here.empty:
                     continue
-                lines = (("detection_first_s", "-", "first declares"), ("spread_s", "--", "all know"))
+                lines = (("detection_first_s", "-", "first declaration"), ("spread_s", "--", "known to all"))
                 for metric, line, label in lines:
                     means = here.groupby("nodes")[metric].mean()
                     upper.plot(means.index, means, line, marker="o", ms=4, color=palette[i], label=f"{form}: {label}")
                 sizes = sorted(here["nodes"].unique())
                 upper.plot(sizes, [expected_first(form, int(n)) for n in sizes], ":", color=INK, linewidth=1,
-                           label="formula, first" if i == 0 else None)  # fmt: skip
+                           label="predicted first declaration" if i == 0 else None)  # fmt: skip
                 load = here.groupby("nodes")["load"].mean()
                 lower.plot(load.index, load, marker="o", ms=4, color=palette[i], label=form)
-            upper.set_ylabel("seconds after the crash")
+            upper.set_ylabel("time after the crash [s]")
             upper.set_ylim(bottom=0)
-            lower.set_ylabel("messages per member and second")
-            lower.set_ylim(bottom=0)
-            lower.set_xscale("log")
-            lower.set_xlabel("members")
-            figure.legend(*upper.get_legend_handles_labels(), loc="outside upper left", ncols=2, fontsize=8)
+            lower.set_ylabel("messages per member\nper second")
+            lower.set_ylim(0, 1.15 * df["load"].max())
+            plain_log(lower, "x", list(df["nodes"].unique()))
+            lower.set_xlabel("members in the group")
+            figure.legend(*upper.get_legend_handles_labels(), loc="outside upper left", ncols=2, handlelength=3,
+                          fontsize=8)  # fmt: skip
             return figure
 
     return Panel(
@@ -153,8 +153,8 @@ sweep = Sweep(
         "logarithm.",
     },
     biases=(
-        "Every message takes half a millisecond and none is lost: what loss does is seen in lifeguard.",
-        "10,000 members: bench sweep swim_scale nodes=10000 --seeds 1.",
+        "Every message takes half a millisecond and none is lost. The sweep lifeguard covers slow members.",
+        "For 10,000 members, run: bench sweep swim_scale nodes=10000 --seeds 1.",
     ),
 )
 

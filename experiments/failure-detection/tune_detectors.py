@@ -1,8 +1,8 @@
-"""Which heartbeat detector, with which parameters, is wrong at most once a month and quick otherwise?
+"""Which heartbeat detector, with which parameters, is wrong at most once per month and otherwise quick?
 
-Whole months of heartbeats are drawn (delays, losses, and senders that stand still now and then) and replayed through a
-detector at once; no trial is run. Compared with what Akka and Cassandra are set to. The networks are those of
-``docs/adr/0012-failure-detection.md``; for all of them in one table see ``tune_detectors_table.py``.
+The study draws whole months of heartbeats, with delays, losses and pauses of the sender, and replays them through each
+candidate. It compares the candidates with the defaults of Akka and Cassandra. The sweep ``tune_detectors_table`` covers
+all networks in one run.
 """
 
 from __future__ import annotations
@@ -172,7 +172,7 @@ def of_cassandra(text: str) -> dict[str, Any]:
 
 study = Study(
     name="tune_detectors",
-    question="Which heartbeat detector, with which parameters, is wrong at most once a month and quick otherwise?",
+    question="Which heartbeat detector, with which parameters, is wrong at most once per month and otherwise quick?",
     parameters={
         "detector": Choice(("phi-akka", "phi-exponential", "chen")),
         "margin_s": Real(0.2, 10.0, log=True),
@@ -241,11 +241,11 @@ study = Study(
     looks=(4, 24),
     confirm=60,
     biases=(
-        "Delays and losses are independent of each other; what comes in bursts is in the pauses alone.",
-        "How long and how often nodes stand still is assumed (pauses_a_day, pause_median_s, pause_sigma) and decides: "
-        "measure your own, and give them as pauses=FILE. No simulated pause is then longer than the longest in it.",
-        "The observer never stands still: its own pauses are another source of mistakes, unless it notices them.",
-        "Cassandra's heartbeats come by gossip, over several hops; here they come directly, once a period.",
+        "Delays and losses are independent; only the pauses of the sender cause bursts.",
+        "The length and rate of pauses are assumed (pauses_a_day, pause_median_s, pause_sigma), and they decide the "
+        "answer. Measure your own and give them as pauses=FILE; no simulated pause is then longer than its longest.",
+        "The observer never pauses. Its own pauses are another source of mistakes, unless it notices them.",
+        "Cassandra's heartbeats travel by gossip, over several hops; here they come directly, once per period.",
     ),
 )
 

@@ -1,10 +1,10 @@
 """Which probe interval and suspicion multiplier should SWIM use where some members are slow?
 
-A few members are slow for two minutes: what they send and get waits for seconds, and a hundredth of all messages is
-lost. Then a healthy member crashes. A short interval and a small multiplier notice that sooner, and bury members that
-are well. Compared with memberlist's defaults for a local network and for a wide one, all with Lifeguard's extensions.
+A few members are slow for two minutes: their messages wait for seconds, and 1% of all messages are lost. Then a healthy
+member crashes. A short interval and a small multiplier notice that sooner, but declare healthy members dead more often.
+The study compares its candidates with memberlist's defaults, all with Lifeguard's extensions.
 
-With ``stall=15s`` these members stand still for that long instead, as processes do that get no CPU.
+With ``stall=15s``, the slow members pause for that long instead, like processes that get no CPU.
 """
 
 from __future__ import annotations
@@ -276,11 +276,11 @@ study = Study(
     confirm=40,
     finalists=6,
     biases=(
-        "A slow member is one whose messages wait, each for itself; real starvation delays all of them together.",
-        "Gossip (3 members every 0.2 s) and push-pull are memberlist's for a local network, for all candidates.",
-        "Messages are far quicker than a probe's timeout unless a member is slow: on a wide network no timeout below "
-        "the round trip can do.",
-        "Messages are counted until the run has settled, and divided by the time until the load ends: a little high.",
+        "Each message of a slow member is delayed independently; real CPU starvation delays all of them together.",
+        "All candidates use memberlist's LAN defaults for gossip (3 members every 0.2 s) and push-pull.",
+        "Round trips between healthy members are far shorter than the probe timeout. On a wide-area network, the "
+        "timeout must exceed the round trip.",
+        "Traffic is slightly overstated, because messages after the end of the load are counted too.",
     ),
 )
 

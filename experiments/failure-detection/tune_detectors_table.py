@@ -1,8 +1,8 @@
-"""What does a budget of mistakes cost in detection time, on each network and in the words of three detectors?
+"""What does a budget of wrong suspicions cost in detection time, on each network?
 
-One heartbeat a second, and senders that stand still now and then. The margin that keeps to a budget follows from
-theory (``bench.theory.mistakes``), is put into each detector's parameters, and measured on months that nobody has seen.
-Beside them stand the defaults of Akka and Cassandra.
+A sender sends one heartbeat per second and pauses occasionally. The margin that meets a budget is computed
+(``bench.theory.mistakes``), converted to the parameters of three detectors, and measured on fresh simulated months. The
+defaults of Akka and Cassandra are measured for comparison.
 """
 
 from __future__ import annotations
@@ -18,6 +18,8 @@ import numpy as np
 
 from bench.errors import EXIT_USAGE, UsageError
 from bench.literal import to_csv
+from bench.report.results.answer import Choice, Comparison, number, rate, shown, words
+from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.theory.mistakes import (
     NETWORKS,
@@ -38,7 +40,7 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.figure import Figure
 
-RESULTS = Path("results/tune-detectors")
+RESULTS = Path("runs")
 PERIOD_S, FLOOR_S, NODES = 1.0, 0.1, 10
 PAIRS = NODES * (NODES - 1)
 STALLS, CALM = Pauses(), Pauses(a_day=0.0)
@@ -57,6 +59,14 @@ DEFAULTS = {
 }
 PURPOSES = {name.replace(",", ""): name for name in (*PROCEDURES, *BUDGETS, *DEFAULTS)}
 """By their names on a command line, where a comma separates values."""
+AIMS = {
+    "Chen's procedure, nobody stands still": "Chen's procedure, no pauses",
+    PAIR: "budget for a pair",
+    GROUP: f"budget for {NODES} nodes",
+}
+"""Purposes as the answer names them."""
+SHOWN = "cloud region"
+"""The network of the answer's table, if it was run."""
 FIGURES = (
     "threshold", "pause_or_alpha_s", "detection_median_s", "detection_p99_s", "mistakes", "replayed", "mistakes_month",
     "at_most_95", "theory", "chens_bound",
@@ -159,20 +169,55 @@ def table(result: SweepResult) -> pd.DataFrame:
     return found.astype({"mistakes": int, "months": int})
 
 
+def comparison(found: pd.DataFrame) -> Comparison:
+    """The settings of one network."""
+    choices = []
+    for each in found.to_dict("records"):
+        setting = {
+            "chen": f"Chen, margin {each['pause_or_alpha_s']:g} s",
+            "phi-akka": f"phi {each['threshold']:g}, acceptable pause {each['pause_or_alpha_s']:g} s",
+            "phi-exponential": f"exponential phi {each['threshold']:g}",
+        }[each["detector"]]
+        metrics = (
+            number(each["detection_p99_s"], "s", "simulated"),
+            rate(each["mistakes"], each["months"], "/month"),
+            words("-") if np.isnan(each["theory"]) else number(each["theory"], "/month", "computed"),
+        )
+        choices.append(Choice(f"{AIMS.get(each['purpose'], each['purpose'])}: {setting}", metrics))
+    columns = ("99% of crashes noticed within", "wrong suspicions per pair", "predicted")
+    return Comparison(columns, tuple(choices), f"setting, on the network '{found['network'].iloc[0]}'")
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """How soon a crash is noticed, for each purpose."""
-    found = table(result)
+    found = table(result).astype(dict.fromkeys(("threshold", "pause_or_alpha_s", "theory"), float))
     if found.empty:
         return Conclusion(answer="No trial was complete.")
-    told = {}
+    details = []
     for purpose, some in found.groupby("purpose", sort=False):
         soonest = some.groupby("network", sort=False)["detection_p99_s"].min()
         times = ", ".join(f"{wait:.1f} s ({network})" for network, wait in soonest.items())
-        told[purpose] = f"{purpose}: 99 crashes of 100 are noticed within {times}."
-    caption = "Mistakes against the time to notice a crash. Three detectors with the same margin lie on each other."
-    panel = Panel(title="What a budget of mistakes costs", caption=caption, draw=lambda: draw(found))
-    answer = told.pop(PAIR if PAIR in told else next(iter(told)))
-    return Conclusion(answer=answer, details=list(told.values()), panels=[panel])
+        details.append(f"{AIMS.get(str(purpose), purpose)}: 99% of crashes are noticed within {times}.")
+    network = SHOWN if SHOWN in set(found["network"]) else found["network"].iloc[0]
+    here = found[found["network"] == network]
+    waits = here.groupby("purpose", sort=False)["detection_p99_s"].min()
+    budgets = {PAIR: "per pair", GROUP: f"among {NODES} nodes"}
+    costs = [f"{shown(waits[name], 's')} {whose}" for name, whose in budgets.items() if name in waits]
+    if costs:
+        answer = f"a budget of one wrong suspicion per month needs a detection time of {listed(costs)}"
+    else:
+        answer = f"the quickest setting notices 99% of crashes within {shown(waits.min(), 's')}"
+    caption = "Detectors with the same margin lie on top of each other."
+    panels = [Panel(title="What a budget of mistakes costs", caption=caption, draw=lambda: draw(here))]
+    if len(here) < len(found):
+        panels.append(Panel(title="The same on each network", caption=caption, draw=lambda: draw(found)))
+    return Conclusion(
+        answer=f"On the network '{network}', {answer}. This assumes that a node pauses {STALLS.a_day:g} times per "
+        f"day, with a median of {shown(STALLS.median_s, 's')}.",
+        table=comparison(here),
+        details=details,
+        panels=panels,
+    )
 
 
 def margins() -> list[dict[str, Any]]:
@@ -203,7 +248,7 @@ def draw(found: pd.DataFrame) -> Figure:
     from bench.report.plots import INK, PAPER
 
     names = list(found["network"].unique())
-    figure = Figure(figsize=(max(7.0, 2.0 * len(names) + 0.8), 4.4), layout="constrained")
+    figure = Figure(figsize=(max(5.4, 2.0 * len(names) + 0.8), 4.4), layout="constrained")
     grid = figure.subplots(1, len(names), sharey=True, squeeze=False)
     colours = dict(zip(DETECTORS, sns.color_palette("colorblind"), strict=False))
     sizes = {"chen": 130, "phi-akka": 60, "phi-exponential": 18}  # they lie on each other
@@ -212,15 +257,15 @@ def draw(found: pd.DataFrame) -> Figure:
         link = NETWORKS[name]
         line = np.geomspace(0.3, 20.0, 60)
         late = line + 0.99 * PERIOD_S + link.mean_s
-        axes.plot(late, [expected(link, STALLS, PERIOD_S, m) for m in line], color=INK, lw=1, label="theory, margin")
+        axes.plot(late, [expected(link, STALLS, PERIOD_S, m) for m in line], color=INK, lw=1, label="predicted")
         calm = [expected(link, CALM, PERIOD_S, m) for m in line]
-        axes.plot(late, calm, color=INK, lw=1, ls=":", label="the same, nobody stands still")
+        axes.plot(late, calm, color=INK, lw=1, ls=":", label="predicted without pauses")
         for each in found.to_dict("records"):
             system = each["purpose"] in DEFAULTS
             if each["network"] != name or not (system or each["purpose"] in budgets):
                 continue
-            rate, none = float(each["mistakes_month"]), not int(each["mistakes"])
-            y = float(each["at_most_95"]) if none else rate
+            seen, none = float(each["mistakes_month"]), not int(each["mistakes"])
+            y = float(each["at_most_95"]) if none else seen
             marker = "v" if none else "^" if system else budgets[each["purpose"]]
             edge = INK if system else PAPER
             size = 42 if system else sizes[each["detector"]]
@@ -229,16 +274,16 @@ def draw(found: pd.DataFrame) -> Figure:
         axes.set(xscale="log", yscale="log", title=name, xlim=(1.2, 45), ylim=(3e-3, 3e4))
         axes.set_xticks([2, 5, 10, 20, 40], ["2", "5", "10", "20", "40"])
         axes.minorticks_off()
-    grid[0][0].set_ylabel("mistakes a month and pair")
-    figure.supxlabel("crash noticed within, 99 of 100 (s)", fontsize=9)
+    grid[0][0].set_ylabel("wrong suspicions per month per pair")
+    figure.supxlabel("time within which 99% of crashes are noticed [s]", fontsize=9)
     handles, _ = grid[0][0].get_legend_handles_labels()
     dot = {"xdata": [], "ydata": [], "ls": "", "ms": 6}
     handles += [Line2D(marker="o", color=colours[each], label=DETECTORS[each], **dot) for each in colours]
     handles += [
-        Line2D(marker="o", color="0.6", label="for 1 a month, a pair", **dot),
-        Line2D(marker="s", color="0.6", label=f"for 1 a month, {NODES} nodes", **dot),
-        Line2D(marker="^", color="0.6", mec=INK, label="default of Akka or Cassandra", **dot),
-        Line2D(marker="v", color="0.6", label="none seen: at most", **dot),
+        Line2D(marker="o", color="0.6", label=AIMS[PAIR], **dot),
+        Line2D(marker="s", color="0.6", label=AIMS[GROUP], **dot),
+        Line2D(marker="^", color="0.6", mec=INK, label="Akka or Cassandra preset", **dot),
+        Line2D(marker="v", color="0.6", label="none seen (upper bound)", **dot),
     ]
     figure.legend(handles=handles, loc="outside upper center", ncols=3, fontsize=8)
     return figure
@@ -254,11 +299,27 @@ sweep = Sweep(
     seeds=1,
     metric="detection_p99_s",
     conclude=conclude,
+    axes={
+        "network": "The loss and delay of heartbeats, from a machine room (0.001% lost, 0.5 ms) to a mobile network "
+        "(5% lost, 100 ms).",
+        "purpose": "Where the setting comes from: Chen's procedure, which ignores pauses; a budget of one wrong "
+        "suspicion per month, for a pair or for 10 nodes; or the defaults of Akka and Cassandra.",
+        "detector": "The detector: Chen's estimate plus a margin, or phi in Akka's or Cassandra's (exponential) form.",
+        "months": "Simulated months per cell; the budget for 10 nodes gets three times as many. More months narrow "
+        "the intervals and take proportionally longer.",
+    },
+    biases=(
+        "The pauses are assumed: four per day, lognormal with a median of 0.2 s. They decide most of the margins.",
+        "All networks share the same pauses, so their results agree more than independent ones would.",
+    ),
 )
 
 
 def main() -> int:
-    """The command line of a sweep, with former files and options: ``--network`` repeats, ``--draw`` only draws."""
+    """The command line of a sweep, with former files and options: ``--network`` repeats, ``--draw`` only draws.
+
+    Without ``--out``, ``--draw`` takes the latest run below ``runs/``.
+    """
     import pandas as pd
 
     from bench.report import plots
@@ -281,7 +342,9 @@ def main() -> int:
     if not former.draw:
         networks = [f"network={','.join(former.network)}"] if former.network else []
         return replace(sweep, conclude=published).main([*rest, *networks])
-    parser.add_argument("--out", type=Path, default=RESULTS)
+    written = RESULTS.glob("*/networks.csv")
+    newest = max(written, key=lambda file: file.stat().st_mtime, default=RESULTS / "networks.csv")
+    parser.add_argument("--out", type=Path, default=newest.parent)
     folder = parser.parse_known_args()[0].out
     if not (folder / "networks.csv").is_file():
         print(f"bench: {folder} has no networks.csv to draw: leave out --draw", file=sys.stderr)

@@ -1,8 +1,8 @@
-"""What do agreed views cost, and what do they give, beside a quorum?
+"""What do agreed views cost, and what do they give, compared with a quorum?
 
-Five servers keep registers as a process group that delivers a message when every member has it (*safe*), as one that
-delivers it as soon as its place is known (*agreed*), and with Raft. Each meets each disturbance for two seconds. All
-suspect after about the same silence.
+Five servers store registers in three ways: as a process group that delivers a message once every member has it (safe),
+as one that delivers it as soon as its place in the order is known (agreed), and with Raft. Each meets each disturbance.
+All suspect a server after about the same silence.
 """
 
 from __future__ import annotations
@@ -18,8 +18,9 @@ from bench.report.results.answer import shown
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
+from bench.sweep.findings import filled
 from bench.sweep.panels import tables
-from bench.sweep.subsets import one_world
+from bench.sweep.subsets import one_world, only
 from bench.trial import Result, Trial
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
@@ -94,34 +95,31 @@ def conclude(result: SweepResult) -> Conclusion:
         f"With {system}, the disturbance with the longest outage is '{medians[system].idxmax()}'."
         for system in outages.index[outages > 0]
     ]
-    cells = df.groupby("cell")
-    typical = df.assign(
-        mean_s=df["system"].map(outages),
-        outage_s=cells["unavailable_s"].transform("median"),
-        latency_s=cells["meanwhile_s"].transform("median"),
-    )
     columns = {
-        "outage, mean over disturbances": statistic("mean_s", "s"),
-        "outage, worst disturbance": statistic("outage_s", "s", "max"),
-        "latency, worst disturbance": statistic("latency_s", "s", "max"),
+        "latency, undisturbed": only(statistic("meanwhile_s", "s"), shape="none"),
+        "latency, one slow link": only(statistic("meanwhile_s", "s"), shape="one link 20 ms slow"),
+        "outage, follower killed": only(statistic("unavailable_s", "s"), shape="another killed"),
+        "outage, leader killed": only(statistic("unavailable_s", "s"), shape="leader killed"),
         "histories not linearizable": share_of("contradicted"),
     }
-    table = compared(typical, "system", columns, recommended={"system": best})
-    panel = tables(
-        df, "system", "shape",
-        {
-            "longest outage, median [ms]": lambda rows: 1e3 * rows["unavailable_s"].median(),
-            "latency while it lasts, median [ms]": lambda rows: 1e3 * rows["meanwhile_s"].median(),
-            "histories not linearizable [%]": lambda rows: 100 * rows["contradicted"].mean(),
-        },
-        title="What disturbances do to agreed views and to a quorum", x_label="disturbance, 2 s (the pause 0.2 s)",
-    )  # fmt: skip
-    return Conclusion(answer=" ".join(answer), table=table, details=details, panels=[panel])
+    table = filled(compared(df, "system", columns, recommended={"system": best}))
+    named = df.assign(disturbance=df["shape"].str.replace("another", "follower"))
+    values = {
+        "longest outage, median [ms]": lambda rows: 1e3 * rows["unavailable_s"].median(),
+        "latency during the disturbance, median [ms]": lambda rows: 1e3 * rows["meanwhile_s"].median(),
+        "histories that are not linearizable [%]": lambda rows: 100 * rows["contradicted"].mean(),
+    }
+    panels = [
+        tables(named, "system", "disturbance", {name: value}, title=name.partition(" [")[0].capitalize(),
+               x_label="disturbance (2 s; the pause 0.2 s)", harm="latency" not in name)
+        for name, value in values.items()
+    ]  # fmt: skip
+    return Conclusion(answer=" ".join(answer), table=table, details=details, panels=panels)
 
 
 sweep = Sweep(
     name="views",
-    question="What do agreed views cost, and what do they give, beside a quorum?",
+    question="What do agreed views cost, and what do they give, compared with a quorum?",
     grid={"system": list(SYSTEMS), "shape": list(SHAPES)},
     trial=trial,
     measure=measure,

@@ -86,8 +86,10 @@ def test_a_pause_tells_a_fence_from_hope() -> None:
     assert (rows["n1_had_it"] == 1).all()
     assert rows.loc[True, "double_acts"] == 0 < rows.loc[False, "double_acts"]
     found = small.concluded("failure-detection/split_brain", result)
-    assert found.answer.startswith("Choose 'keep-majority, fence'") and found.table is not None
-    assert [(row.metrics[0].value, row.recommended) for row in found.table.rows] == [(1, False), (0, True)]
+    assert found.answer.startswith("Use a fence (STONITH) or a lease.") and found.table is not None
+    assert "1 of 1 trial with a strategy alone, and in 0 of 1 trial with a fence" in found.answer
+    acted = {row.setting: row.metrics[0].value for row in found.table.rows}
+    assert acted == {"keep-majority": 1, "keep-majority, fence": 0}
 
 
 def test_a_group_stops_where_raft_does_not() -> None:

@@ -110,6 +110,19 @@ def test_the_table_words_one_margin_for_three_detectors(monkeypatch: pytest.Monk
     assert float(margins["jittery", "1.0", "1.0"]) > float(margins["jittery", "0.2", "1.0"])
 
 
+def test_the_table_is_drawn_again_below_runs(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+    table = script("failure-detection/tune_detectors_table")
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr(sys, "argv", ["table", "--draw"])
+    assert table.main() == 2
+    folder = tmp_path / "runs" / "detector-budgets"
+    folder.mkdir(parents=True)
+    head = "network,purpose,detector,detection_p99_s,mistakes,mistakes_month,at_most_95"
+    (folder / "networks.csv").write_text(f"{head}\njittery,Akka,phi-akka,4.5,17,0.17,0.26\n")
+    assert table.main() == 0
+    assert list(tmp_path.rglob("*.png")) == [folder / "networks.png"]
+
+
 @pytest.mark.long
 def test_figures_of_a_swim_trial() -> None:
     study = load(SWIM)
