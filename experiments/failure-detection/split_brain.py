@@ -94,7 +94,7 @@ def conclude(result: SweepResult) -> Conclusion:
         if these.any()
     ]
     answer = f"A replaced server went on acting in {', and in '.join(found)}."
-    # No single setting is advised: the shortest outage is that of a fence without a strategy, where both sides shoot.
+    # No single setting is advised: the shortest outage is that of a fence without a strategy, which picks no side.
     if guarded.any() and twice.any() and not twice[guarded].any():
         answer = f"Use a fence (STONITH) or a lease. {answer}"
     columns = {
