@@ -23,6 +23,8 @@ MARGIN = 0.12
 SPAN = 6
 """An axis whose values span more than this factor is logarithmic."""
 
+_HOLLOW: dict[str, Any] = {"marker": "o", "linestyle": "", "markerfacecolor": "none"}
+
 
 def panels(result: StudyResult) -> list[Panel]:
     """Every figure there is something to draw for."""
@@ -141,8 +143,10 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
             Line2D([], [], marker="o", linestyle="", markersize=4, color=palette[0], alpha=0.5, label="searched"),
             Line2D([], [], marker="o", markersize=6, color=palette[1], label="measured again"),
             Line2D([], [], marker="D", linestyle="", markersize=6, color=palette[2], label="default"),
+            Line2D([], [], **_HOLLOW, markersize=6, color=palette[0], label="hollow or crossed: breaks a constraint"),
+            Line2D([], [], **_HOLLOW, markersize=11, color=INK, label="recommended"),
         ]
-        figure.legend(handles=handles, loc="outside upper left", ncols=3, handletextpad=0.5, columnspacing=1.4)
+        figure.legend(handles=handles, loc="outside upper left", ncols=3, handletextpad=0.5, columnspacing=1.0)
         return as_typed(figure)
 
 
@@ -192,6 +196,7 @@ def _name_defaults(axes: Axes, defaults: Sequence[Finalist], names: Sequence[str
         axes.annotate(
             each.name, _pair(each, names), xytext=options[chosen], textcoords="offset points",
             ha="left", fontsize=8.5, color=INK, zorder=7,
+            arrowprops={"arrowstyle": "-", "color": INK, "linewidth": 0.5, "shrinkA": 0, "shrinkB": 4},
         )  # fmt: skip
 
 
@@ -228,7 +233,7 @@ def _single(result: StudyResult) -> Figure:
         axes.tick_params(axis="y", length=0)
         axes.grid(axis="x")
         axes.grid(visible=False, axis="y")
-        axes.set_xlabel(f"[{note.unit}]" * bool(note.unit) + ", more is better" * note.maximise)
+        axes.set_xlabel(_label(note) + ", more is better" * note.maximise)
         return as_typed(figure)
 
 

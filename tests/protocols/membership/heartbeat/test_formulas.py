@@ -143,7 +143,9 @@ def test_what_cannot_be_configured() -> None:
         (0.05, 0.1, 0.15, 1.0, 6.19),
     ],
 )
-def test_the_detection_times_of_five_networks(loss: float, mean: float, deviation: float, period: float, within: float) -> None:
+def test_the_detection_times_of_five_networks(
+    loss: float, mean: float, deviation: float, period: float, within: float
+) -> None:
     """Chen's procedure for one mistake per month: with a centisecond less the period would have to be shorter."""
     found = chen.configure(within + 0.005, 30 * DAY, 60, loss, mean, deviation**2)
     assert found is not None and found[0] >= period
