@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import math
+import textwrap
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
@@ -138,13 +139,13 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
             _limit(axes, which, drawn, name)
         _name_defaults(axes, [each for each in drawn if each.default], names)
         axes.set_xlabel(_label(notes[0]) + (", more is better" if notes[0].maximise else ""))
-        axes.set_ylabel(_label(notes[1]) + (", more is better" if notes[1].maximise else ""))
+        axes.set_ylabel(textwrap.fill(_label(notes[1]) + (", more is better" if notes[1].maximise else ""), 45))
         handles: list[Any] = [
             Line2D([], [], marker="o", linestyle="", markersize=4, color=palette[0], alpha=0.5, label="searched"),
             Line2D([], [], marker="o", markersize=6, color=palette[1], label="measured again"),
             Line2D([], [], marker="D", linestyle="", markersize=6, color=palette[2], label="default"),
-            Line2D([], [], **_HOLLOW, markersize=6, color=palette[0], label="hollow or crossed: breaks a constraint"),
             Line2D([], [], **_HOLLOW, markersize=11, color=INK, label="recommended"),
+            Line2D([], [], **_HOLLOW, markersize=6, color=palette[0], label="hollow: breaks a constraint"),
         ]
         figure.legend(handles=handles, loc="outside upper left", ncols=3, handletextpad=0.5, columnspacing=1.0)
         return as_typed(figure)
@@ -193,10 +194,11 @@ def _name_defaults(axes: Axes, defaults: Sequence[Finalist], names: Sequence[str
         ]
         chosen = free[0] if free else 0
         taken.append(boxes[chosen])
+        end = (float(options[chosen][0] < 0), 0.5)  # the line begins at the end of the name that faces its diamond
         axes.annotate(
             each.name, _pair(each, names), xytext=options[chosen], textcoords="offset points",
             ha="left", fontsize=8.5, color=INK, zorder=7,
-            arrowprops={"arrowstyle": "-", "color": INK, "linewidth": 0.5, "shrinkA": 0, "shrinkB": 4},
+            arrowprops={"arrowstyle": "-", "color": INK, "linewidth": 0.5, "shrinkA": 0, "shrinkB": 4, "relpos": end},
         )  # fmt: skip
 
 
