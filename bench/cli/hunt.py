@@ -117,7 +117,7 @@ def _search(options: RunOptions, say: Callable[[str], None], pool: Pool, deadlin
             return results
         if time.monotonic() - said > SAY_EVERY_S:
             said = time.monotonic()
-            say(f"looking for a violation of {options.mutant}: seed {following - 1}")
+            say(f"looking for a violation of {options.mutant}: seed {min(under_way)}")
         for tag, answer in pool.collect(0.5):
             seed = int(str(tag))
             under_way.discard(seed)

@@ -3,7 +3,7 @@ site_name: quorumbench
 theme:
   name: material
   font: false  # web fonts would need the network
-  features: [navigation.tabs, navigation.indexes, search.highlight, content.code.copy]
+  features: [navigation.tabs, search.highlight, content.code.copy]
   palette:
     - {media: "(prefers-color-scheme: light)", scheme: default, primary: blue grey, accent: indigo}
     - {media: "(prefers-color-scheme: dark)", scheme: slate, primary: blue grey, accent: indigo}
