@@ -6,7 +6,8 @@
     const words = search.words.value, system = search.system.value;
     const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);
     const text = (row) => `${row.textContent} ${row.dataset.name} ${row.dataset.words}`.toLowerCase();
-    let found = rows.filter((row) => wanted.every((word) => text(row).includes(word)));
+    let found = rows.filter((row) => text(row).includes(wanted.join(" ")));  // a pasted message is a phrase
+    if (!found.length) found = rows.filter((row) => wanted.every((word) => text(row).includes(word)));
     if (!found.length) {
       const names = await fetch(`/ask/search?${new URLSearchParams({ words })}`).then((reply) => reply.json()).catch(() => []);
       if (words !== search.words.value || system !== search.system.value) return;
