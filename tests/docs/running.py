@@ -117,7 +117,7 @@ class Shell:
         words = shlex.split(command, comments=True)
         if words[:2] == ["pip", "install"]:
             install(self.folder, self.folder / ".site")  # as pip would, without a build
-        elif words[:3] == ["ray", "start", "--head"]:
+        elif command.startswith("ray start --head"):  # started by Raylets, whose heads contact nothing outside
             self.start_ray()
         elif words[:2] == ["bench", "serve"]:
             return self._serve(words)

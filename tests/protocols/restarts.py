@@ -54,13 +54,33 @@ def restarting(protocol: str, seed: int, mutant: str | None = None, **workload: 
     )
 
 
+class _Hidden(dict[type, Any]):
+    """Handlers that the simulator's loop does not find, so that it passes every message to ``Engine.receive``."""
+
+    shown = False
+
+    def get(self, kind: type) -> Any:  # type: ignore[override]
+        return super().get(kind) if self.shown else None
+
+
 def echoed(trial: Trial) -> Result:
     """Run it on the worst network that duplicates: copies of old answers arrive just ahead of each new one.
 
     Random delays would seldom bring a copy at the very moment at which a client waits for an answer with its number.
     """
     received: dict[tuple[str, int], list[tuple[str, Any]]] = defaultdict(list)
-    receive = Engine.receive
+    plain, create = Engine.receive, Engine.__init__
+
+    def create_with_detour(engine: Engine, *arguments: Any, **keywords: Any) -> None:
+        create(engine, *arguments, **keywords)
+        engine.messages = _Hidden(engine.messages)
+
+    def receive(engine: Engine, source: str, message: Any) -> None:
+        engine.messages.shown = True
+        try:
+            plain(engine, source, message)
+        finally:
+            engine.messages.shown = False
 
     def receive_with_echoes(engine: Engine, source: str, message: Any) -> None:
         if engine.id not in engine.bootstrap and source != engine.id:
@@ -70,5 +90,5 @@ def echoed(trial: Trial) -> Result:
                     receive(engine, *echo)
         receive(engine, source, message)
 
-    with patch.object(Engine, "receive", receive_with_echoes):
+    with patch.multiple(Engine, receive=receive_with_echoes, __init__=create_with_detour):
         return run_trial(trial)[0]
