@@ -11,8 +11,6 @@ import msgspec
 
 from ..history.operations import Operation
 
-_VALUES = attrgetter("argument", "result", "key")
-
 
 class Truth(msgspec.Struct, frozen=True):
     """True or false, equal to nothing else."""
@@ -40,17 +38,22 @@ def _holds_truth(value: Sequence[Any]) -> bool:
         value = [*chain.from_iterable(value if len(kinds) == 1 else [each for each in value if type(each) is tuple])]
 
 
+def _anywhere(operations: Sequence[Operation], field: str) -> bool:
+    batches = (operations[start : start + 1000] for start in range(0, len(operations), 1000))  # of bounded memory
+    return any(_holds_truth([*map(attrgetter(field), batch)]) for batch in batches)
+
+
 def told_apart(operations: Sequence[Operation]) -> Sequence[Operation]:
     """The operations with such values; whether a set contains something stays a bool."""
-    batches = (operations[start : start + 1000] for start in range(0, len(operations), 1000))  # of bounded memory
-    if not any(_holds_truth([*chain.from_iterable(map(_VALUES, batch))]) for batch in batches):
+    key, argument, result = (_anywhere(operations, field) for field in ("key", "argument", "result"))
+    if not (key or argument or result):
         return operations
     return [
         msgspec.structs.replace(
             each,
-            key=apart(each.key),
-            argument=apart(each.argument),
-            result=each.result if each.function == "contains" else apart(each.result),
+            key=apart(each.key) if key else each.key,
+            argument=apart(each.argument) if argument else each.argument,
+            result=apart(each.result) if result and each.function != "contains" else each.result,
         )
         for each in operations
     ]

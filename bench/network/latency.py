@@ -6,7 +6,7 @@ import math
 import re
 from bisect import bisect_right
 from collections.abc import Callable
-from math import exp, log, trunc
+from math import exp, log1p, trunc
 from random import Random
 
 import msgspec
@@ -135,7 +135,7 @@ def sampler(latency: Latency, rng: Random) -> Sampler:
             return lambda: trunc(scale * exp(gauss(0.0, sigma)))
         case Exponential(mean):
             scale = -float(mean)
-            return lambda: trunc(scale * log(1.0 - random()))
+            return lambda: trunc(scale * log1p(-random()))
         case Pareto(minimum, alpha):
             power = -1.0 / alpha
             return lambda: trunc(minimum * (1.0 - random()) ** power)

@@ -91,11 +91,10 @@ class Balances(Several, frozen=True, tag=True, array_like=True, gc=False):
 
     def execute(self, data: dict[str, bytes]) -> bytes | None:
         """Run it on a state machine's data."""
-        held = list(map(data.get, self.accounts))
-        for at, each in enumerate(held):
-            if each is None or len(each) != SIZE:  # any other is stored as it is answered
-                held[at] = _balance(data, self.accounts[at]).to_bytes(SIZE, "big")
-        return b"".join(held)  # type: ignore[arg-type]
+        held = list(map(data.get, self.accounts, _openings(self.accounts)))
+        if set(map(len, held)) == {SIZE}:  # they are stored as they are answered
+            return b"".join(held)
+        return balances_as([_balance(data, account) for account in self.accounts])
 
 
 def balances_as(held: Sequence[int]) -> bytes:
@@ -105,7 +104,7 @@ def balances_as(held: Sequence[int]) -> bytes:
 
 def balances(answer: bytes) -> tuple[int, ...]:
     """What each account held, in the order in which they were asked for."""
-    return tuple(int.from_bytes(answer[at : at + SIZE], "big") for at in range(0, len(answer), SIZE))
+    return tuple([int.from_bytes(answer[at : at + SIZE], "big") for at in range(0, len(answer), SIZE)])
 
 
 @lru_cache(maxsize=4096)
@@ -116,6 +115,11 @@ def opening(account: str) -> int:
     (100, 100, 1000000)
     """
     return OPENINGS.get(account.rstrip("0123456789"), OPENING)
+
+
+@lru_cache(maxsize=16)
+def _openings(accounts: tuple[str, ...]) -> tuple[bytes, ...]:
+    return tuple(opening(account).to_bytes(SIZE, "big") for account in accounts)
 
 
 def _balance(data: dict[str, bytes], account: str) -> int:

@@ -44,10 +44,10 @@ def outcomes_follow_answers() -> Audit:
         if turn.request is not None:
             began[turn.request[0]] = ctx.monotonic()
         for _, sent in turn.sends:
-            if isinstance(sent, Ask):
+            if type(sent) is Ask:
                 asked[sent.session, sent.number] = node.attempts[sent.number].operation
         answer = turn.message
-        operation = asked.pop((node.session, answer.number), None) if isinstance(answer, Answer) else None
+        operation = asked.pop((node.session, answer.number), None) if type(answer) is Answer else None
         if operation in began:
             outcome = turn.replies.get(operation)
             right = type(outcome) is _REPORTED[answer.outcome]

@@ -23,12 +23,6 @@ class Claim(msgspec.Struct):
     reads: frozenset[str]
     writes: frozenset[str]
 
-    def conflicts(self, other: Claim) -> bool:
-        """Whether both cannot have their keys at a time."""
-        return not (self.writes.isdisjoint(other.writes) and self.writes.isdisjoint(other.reads)) or (
-            not self.reads.isdisjoint(other.writes)
-        )
-
 
 class Locks:
     """Who has its keys, and who waits for them."""
@@ -43,26 +37,27 @@ class Locks:
         """Lock all these keys, now or later, or never."""
         claim = Claim((age, name), frozenset(reads), frozenset(writes))
         rivals = self._in_the_way(claim)
-        if any(rival.place < claim.place for rival in rivals):
-            return "dies"
+        for rival in rivals:
+            if rival.place < claim.place:
+                return "dies"
         (self.waiting if rivals else self.held)[name] = claim
         return "waits" if rivals else "held"
 
     def _in_the_way(self, claim: Claim) -> list[Claim]:
         """Who has keys that it needs, or has waited for them longer."""
-        found = [each for each in self.held.values() if claim.conflicts(each)]
-        for each in self.waiting.values():
+        found, writes, used = [], claim.writes, claim.writes | claim.reads
+        for each in (*self.held.values(), *self.waiting.values()):
             if each is claim:
                 break
-            if claim.conflicts(each):
+            if not (used.isdisjoint(each.writes) and writes.isdisjoint(each.reads)):
                 found.append(each)
         return found
 
     def release(self, name: str) -> list[str]:
         """Give up what it has or waits for; returns who has its keys now, in the order in which they came."""
-        self.held.pop(name, None)
-        self.waiting.pop(name, None)
-        served = []
+        served: list[str] = []
+        if (self.held.pop(name, None) or self.waiting.pop(name, None)) is None:
+            return served
         for each, claim in list(self.waiting.items()):
             if not self._in_the_way(claim):
                 self.held[each] = self.waiting.pop(each)

@@ -23,7 +23,8 @@ class Seen:
 
     def first(self, sender: str, number: int) -> bool:
         """Whether this is the first time; from now on it has been seen."""
-        numbers = self._numbers.setdefault(sender, set())
+        if (numbers := self._numbers.get(sender)) is None:
+            numbers = self._numbers[sender] = set()
         if number in numbers or number <= self._floors.get(sender, -1):
             return False
         numbers.add(number)

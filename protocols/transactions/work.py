@@ -29,13 +29,14 @@ def home(key: str, servers: Sequence[str]) -> str:
     >>> home("k4", ["n1", "n2", "n3"])
     'n2'
     """
-    service, number = _address(key)
-    return server_of(service, servers) if service else servers[number % len(servers)]
+    return _home(key, tuple(servers))
 
 
 @lru_cache(maxsize=1024)
-def _address(key: str) -> tuple[str, int]:
-    return service_of(key), int("".join(each for each in key if each.isdigit()) or "0")
+def _home(key: str, servers: tuple[str, ...]) -> str:
+    if service := service_of(key):
+        return server_of(service, servers)
+    return servers[int("".join(each for each in key if each.isdigit()) or "0") % len(servers)]
 
 
 def steps_of(request: Asked) -> tuple[Step, ...]:
@@ -53,9 +54,10 @@ def steps_of(request: Asked) -> tuple[Step, ...]:
 def parts_of(request: Asked, servers: Sequence[str]) -> dict[str, tuple[Step, ...]]:
     """The steps of each server that has any, in their order."""
     parts: dict[str, tuple[Step, ...]] = {}
+    servers = tuple(servers)
     for step in steps_of(request):
-        place = home(step[1], servers)
-        parts[place] = (*parts.get(place, ()), step)
+        place = _home(step[1], servers)
+        parts[place] = (*parts[place], step) if place in parts else (step,)
     return parts
 
 

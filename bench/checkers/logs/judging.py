@@ -89,8 +89,8 @@ class Told:
         self.lives: defaultdict[str, int] = defaultdict(int)
         self.down: set[str] = set()
         self.clients: set[str] = set()
-        ends = [row for row, each in enumerate(log.rows) if each.name == ENDED]
-        self.end: Ended = self._typed(ends[-1], Ended) if ends else Ended(quiet=False)
+        end = next((row for row in reversed(range(len(log.rows))) if log.rows[row].name == ENDED), None)
+        self.end: Ended = Ended(quiet=False) if end is None else self._typed(end, Ended)
 
     def _typed(self, row: int, kind: type[msgspec.Struct]) -> Any:
         each: Emitted = self.log.rows[row]

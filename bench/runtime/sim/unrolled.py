@@ -39,6 +39,13 @@ _NEW_EFFECTS = """
 # What a sync releases was shown with the turn that produced it.
 _NO_EFFECTS = """
         sends, outs = [], None"""
+# The same for a server, which ends no operation.
+_NEW_SENDS = """
+    if ctx.held and ctx.held[-1] is not machine.shown:
+        machine.shown = _, sends, _ = ctx.held[-1]
+    else:
+        sends = {sends}
+    turn = Turn({given}, sends, NO_REPLIES, ctx.unsynced_turn)"""
 _TURN = """
     replies = NO_REPLIES
     if outs and ctx.replied:
@@ -117,7 +124,10 @@ class Plans:
                 body += _AUDIT.format(calls=calls, number=number)
                 needs_turn = needs_turn or "turn" in calls or "replies" in calls
         effects = _EFFECTS + (_NO_EFFECTS if cause == SYNC else _NEW_EFFECTS)
-        if needs_turn:
+        if needs_turn and server and "replies" not in body:
+            sends = "[]" if cause == SYNC else "ctx.sends[ctx.mark_send :]"
+            body = _NEW_SENDS.format(sends=sends, given=_given(cause)) + body
+        elif needs_turn:
             body = effects + _TURN.format(given=_given(cause)) + body
         elif any(self._audits):  # or a later turn would be shown the effects of this one
             body = "\n    if ctx.held:\n        machine.shown = ctx.held[-1]" + body

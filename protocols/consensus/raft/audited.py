@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Mapping
+from types import MappingProxyType
 from typing import Any
 
 import msgspec
 from msgspec.structs import replace
 
-from .core import Core, Progress
+from .core import LEADER, Core, Progress
 from .messages import InstallSnapshot, Members, Snapshot
+
+_EMPTY: Mapping[str, Any] = MappingProxyType({})
 
 
 class State(msgspec.Struct, gc=False):
@@ -26,14 +29,15 @@ class State(msgspec.Struct, gc=False):
     changed_at: int
     snapshot: Snapshot | None
     votes: set[str]
-    transferee: str
-    target: tuple[str, ...]
-    progress: dict[str, Progress]
-    rounds: dict[str, int]
-    read: tuple[Any, ...] | None
-    """The oldest read that waits for the confirmation of the leadership."""
     incoming: InstallSnapshot | None
     received: int
+    # Of a leader only: it is a rule that other servers have no such work.
+    transferee: str = ""
+    target: tuple[str, ...] = ()
+    progress: Mapping[str, Progress] = _EMPTY
+    rounds: Mapping[str, int] = _EMPTY
+    read: tuple[Any, ...] | None = None
+    """The oldest read that waits for the confirmation of the leadership."""
 
     def peer(self, name: str | None) -> Progress:
         """What the leader knew of that server."""
@@ -42,15 +46,20 @@ class State(msgspec.Struct, gc=False):
 
 def state_of(node: Core) -> State:
     """Copy what the rules need of a server."""
-    log, progress = node.log, {}
-    changed_at, members = log.changes[-1]
-    if node.progress:
-        for name, each in node.progress.items():
-            progress[name] = replace(each)
+    changed_at, members = node.log.changes[-1]
+    received = sum(map(len, node.pieces)) if node.pieces else 0
+    if node.role != LEADER:
+        return State(
+            node.role, node.term, node.voted_for, node.leader, node.heard_at, node.log.last, node.commit, members,
+            changed_at, node.snapshot, node.votes.copy(), node.incoming, received,
+        )  # fmt: skip
+    progress = {}
+    for name, each in node.progress.items():
+        progress[name] = replace(each)
     return State(
-        node.role, node.term, node.voted_for, node.leader, node.heard_at, log.last, node.commit, members,
-        changed_at, node.snapshot, node.votes.copy(), node.transferee, node.target, progress, node.rounds.copy(),
-        node.reads[0] if node.reads else None, node.incoming, sum(map(len, node.pieces)) if node.pieces else 0,
+        LEADER, node.term, node.voted_for, node.leader, node.heard_at, node.log.last, node.commit, members,
+        changed_at, node.snapshot, node.votes.copy(), node.incoming, received, node.transferee, node.target, progress,
+        node.rounds.copy(), node.reads[0] if node.reads else None,
     )  # fmt: skip
 
 
@@ -65,6 +74,6 @@ def is_quorum(names: Container[str], members: Members) -> bool:
     return True
 
 
-def reached(values: dict[str, int], least: int, members: Members) -> bool:
+def reached(values: Mapping[str, int], least: int, members: Members) -> bool:
     """Whether the values of a quorum are at least that."""
     return is_quorum([name for name, value in values.items() if value >= least], members)

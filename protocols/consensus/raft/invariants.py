@@ -20,13 +20,14 @@ from .steady import together
 
 
 def _summary(node: Core) -> tuple[Any, ...]:
-    """All that the checks read. Of the log, its length and its last entry show any change."""
-    log, sessions = node.log, node.machine.sessions
-    entries = log.entries
-    ends = node.config.max_sessions and sessions and (next(iter(sessions.items())), next(reversed(sessions.items())))
+    """All that the checks read. Of the log, its length and its last entry show any change.
+
+    The members change only with the log or the snapshot, and the order of the sessions only when an entry is applied.
+    """
+    entries = node.log.entries
     return (
-        node.commit, node.applied, len(entries), entries[-1] if entries else None, log.base, node.role,
-        node.term, node.snapshot, log.changes[-1][1], node.leased_reads, len(sessions), ends or None,
+        node.commit, node.applied, len(entries), entries[-1] if entries else None, node.log.base, node.role,
+        node.term, node.snapshot, node.leased_reads, len(node.machine.sessions),
     )  # fmt: skip
 
 
@@ -126,17 +127,17 @@ class LogMatching:
             while start < min(len(log), length) and log[start] is seen[start]:
                 start += 1
             del seen[start:]
-        for position in range(start, len(log)):
-            entry = log[position]
-            previous = log[position - 1].term if position else view.base_term
-            index = view.base + position + 1
+        previous = log[start - 1].term if start else view.base_term
+        new = log[start:]
+        for index, entry in enumerate(new, view.base + start + 1):
             known = self.known.setdefault((index, entry.term), (entry, previous))
             if known[1] != previous or (known[0] is not entry and known[0] != entry):
                 return (
                     f"entry {index} of term {entry.term} is {entry.command} after term {previous} at {node}, "
                     f"elsewhere {known[0].command} after term {known[1]}"
                 )
-            seen.append(entry)
+            previous = entry.term
+        seen += new
         return None
 
     def _compacted(self, view: View, before: tuple[int, list[Entry]] | None) -> list[Entry]:

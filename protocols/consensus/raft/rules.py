@@ -26,27 +26,29 @@ from .messages import (
 )
 
 
+def booted(ctx: Context, node: Core, turn: Turn, state: State) -> str | None:
+    """The rules for the first turn, which has no earlier state."""
+    if ctx.turn == 1 and node.config.reads == "follower" and not node.batch:
+        return "numbers its reads as an earlier incarnation may have"
+    return always(ctx, node, turn, state)
+
+
 def always(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
     """The rules for every turn in which a server may act."""
     if node.commit < before.commit:
         return f"went back from commit index {before.commit} to {node.commit}"
     if node.parked and node.parked[0][0] <= node.applied:
         return f"does not answer a read at index {node.parked[0][0]}, which it has applied"
-    if ctx.turn == 1 and node.config.reads == "follower" and not node.batch:
-        return "numbers its reads as an earlier incarnation may have"
     if node.role != LEADER:
         if node.progress or node.waiting or node.reads or node.target or node.transferee:
             return f"is {node.role} and keeps work that only a leader can finish"
-        left = before.role == LEADER and node.term == before.term and turn.timer != "quorum"
-        return "steps down without a reason" if left and ctx.id in node.log.members.voters else None
+        if before.role == LEADER and node.term == before.term and turn.timer != "quorum":
+            return "steps down without a reason" if ctx.id in node.log.members.voters else None
+        return None
     if before.role != LEADER:
         if before.role != CANDIDATE or not is_quorum(node.votes, before.members):
             return f"leads term {node.term} with the votes of {', '.join(sorted(node.votes))}"
         return None if node.leasable == (node.config.reads == "lease") else "does not use leases as configured"
-    return _leads(ctx, node, turn, before)
-
-
-def _leads(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
     changed_at, members = node.log.changes[-1]
     if node.commit > before.commit and node.log.term(node.commit) != node.term:
         return f"commits entry {node.commit} of an earlier term by counting its replicas"
@@ -198,9 +200,9 @@ def _confirmed(node: Core, turn: Turn, before: State) -> str | None:
 
 def _appended(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
     message, log, config = turn.message, node.log, node.config
-    if (now := node.progress.get(turn.source or "")) is None:
+    if (now := node.progress.get(source := turn.source or "")) is None:
         return None
-    was = before.progress[turn.source or ""]
+    was = before.progress[source]
     if not message.success:
         fresh = message.prev_index + 1 == was.next if was.probing else message.prev_index > was.match
         backed_up = now.probing and was.match < now.next <= max(was.match + 1, message.prev_index)
@@ -216,10 +218,11 @@ def _appended(ctx: Context, node: Core, turn: Turn, before: State) -> str | None
     waits = gained and node.commit < log.last and log.members is before.members
     if waits and log.term(node.commit + 1) == node.term and reached(node.matches, node.commit + 1, log.members):
         return f"does not commit entry {node.commit + 1}, which a quorum has"
-    if now.since != was.since and (was.caught_up or now.match < was.goal):
-        return f"ends a round of the learner {turn.source} that is not over"
-    if now.since != was.since and ctx.monotonic() - was.since <= node.low and not now.caught_up:
-        return f"does not see that {turn.source} has caught up"
+    if now.since != was.since:
+        if was.caught_up or now.match < was.goal:
+            return f"ends a round of the learner {turn.source} that is not over"
+        if ctx.monotonic() - was.since <= node.low and not now.caught_up:
+            return f"does not see that {turn.source} has caught up"
     return _confirmed(node, turn, before)
 
 

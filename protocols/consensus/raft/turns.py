@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import defaultdict
 from typing import Any
 
 from ...audit import OPERATOR, Audit, Turn, disk_differs
@@ -11,14 +10,21 @@ from ...fused import IMPOSSIBLE, Findings, fused
 from ...node import Context
 from ..audits import stays_silent
 from ..log_audits import log_is_persisted
-from ..rules import not_ignored
+from ..rules import Rule, not_ignored
 from .audited import State, state_of
 from .core import AMNESIAC, CANDIDATE, FOLLOWER, LEADER, Core
 from .messages import AppendEntries, HardState, InstallSnapshot, Position, Vote
-from .rules import RULES, always
+from .rules import RULES, always, booted
 
-_TABLE = {key: (rule.applies, rule.judge) for key, rule in RULES.items()}  # plain tuples unpack faster
-_NO_RULE = (None, None)
+
+def _row(key: Any, rule: Rule) -> tuple[Any, ...]:
+    """Whether such a message has a term and comes from a leader, and its rule. A plain tuple unpacks faster."""
+    has_term = "term" in getattr(key, "__struct_fields__", ())
+    return has_term, key in (AppendEntries, InstallSnapshot), rule.applies, rule.judge
+
+
+_TABLE = {key: _row(key, rule) for key, rule in RULES.items()}
+_NO_RULE = _row(None, Rule())
 _LOGGED = log_is_persisted("log", lambda node: node.log)
 
 
@@ -41,20 +47,10 @@ def _late(vote: Vote, before: State) -> bool:
     return not vote.pre and vote.term == before.term and before.role != CANDIDATE
 
 
-class _Server:
-    """What is remembered of a server over all its incarnations."""
-
-    __slots__ = ("silenced", "skip")
-
-    def __init__(self) -> None:
-        self.silenced = False
-        self.skip = 0  # turns until its keys on disk are compared with its memory, which is done in every third
-
-
 def server_turns() -> Audit:
     """A fresh audit, for one run."""
     findings, orders = Findings(), list[Any]()
-    servers: defaultdict[str, _Server] = defaultdict(_Server)
+    silenced: set[str] = set()  # servers that have lost their disk, in any incarnation
     silent = stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.term, node.log.last))
 
     def received(ctx: Context, node: Core, source: str, message: Any) -> None:
@@ -62,23 +58,28 @@ def server_turns() -> Audit:
             orders.append(message)
 
     def make(node: Core) -> Check:
-        server, after, matches = _Server(), None, {}
+        after, matches, mute = None, {}, False
+        skip = 0  # turns until its keys on disk are compared with its memory, which is done in every third
+        durable = 0
         agreed: tuple[Any, ...] = ()  # memory and disk, when they were last found to agree
         on_disk: tuple[Any, ...] = ()
         entries: list[Any] = []  # the log on disk
         keys_read = log_read = -1  # ``Turn.written`` when those two were read
 
         def check(ctx: Context, turn: Turn) -> str | None:
-            nonlocal server, after, matches, agreed, on_disk, entries, keys_read, log_read
-            before, after = after, state_of(node)
+            nonlocal after, matches, mute, skip, durable, agreed, on_disk, entries, keys_read, log_read
             role, log, message = node.role, node.log, turn.message
-            if before is None:
-                server = servers[ctx.id]
+            if message is None and log.durable != durable:
+                durable = log.durable
+                # A follower's sync changes nothing else. If it does, the next turn is judged as if it had done so.
+                if role == FOLLOWER and turn.written == log_read and not (turn.timer or turn.sends or orders):
+                    return None
+            before, after = after, state_of(node)
 
-            if server.skip:
-                server.skip -= 1
+            if skip:
+                skip -= 1
             else:
-                server.skip = 2
+                skip = 2
                 if turn.written != keys_read:
                     keys_read, read = turn.written, ctx.read
                     on_disk = read("vote"), read("snapshot"), read("base"), read("amnesiac")
@@ -88,32 +89,28 @@ def server_turns() -> Audit:
                     if problem := disk_differs(ctx, _stored(node)):
                         findings.add("state_is_persisted", problem)
 
-            if role == AMNESIAC or server.silenced:
-                server.silenced = True
-                findings.step(silent, ctx, node, {})
-
-            if message is None or before is None:
+            if message is not None and before is not None:
+                has_term, of_leader, applies, judge = _TABLE.get(type(message)) or _row(type(message), Rule())
+                if has_term and (message.term < before.term or (type(message) is Vote and _late(message, before))):
+                    _ignored(findings, ctx, turn, before, _standing(before, matches) == _standing(after, node.matches))
+                if of_leader and (role != FOLLOWER or node.leader != turn.source or node.term != message.term):
+                    _not_followed(findings, ctx, node, turn)
+            else:
+                mute = mute or (before is None and ctx.id in silenced)
                 if orders:
                     turn = Turn(OPERATOR, orders.pop(), None, "", None, turn.sends, turn.replies, turn.written)
-                key: Any = turn.timer if turn.message is None else type(turn.message)
-            else:
-                key = type(message)
-                stale = getattr(message, "term", before.term) < before.term or (key is Vote and _late(message, before))
-                if stale and _standing(before, matches) != _standing(after, node.matches):
-                    what = f"{turn.source}'s {key.__name__} of term {message.term}"
-                    problem = f"{ctx.id}, {before.role} in term {before.term}, acted on {what}"
-                    findings.add("stale_messages_ignored", problem)
-                if (key is AppendEntries or key is InstallSnapshot) and (
-                    role != FOLLOWER or node.leader != turn.source or node.term != message.term
-                ):
-                    _not_followed(findings, ctx, node, turn)
+                _, _, applies, judge = _TABLE.get(turn.timer if turn.message is None else type(turn.message), _NO_RULE)
+
             if role == LEADER:
                 matches = node.matches.copy()
+            if mute or role == AMNESIAC:
+                mute = True
+                silenced.add(ctx.id)
+                findings.step(silent, ctx, node, {})
 
-            applies, judge = _TABLE.get(key, _NO_RULE)
             try:
-                if before is None:  # the boot has no earlier state
-                    problem = always(ctx, node, turn, after)
+                if before is None:
+                    problem = booted(ctx, node, turn, after)
                 elif applies is None or applies(before, turn):
                     problem = (judge and judge(ctx, node, turn, before)) or always(ctx, node, turn, before)
                 else:
@@ -125,14 +122,19 @@ def server_turns() -> Audit:
 
             if turn.written != log_read:
                 log_read, entries = turn.written, ctx.read_log("log").entries
-            kept = log.entries
-            if len(kept) != len(entries) or (kept and kept[-1] is not entries[-1]):
+            if len(kept := log.entries) != len(entries) or (kept and kept[-1] is not entries[-1]):
                 findings.step(_LOGGED, ctx, node, {})
             return findings.news
 
         return check
 
     return fused("rules_are_followed", make, findings)._replace(received=received, of=())
+
+
+def _ignored(findings: Findings, ctx: Context, turn: Turn, before: State, unchanged: bool) -> None:
+    if not unchanged:
+        what = f"{turn.source}'s {type(turn.message).__name__} of term {turn.message.term}"
+        findings.add("stale_messages_ignored", f"{ctx.id}, {before.role} in term {before.term}, acted on {what}")
 
 
 def _not_followed(findings: Findings, ctx: Context, node: Core, turn: Turn) -> None:

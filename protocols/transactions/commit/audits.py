@@ -6,7 +6,7 @@ from collections.abc import Iterable
 
 from ...audit import Audit, Servers, Turn, each_incarnation
 from ...common_audits import Check
-from ...fused import IMPOSSIBLE, Findings, fused
+from ...fused import Findings, fused
 from ...node import Context
 from ..asking import Answer, Ask
 from ..audits import SAYS_NOTHING, STAYS_SILENT, asking_audits
@@ -103,37 +103,40 @@ def _server_turns() -> Audit:
     def make(node: Server) -> Check:
         config, logged, rounds = node.config, _Logged(node).__call__, Rounds(node)
         commits, leaves, at_once = config.presume == "commit", config.readers == "leave", config.work == "at-once"
-        follows, last = rounds.received, -1
+        follows, last, written, queued = rounds.received, -1, -1, 0
 
         def check(ctx: Context, turn: Turn) -> str | None:
-            nonlocal last
+            nonlocal last, written, queued
             if ctx.turn == last and not turn.sends:  # a sync, for which no handler runs
                 return None
             last, message, timer = ctx.turn, turn.message, turn.timer
             if node.silent:
                 findings.step(STAYS_SILENT, ctx, node, {})
                 findings.step(SAYS_NOTHING, ctx, node, turn)
-            try:
-                if problem := logged(ctx, turn):
-                    findings.add("promises_are_logged", f"{ctx.id} {problem}")
-            except IMPOSSIBLE as error:
-                findings.met("promises_are_logged", ctx, error)
-            if node.later and not commits and next(reversed(node.later)).startswith("running:"):
-                findings.step(_PRESUMED, ctx, node, {})
+            # The disk is compared when it changes, and when the server makes a promise or is released from one.
+            promises, written = turn.written != written or type(message) is Ack, turn.written
+            if not commits and (promises or len(node.later) != queued):
+                queued = len(node.later)
+                if queued and next(reversed(node.later)).startswith("running:"):
+                    findings.step(_PRESUMED, ctx, node, {})
             doubted = timer == "idle"
             for to, sent in turn.sends:
                 kind = type(sent)
                 if kind is Vote:
-                    doubted = doubted or (leaves and sent.word == "yes")
+                    if sent.word == "yes":
+                        promises, doubted = True, doubted or leaves
                 elif kind is Decide:
                     if (name := sent.transaction) in node.telling and name not in rounds.unacknowledged:
-                        rounds.unacknowledged[name] = set(node.telling[name].left)
+                        promises, rounds.unacknowledged[name] = True, set(node.telling[name].left)
                 elif kind is Work:
+                    promises = promises or commits
                     rounds.places.setdefault(sent.transaction, {})[to] = False
                     if sent.prepare != at_once or (ctx.read("running:" + sent.transaction) is not None) != commits:
                         doubted = True
                 elif kind is Inquire or (kind is Ack and (type(message) is not Decide or message.commit == commits)):
                     doubted = True
+            if promises:
+                findings.check("promises_are_logged", logged, ctx, turn)
             if doubted:
                 findings.step(_PARAMETERS, ctx, node, turn)
             kind = type(message)

@@ -77,9 +77,9 @@ class Coordinator(Core):
         self.running[name] = Running(source, message, parts)
         if self.config.lists_members:
             self._force(ctx, "collecting", {f"running:{name}": Record(tuple(parts), False)})
-        peers = tuple((place, self.lives.get(place, 1)) for place in parts)
-        for (place, life), steps in zip(peers, parts.values(), strict=True):
-            ctx.send(place, Work(name, life, message.age, steps, peers, self.config.work == "at-once"))
+        peers = tuple([(place, self.lives.get(place, 1)) for place in parts])
+        for place, life in peers:
+            ctx.send(place, Work(name, life, message.age, parts[place], peers, self.config.work == "at-once"))
         ctx.set_timer("vote", round(self.config.vote_s * SECOND), name)
 
     def _forget_sessions(self, ctx: Context) -> None:
@@ -139,7 +139,7 @@ class Coordinator(Core):
     def _abort(self, ctx: Context, name: str, why: str, refused: str = "") -> None:
         running = self._over(ctx, name, "aborted", why=why)
         self.later |= self._ended(ctx, name, False)
-        self._tell(ctx, name, tuple(place for place in running.parts if place != refused), False)
+        self._tell(ctx, name, tuple([place for place in running.parts if place != refused]), False)
         outcome: Any = "done" if why == "poor" else "aborted"
         ctx.send(running.client, Answer(running.ask.number, self.token, outcome))
 

@@ -69,8 +69,8 @@ class Core(Node):
             ctx.emit(Decided(name, commit))  # a crash may have kept the decision and lost the event
 
     def _found(self, durable: Durable, family: str) -> dict[str, Any]:
-        found = () if self.silent else sorted(key for key in durable.keys if key.startswith(family))
-        return {key[len(family) :]: durable.keys[key] for key in found}
+        found = () if self.silent else sorted([key for key in durable.keys if key.startswith(family)])
+        return {key.removeprefix(family): durable.keys[key] for key in found}
 
     def _force(self, ctx: Context, record: str, changes: Mapping[str, Any]) -> None:
         """Have this on disk before anything that this turn says is heard; None: the key goes."""

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Mapping
 from itertools import combinations
-from typing import Any
 
 from ...audit import Watch
 from ...family import Invariant
@@ -12,13 +12,9 @@ from .core import View
 from .server import Server
 
 
-def _summary(node: Server) -> list[Any]:
-    """The latest decision, and the steps and written keys of the prepared transactions."""
-    summary: list[Any] = [next(reversed(node.outcomes), None)]
-    for name, held in node.held.items():
-        if held.prepared:
-            summary += name, held.steps, *(held.writes or ())
-    return summary
+def _summary(node: Server) -> tuple[str | None, int]:
+    """The latest decision and the latest yes vote. A transaction that is no longer prepared can violate nothing."""
+    return next(reversed(node.outcomes), None), node.promises
 
 
 _WATCH = Watch(Server.inspect, _summary)
@@ -34,33 +30,37 @@ class OneDecision:
     watch = _WATCH
 
     def __init__(self) -> None:
-        self.decided: dict[str, tuple[bool, dict[str, None]]] = {}  # and who knows it
+        self.decided: dict[str, bool] = {}
+        self.known: defaultdict[str, set[str]] = defaultdict(set)  # which of these each server has had since its boot
         self.checked: dict[str, str] = {}
 
     def restarted(self, node: str) -> None:
         """It may not remember its last decisions, and says the others again."""
         self.checked.pop(node, None)
-        for name, (_, who) in list(self.decided.items()):
-            who.pop(node, None)
-            if not who:
-                del self.decided[name]
+        self.known.pop(node, None)
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Compare what this server has decided since it was last looked at."""
-        last = self.checked.get(node)
+        last, decided = self.checked.get(node), self.decided
         newest = next(reversed(view.outcomes), None)
         if newest is None or newest == last:
             return None
-        self.checked[node] = newest
-        for name in reversed(view.outcomes):
+        self.checked[node], known = newest, self.known[node]
+        for name, commit in reversed(view.outcomes.items()):
             if name == last:
                 break
-            commit = view.outcomes[name]
-            before, who = self.decided.setdefault(name, (commit, {}))
-            if before is not commit and not self.excused(name):
-                verbs = ("aborted", "committed")
-                return f"{node} {verbs[commit]} {name}, which {next(iter(who))} {verbs[before]}"
-            who[node] = None
+            if decided.setdefault(name, commit) is not commit and (problem := self._differs(node, name, commit)):
+                return problem
+            known.add(name)
+        return None
+
+    def _differs(self, node: str, name: str, commit: bool) -> str | None:
+        other = next((each for each, known in self.known.items() if name in known), None)
+        if other is None:  # all that knew the other decision have crashed since
+            self.decided[name] = commit
+        elif not self.excused(name):
+            verbs = ("aborted", "committed")
+            return f"{node} {verbs[commit]} {name}, which {other} {verbs[not commit]}"
         return None
 
     def excused(self, name: str) -> bool:
@@ -74,13 +74,18 @@ class LocksExclude:
     name = "locks_exclude"
     watch = _WATCH
 
+    def __init__(self) -> None:
+        self.judged: dict[str, Mapping[str, tuple[str, ...]]] = {}  # what was prepared at each server's last comparison
+
     def restarted(self, node: str) -> None:
-        """It keeps no state."""
+        """What it has read from its disk is compared again."""
+        self.judged.pop(node, None)
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Compare each with all before it, and each pair only to name the two."""
-        if len(view.prepared) < 2:
+        if len(view.prepared) < 2 or (node in self.judged and view.prepared.keys() <= self.judged[node].keys()):
             return None
+        self.judged[node] = view.prepared
         used: set[str] = set()
         written: set[str] = set()
         for name, keys in view.prepared.items():

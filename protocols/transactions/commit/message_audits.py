@@ -53,20 +53,21 @@ class Votes:
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Judge the reaction to a coordinator's request."""
         asked, node = turn.message, self.node
-        if not isinstance(asked, (Work, Prepare)) or node.silent:
+        kind: type = type(asked)
+        if (kind is not Work and kind is not Prepare) or node.silent:
             return None
-        name, kind = asked.transaction, type(asked)
+        name = asked.transaction
         words: tuple[str, ...] = ()
         for _, sent in turn.sends:
             if type(sent) is Vote and sent.transaction == name:
                 words += (sent.word,)
-        if isinstance(asked, Work) and asked.life != node.life:
+        if kind is Work and asked.life != node.life:
             return None if words == ("gone",) else f"does not refuse {name}, which was meant for another incarnation"
         if turn.sends:
             if (kind, name) in self.answered:
                 return f"handles the {kind.__name__} of {name} twice"
             self.answered.add((kind, name))
-        if isinstance(asked, Work) and ("busy" in words or name in node.locks.waiting):
+        if kind is Work and ("busy" in words or name in node.locks.waiting):
             rivals = _rivals(node, name, asked.steps)
             if not rivals or (min(rivals) < (asked.age, name)) != ("busy" in words):
                 return f"lets {name} of age {asked.age} {'die' if words else 'wait'}, and its rivals are {rivals}"

@@ -45,6 +45,7 @@ class Participant(Core):
         """Boot: what was promised is locked again, and asked about."""
         super().start(ctx, durable)
         self.held: dict[str, Held] = {}
+        self.promises = 0  # yes votes since the boot
         for name, record in self._found(durable, "prepared:").items():
             held = Held(record.coordinator, record.age, record.steps, record.peers)
             held.writes, held.prepared = dict(record.writes), True
@@ -121,6 +122,7 @@ class Participant(Core):
         record = Prepared(held.coordinator, held.age, held.steps, writes, held.peers)
         self._force(ctx, "prepared", {f"prepared:{name}": record})
         held.prepared = True
+        self.promises += 1
         ctx.emit(Voted(name, True))
         self._say_yes(ctx, name, held)
         ctx.set_timer("doubt", self.config.patience, name)
