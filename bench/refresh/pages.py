@@ -18,7 +18,9 @@ from ..errors import UsageError, unknown_name
 from ..literal import from_cell, markdown_row
 
 MARKER = "[[[cog"
-INCLUDES = ("result", "answer", "details", "table", "cells", "listing", "incidents", "decision", "coverage", "index")
+INCLUDES = (
+    "result", "answer", "details", "table", "cells", "listing", "incidents", "decision", "coverage", "index", "audits",
+)  # fmt: skip
 SKIPPED = ("runs", "build", "dist", "results", "node_modules", "venv")
 Columns = Sequence[str] | Mapping[str, str]
 
@@ -104,6 +106,12 @@ class Includes:
         from .index import index
 
         return index(self.results, self._link)
+
+    def audits(self) -> str:
+        """What each audit of the built-in protocols checks."""
+        from .audits import tables
+
+        return tables(self.results.parent / "protocols", self._link)
 
     def incidents(self, section: str) -> str:
         """The incidents of a folder of ``experiments/``, each with its fix."""
