@@ -1,6 +1,6 @@
 """What servers and clients keep does not grow with time: a quarter of an hour of simulated load, faults and all.
 
-QUORUMBENCH_MEMORY_MINUTES=60 is the hour of docs/performance.md.
+QUORUMBENCH_MEMORY_MINUTES=60 makes it an hour.
 
 Counted is the state of the nodes and their disks, object by object, not the process: its history of operations, faults
 and marks grows, as it has to.

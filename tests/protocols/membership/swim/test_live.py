@@ -1,7 +1,6 @@
 """SWIM with real processes: many members on few cores must not take each other's waiting for death.
 
-Twenty seconds of quiet, three times what it takes to declare somebody dead; with ``--benchmark-enable`` the minute of
-docs/performance.md.
+Twenty seconds of quiet, three times what it takes to declare somebody dead; with ``--benchmark-enable`` a minute.
 """
 
 from __future__ import annotations
