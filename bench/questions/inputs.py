@@ -26,6 +26,8 @@ Default = str | Mapping[str, str]
 SYSTEM = "system"
 PERIODS = {"s": 1.0, "sec": 1.0, "second": 1.0, "m": 60.0, "min": 60.0, "minute": 60.0, "h": 3600.0, "hour": 3600.0,
            "d": 86_400.0, "day": 86_400.0, "week": 604_800.0, "month": 2_592_000.0, "year": 31_536_000.0}  # fmt: skip
+SIZES = {"TB": 2**40, "GB": 2**30, "MB": 2**20, "kB": 2**10, "B": 1}
+"""As PostgreSQL and patronictl count them."""
 
 
 @dataclass(frozen=True)
@@ -123,6 +125,32 @@ def count(default: Default, meaning: str, least: int, most: int, *, also: Sequen
         return int(value)
 
     return _input(meaning, f"{least:,} to {most:,}", default, read, also)
+
+
+def size(default: Default, meaning: str, *, bare: bool = False, also: Sequence[str] = ()) -> Any:
+    """A whole number of bytes, typed as ``16MB``. With ``bare``, a number needs no unit, as in a configuration."""
+    form = "a size such as 512kB or 16MB" + ", or bytes" * bare
+
+    def read(name: str, text: str) -> int:
+        found = re.fullmatch(r"(\d[\d.,_]*)\s*(?:([kmgt])i?)?(b?)", text.lower())
+        if not found:
+            raise UsageError(f"{name} {text!r} is invalid: write {form}")
+        value = _number(name, found[1], form)
+        if value and not (bare or found[2] or found[3]):
+            raise UsageError(f"{name} {text} has no unit: {text}MB or {text}B?")
+        value *= next(each for unit, each in SIZES.items() if unit.lower() == f"{found[2] or ''}b")
+        if value > 100 * SIZES["TB"]:
+            raise UsageError(f"{name} {text} is out of range: at most 100 TB")
+        return round(value)
+
+    return _input(meaning, form, default, read, also, "B")
+
+
+def size_text(value: int) -> str:
+    """Bytes in the largest unit in which one decimal is exact, so that different sizes never look equal."""
+    exact = (name for name, each in SIZES.items() if value >= each and value == round(round(value / each, 1) * each))
+    unit = next(exact, "B")
+    return f"{value / SIZES[unit]:,.1f}".removesuffix(".0") + f" {unit}"
 
 
 def factor(default: Default, meaning: str, least: float, most: float, *, also: Sequence[str] = ()) -> Any:

@@ -29,6 +29,7 @@ from bench.questions import (
 )
 from bench.questions.forms import or_auto, or_milliseconds, or_pairs
 from bench.questions.plots import Curve, over_setting
+from bench.questions.rounding import tolerance
 from bench.questions.subjects.election_search import MARGIN, NEVER, WIDE_MARGIN, Search
 from bench.questions.subjects.failover import Cluster, Tried, confirm, median_s, simulate
 from bench.report.results.answer import Source
@@ -50,14 +51,15 @@ class Situation:
     members: int = inputs.count("3", "Voting members, or the replicas of a range.", 3, 9, also=("nodes", "servers"))
     network: Links = or_pairs(inputs.network("1ms", "Round trips between the members."))
     stalls: Distribution = inputs.durations(
-        DEFAULT_STALLS, "How long the leader's process stops: GC pauses, CPU starvation, VM migrations.", "stall", 3600,
-        also=("stall", "pauses", "gc"),
+        DEFAULT_STALLS, "How long the leader's process stops: GC pauses, CPU starvation, VM migrations. Give a single "
+        "slow fsync from a log line here.", "stall", 3600, also=("stall", "pauses", "gc"),
     )  # fmt: skip
     stall_rate: float | None = or_auto(
         inputs.frequency("auto", "How often the leader stalls. Auto is the file's rate, or 10/day.", "day", 1e-4, 1e8)
     )
     syncs: Distribution = inputs.durations(
-        DEFAULT_SYNCS, "How long an fsync of the log takes, such as etcd's /metrics saved to a file.", "sync", 600,
+        DEFAULT_SYNCS, "How long all fsyncs of the log take, fast ones included, such as etcd's /metrics saved to a "
+        "file. One value means that every fsync takes so long.", "sync", 600,
         also=("sync", "fsync", "wal_fsync", "disk"),
     )  # fmt: skip
     sync_rate: float | None = or_auto(
@@ -181,7 +183,7 @@ def table(search: Search, best: Setting | None, tried: dict[Setting, Tried]) -> 
         rate = search.stalls.elections(each.timers)
         metrics = (
             number(float(f"{rate:.2g}") * (rate > NEVER), "/month", source),
-            number(search.tolerated(each), "s", "computed"),
+            tolerance(search.tolerated(each)),
             *([found.deposed] if found.deposed else []),
             found.failover,
         )

@@ -274,12 +274,13 @@ def configuration(given: Situation, best: Setting) -> list[Configuration]:
             f"# {'Delete the lmdb directory of' if durable else 'Restart'} a node that was away for over {limit}.",
         )
         return [Configuration("application.conf", lines)]
+    key, kept = f"gc_grace_seconds = {math.ceil(best.grace_s)}", best.grace_s == given.grace
     lines = (
-        f"ALTER TABLE your_table WITH gc_grace_seconds = {math.ceil(best.grace_s)};",
+        f"-- Keep {key}." if kept else f"ALTER TABLE your_table WITH {key};",
         f"-- Start a repair of the table on all nodes every {shown(best.repair_s or 0, 's')}.",
         f"-- Wipe and replace a node that was away for over {limit}; do not restart it.",
     )
-    return [Configuration("cqlsh", lines)]
+    return [Configuration("Operations" if kept else "cqlsh", lines)]
 
 
 def row(given: Situation, setting: Setting, seen: Seen) -> tuple[Metric, ...]:

@@ -355,6 +355,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
         assumes.append(leases.margin_text(given.twice(best, MARGIN) <= given.allowed, "jobs and pauses"))
     renewed, too_long = (best or now).renew, now.renew is None and given.job.beyond(now.ttl) > given.twice(now) / 2
     pauses = {} if too_long else leases.pauses_rested_on(given.pauses, given.twice(now) > given.allowed)
+    # Renewal makes a job's length harmless, but a longer job meets more pauses.
+    job = {"job": "jobs of 1 to 10 s"} if not now.renew or given.twice(now) > min(given.allowed, 1e-6) else {}
     return Decision(
         recommendation=recommendation(given, best, seen[now], fastest),
         table=Comparison(columns, tuple(map(row, settings))),
@@ -369,7 +371,7 @@ def decide(given: Situation, trials: Trials) -> Decision:
             else f"A job that takes over {seconds(given.lasts(best or now))} with its pauses still loses the lock.",
             "If a double run loses data or money, make the job idempotent or use a fencing token.",
         ],
-        rests_on=({} if now.renew else {"job": "jobs of 1 to 10 s"}) | pauses,
+        rests_on=job | pauses,
         confirmed=confirm(given, {"present": now} | ({"new": best} if best and best != now else {}), trials),
     )
 

@@ -17,7 +17,7 @@ import msgspec
 from bench.errors import UsageError
 from bench.questions import Configuration, Decision, Distribution, Links, Question, Trials, inputs, shown
 from bench.questions.confirming import Confirmation
-from bench.questions.subjects import flapping, live_gossip, membership
+from bench.questions.subjects import flap_causes, flapping, live_gossip, membership
 from bench.questions.subjects.flapping import Outcome, Pausing, Setting
 from bench.theory.silences import Probes
 from protocols.membership.swim.config import SwimConfig
@@ -37,6 +37,9 @@ MULTIPLIERS = (3, 4, 5, 6, 7, 8, 10, 12)
 INTERVALS_S = (1.0, 2.0, 3.0, 5.0, 10.0, 20.0)
 SIMULATED, SIMULATED_IF_SLOW, STALLED = 64, 16, 4
 """Members of a trial; the same if probes time out all the time, which costs more; how many of them stall."""
+DEFAULT_STALLS = "..5s"
+UNLESS = "If agents flap anyway, they stall for longer or lose packets: add flaps-seen=yes to find out which."
+"""Instead of "Keep it", if the stalls are only assumed."""
 
 
 def tunable(default: str) -> dict[str, str]:
@@ -53,7 +56,7 @@ class Situation:
         "50", "Agents in the gossip pool, servers and clients together.", 2, 100_000, also=("agents", "nodes")
     )
     stalls: Distribution = inputs.durations(
-        "..5s",
+        DEFAULT_STALLS,
         "How long an agent answers nothing when it is short of CPU, swapped out or frozen. Count a period in which it "
         "barely runs as one stall.",
         "stall",
@@ -87,6 +90,12 @@ class Situation:
         tunable("4"), "The present multiplier of the suspicion timeout.", 1, 30, also=("SuspicionMult",)
     )
     profile: str = inputs.choice({"serf": "lan"}, "The present timing profile of the serf agent.", tuple(PROFILES))
+    flaps_seen: bool = inputs.flag(
+        "no",
+        "Whether living agents are declared dead today. With yes, the answer says what that takes at your setting, and "
+        "how to find the cause. It needs no stalls.",
+        also=("flapping",),
+    )
 
     def __post_init__(self) -> None:
         """Refuse inputs that contradict each other."""
@@ -208,25 +217,65 @@ def confirm(given: Situation, outcome: Outcome, trials: Trials) -> Confirmation:
     return Confirmation(instead and f"Not tried on Consul: {why}. {instead}")
 
 
+def diagnose(given: Situation, present: Setting, others: list[Setting], trials: Trials) -> Decision:
+    """For flaps that the inputs do not explain: what they take, and how to find it."""
+    listed = flap_causes.compared(present, others, given.detection)
+    explained = None if given.stalls.text == DEFAULT_STALLS else given.pausing.flaps(present.model)
+    config = SwimConfig(**dict(present.cell.get("params", ())))
+    return Decision(
+        recommendation=flap_causes.headline(present, given.network.rtt_s, explained),
+        table=flap_causes.table(listed, heading(given), trials),
+        plot=flap_causes.plot(listed),
+        system=NAMES[given.system],
+        configuration=flap_causes.steps(given.system),
+        assumes=[
+            f"99% of the round trips take up to {shown(given.network.longest_s, 's')}, and a probe waits "
+            f"{shown(config.probe_timeout_s, 's')}.",
+            flap_causes.loss_text(min(config.indirect_checks, given.members - 2)),
+            *model_assumes(given),
+        ],
+        not_covered=[
+            "Which cause it is. The other rows help against stalls and short outages, but not against a blocked port.",
+            "Agents that really crash or restart, and health checks other than gossip.",
+        ],
+        rests_on={"network": "the default network"},
+    )
+
+
+def heading(given: Situation) -> str:
+    """Of the table's first column."""
+    return "profile" if given.system == "serf" else "interval, timeout, mult"
+
+
+def model_assumes(given: Situation) -> list[str]:
+    """What every answer rests on."""
+    scaled = f" on {SIMULATED} members, scaled to {given.members:,} by its formula" * (given.members > SIMULATED)
+    return [
+        "All agents get the same setting, since the one with the shortest suspicion timeout decides.",
+        f"The trials run this project's SWIM with Lifeguard{scaled}; it lacks memberlist's TCP probe.",
+    ]
+
+
 def decide(given: Situation, trials: Trials) -> Decision:
     """Choose among the settings, and say what the choice rests on."""
-    pausing = given.pausing
-    outcome = flapping.choose(pausing, *settings(given), trials, membership.swim, seeds=20)
+    pausing, (present, others) = given.pausing, settings(given)
+    guessed = given.stalls.text == DEFAULT_STALLS
+    if given.flaps_seen and not present.fault and (guessed or pausing.tolerated(present.model)):
+        return diagnose(given, present, others, trials)
+    outcome = flapping.choose(pausing, present, others, trials, membership.swim, seeds=20)
     live = confirm(given, outcome, trials)
     where = {"consul": "JSON configuration of every agent", "serf": "flags of every agent", "memberlist": "Go"}
-    heading = "profile" if given.system == "serf" else "interval, timeout, mult"
-    scaled = f" on {SIMULATED} members, scaled to {given.members:,} by its formula" * (given.members > SIMULATED)
+    flap, remedy = "a living agent is declared dead", "give the agents CPU of their own"
     return Decision(
-        recommendation=outcome.recommendation("a living agent is declared dead", "give the agents CPU of their own"),
-        table=msgspec.structs.replace(outcome.table(), heading=heading),
+        recommendation=outcome.recommendation(flap, remedy, UNLESS if guessed else "Keep it."),
+        table=msgspec.structs.replace(outcome.table(), heading=heading(given)),
         plot=outcome.plot(),
         system=NAMES[given.system],
         configuration=[Configuration(where[given.system], outcome.chosen.setting.lines)] if outcome.chosen else [],
         assumes=[
             f"{pausing.nodes:,} of the agents stall {shown(pausing.per_day)} times per day each, answer nothing "
             "meanwhile, and run normally in between.",
-            "All agents get the same setting, since the one with the shortest suspicion timeout decides.",
-            f"The trials run this project's SWIM with Lifeguard{scaled}; it lacks memberlist's TCP probe.",
+            *model_assumes(given),
             *outcome.margin(),
         ],
         not_covered=[
@@ -252,6 +301,7 @@ question = Question(
     sweeps=("lifeguard", "swim_scale"),
     examples=(
         "members=300 stalls=5s..15s stall-rate=10/day affected=30",
+        "members=12 network=1.3ms flaps-seen=yes",
         "system=memberlist members=5000 stalls=p50:1s,p99:8s affected=200",
         "system=serf members=20 stalls=..10s network=80ms",
     ),

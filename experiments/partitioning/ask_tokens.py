@@ -197,7 +197,7 @@ def configuration(given: Situation, now: Option, best: Option) -> list[Configura
     )
     return [
         Configuration("cassandra.yaml of new nodes, before their first start (4.0 or later)", tuple(lines)),
-        Configuration("a shell, to move a running cluster to a new data centre", steps),
+        Configuration("commands to move a running cluster to a new data centre", steps),
     ]
 
 

@@ -28,19 +28,15 @@ from bench.questions import (
 )
 from bench.questions.forms import or_auto, or_milliseconds, or_seconds
 from bench.questions.plots import Curve, over_setting
+from bench.questions.rounding import rounded_down
 from bench.questions.subjects import failover_timers as timers
 from bench.questions.subjects import leases, live_failover, primaries
-from bench.questions.subjects.failover_timers import Timers
+from bench.questions.subjects.failover_timers import ASSUMES, KEYS, NOT_COVERED, Timers
 from bench.questions.subjects.leases import DAY, MARGIN, ROUND, YEAR, longest
 from bench.questions.subjects.primaries import NAMES, for_patroni
+from bench.questions.subjects.standby_lag import Lag
 from bench.report.results.answer import Source
 
-KEYS = {
-    "Patroni": "ttl",
-    "MySQL": "replica_net_timeout",
-    "MongoDB": "electionTimeoutMillis",
-    "Redis": "down-after-milliseconds",
-}
 LONGEST_S = 600
 RECONNECT_S, ROUND_TRIPS = 1.0, 6
 """What an outage takes beside the timers: clients find the new primary, and it polls, is elected and commits."""
@@ -68,11 +64,18 @@ class Situation:
         "any", "The longest time without writes that you accept after the primary dies.", 0.1, DAY, none=("any",),
         also=("rto",),
     )  # fmt: skip
-    ttl: float = or_seconds(inputs.duration(for_patroni("30s"), "The present ttl.", primaries.LEAST_TTL_S, LONGEST_S))
-    loop_wait: float = or_seconds(inputs.duration(for_patroni("10s"), "The present loop_wait.", 1, LONGEST_S))
-    retry_timeout: float = or_seconds(
-        inputs.duration(for_patroni("10s"), "The present retry_timeout.", primaries.LEAST_RETRY_S, LONGEST_S)
+    ttl: float = or_seconds(
+        inputs.duration(for_patroni("30s"), "The present ttl. Patroni 3.2 and later use at least 20 s.", 1, LONGEST_S)
     )
+    loop_wait: float = or_seconds(inputs.duration(for_patroni("10s"), "The present loop_wait.", 1, LONGEST_S))
+    retry_timeout: float = or_seconds(inputs.duration(for_patroni("10s"), "The present retry_timeout.", 1, LONGEST_S))
+    maximum_lag_on_failover: int = inputs.size(
+        for_patroni("1048576"), "The WAL that a standby may lack and still be promoted.", bare=True
+    )
+    lag: int = inputs.size(
+        for_patroni("0"), "The WAL that the most advanced standby has not received: the least Receive Lag in "
+        "patronictl list.", also=("replica_lag", "standby_lag"),
+    )  # fmt: skip
     replica_net_timeout: float = or_seconds(
         inputs.duration(
             {"mysql": "60s"}, "The silence after which replicas give the source up today.", 1, LONGEST_S,
@@ -109,7 +112,7 @@ class Situation:
         """Refuse what the system would refuse, and timers under which no primary stays in office."""
         primaries.check_network(self.network)
         if self.ttl:
-            primaries.check_patroni(self.ttl, self.loop_wait, self.retry_timeout)
+            timers.check_configured(self.ttl, self.loop_wait, self.retry_timeout)
         if self.system == "mysql" and self.replica_net_timeout % 1:
             raise UsageError(f"replica-net-timeout {self.replica_net_timeout:g}s is invalid: MySQL takes whole seconds")
         if self.heartbeat_period and self.heartbeat_period >= self.replica_net_timeout:
@@ -130,7 +133,12 @@ class Situation:
             return timers.mongodb(self.election_timeout, self.heartbeat_timeout)
         if self.system == "redis":
             return timers.redis(self.down_after)
-        return timers.patroni(self.ttl, self.loop_wait, self.retry_timeout)
+        return timers.patroni_in_force(self.ttl, self.loop_wait, self.retry_timeout)
+
+    @property
+    def standby(self) -> Lag:
+        """Its lag. Only Patroni has a limit."""
+        return Lag(self.lag or 0, self.maximum_lag_on_failover or 0)
 
     @property
     def per_day(self) -> float:
@@ -232,6 +240,9 @@ def refuted(given: Situation, setting: Timers, deposed: Metric, outage: Metric) 
 def advice(given: Situation, best: Timers | None) -> str:
     """Whether the present setting is safe, and what to do."""
     now, name = given.current, NAMES[given.system]
+    if given.standby.blocks:
+        why = " against false failovers" * (not given.holds(now)) or " for a shorter outage" * (not given.prompt(now))
+        return given.standby.advice(f", and set {best.label}{why}" * (best != now) if best else ", then ask again")
     rate, outage = given.false_failovers(now), shown(given.outage_s(now), "s")
     if best == now:
         verdict = "Safe: your pauses cause no failover"
@@ -284,25 +295,6 @@ def plot(given: Situation, listed: list[Timers], best: Timers | None) -> Panel:
     )  # fmt: skip
 
 
-ASSUMES = {
-    "Patroni": "Every pause counts as one in which etcd cannot be reached, so the primary demotes itself after "
-    "retry_timeout. The trials only freeze the primary, which keeps its key for at least ttl less loop_wait.",
-    "MySQL": "MySQL has no failover of its own. Your tool acts once the replicas have lost the source, as Orchestrator "
-    "does, and does not turn back. The source is idle; a busy one is heard more often.",
-    "MongoDB": "Heartbeats come every 2 s, and a new primary waits heartbeatTimeoutSecs for a silent predecessor. A "
-    "killed process closes its connections, which saves that wait.",
-    "Redis": "Each server has a Sentinel, a majority of them decides, and the promotion takes 1 s.",
-}
-NOT_COVERED = {
-    "Patroni": "If only PostgreSQL crashes, Patroni restarts it and waits for primary_start_timeout instead. No "
-    "standby is promoted that lags by more than maximum_lag_on_failover. If only etcd is down, failsafe_mode: true "
-    "(Patroni 3) keeps a primary that reaches all members, with no longer ttl.",
-    "MySQL": "Nothing stops the old source from taking writes after a false failover: your tool must fence it.",
-    "MongoDB": "For 30 s after a primary falls silent, each majority write may wait for a heartbeat, up to 2 s.",
-    "Redis": "After a false failover the old master takes writes for about 10 s more, and loses them.",
-}
-
-
 def decide(given: Situation, trials: Trials) -> Decision:
     """Take the first setting that the formulas accept and that the trials do not refute."""
     now, name, found = given.current, NAMES[given.system], candidates(given)
@@ -314,29 +306,36 @@ def decide(given: Situation, trials: Trials) -> Decision:
     best = next((each for each in found if not refuted(given, each, *seen[each])), None)
     source: Source = "extrapolated" if math.isinf(given.pauses.longest) else "computed"
 
+    pause_s, patroni = longest(given.pauses), name == "Patroni"
+
     def row(each: Timers) -> Choice:
         rate = number(float(f"{given.false_failovers(each):.2g}"), "/year", source)
         worst = number(given.outage_s(each), "s", "computed", "up to")
-        label = each.label
-        if name == "Patroni":
-            label = f"{each.timeout_s:g} / {each.beat_s:g} / {each.lasts_s - each.beat_s:g} s"
-        return Choice(label, (rate, seen[each][0], worst, seen[each][1]), each == now, each == best)
+        label, deposed = each.label, seen[each][0]
+        if patroni:  # the trials freeze the primary, which is harmless for far longer than the loss of etcd
+            label = timers.patroni_row(each, *(given.ttl, given.retry_timeout) * (each == now))
+            deposed = number(min(1, max(0, pause_s - given.tolerates(each)) / each.beat_s), "share", "computed")
+        return Choice(label, (rate, deposed, worst, seen[each][1]), each == now, each == best)
 
     def claim(each: Timers) -> live_failover.Claim:
         tolerates_s = given.tolerates(each)
-        pause_s = min(longest(given.pauses), tolerates_s if each == best else given.outage_s(each) + 5)
-        return live_failover.Claim(
-            each, row(each).label, tolerates_s, pause_s, given.outage_s(each), seen[each][1].value
-        )
+        tried_s = min(pause_s, tolerates_s if each == best else given.outage_s(each) + 5)
+        outage_s = given.outage_s(each)
+        return live_failover.Claim(each, row(each).label, tolerates_s, tried_s, outage_s, seen[each][1].value)
 
     claims = [claim(each) for each in dict.fromkeys((now, best or quickest(given) or now))]
     live = live_failover.confirm(name, claims, given.replicas, given.network, trials)
-    pause = shown(float(f"{longest(given.pauses):.2g}"), "s")
+    pause = shown(float(f"{pause_s:.2g}"), "s")
+    frozen = (
+        f"Trials that froze the primary for {pause} instead deposed it in {seen[now][0].text} with your setting. A "
+        "frozen primary keeps its key for at least ttl less loop_wait."
+    )
     assumes = [
+        *([*timers.raised(given.ttl, given.retry_timeout), given.standby.assumes()] if patroni else []),
         f"The table comes from a model with the keys of {name}, not from the real server.",
         f"{leases.pauses_text(given.pauses, given.per_day)}. The outage is that of a primary that falls silent, and "
         f"includes {RECONNECT_S:g} s for clients to find its successor.",
-        ASSUMES[name],
+        ASSUMES[name] + f" {frozen}" * patroni,
         *["A third server votes, and writes do not wait for the only replica."] * (given.replicas == 1),
     ]
     if best and best != now:
@@ -351,19 +350,23 @@ def decide(given: Situation, trials: Trials) -> Decision:
         rests_on["pause-rate"] = "one pause per day"
     if name == "MySQL":
         rests_on["promotion"] = "a tool that promotes in 10 s"
+    rows, blocked = list(map(row, listed)), given.standby.blocks
+    if patroni:
+        rests_on = {"maximum-lag-on-failover": "the default limit"} if blocked else rests_on | {"lag": "no standby lag"}
+    deposed = f"demoted by {pause} without etcd" if patroni else f"deposed by a {pause} pause"
     return Decision(
         recommendation=advice(given, best),
         table=Comparison(
-            ("false failovers", f"deposed by a {pause} pause", "outage", "mean outage"),
-            tuple(map(row, listed)),
-            "ttl / loop_wait / retry_timeout" if name == "Patroni" else KEYS[name],
+            ("false failovers", deposed, "outage", "mean outage"),
+            tuple(given.standby.rows(rows) if blocked else rows),
+            "ttl / loop_wait / retry_timeout" if patroni else KEYS[name],
         ),
         plot=plot(given, listed, best),
         system=name,
-        configuration=best.configuration if best else (),
+        configuration=[*(best.configuration if best else ()), *(given.standby.ways_out() if blocked else ())],
         assumes=assumes,
         not_covered=[
-            f"A pause of over {shown(float(f'{given.tolerates(best or now):.2g}'), 's')} can still depose the primary. "
+            f"A pause of over {rounded_down(given.tolerates(best or now))} can still depose the primary. "
             "For the writes that a failover loses, see bench ask sync-replicas.",
             "A split vote, the replay of a lagging replica's log, and slow DNS or proxies lengthen the outage.",
             NOT_COVERED[name],
@@ -378,12 +381,14 @@ question = Question(
     name="failover-timeout",
     title="Which failover timeout replaces a dead primary soon, without false failovers?",
     systems=primaries.SYSTEMS,
-    symptoms=("the database fails over without need", "the primary demotes itself", "a failover takes too long"),
+    symptoms=("the database fails over without need", "the primary demotes itself", "a failover takes too long",
+              "no standby is promoted", "My wal position exceeds maximum replication lag"),
     situation=Situation,
     decide=decide,
     sweeps=("failover_timeout",),
     examples=(
         "system=patroni pauses=..15s pause-rate=2/week outage=1m",
+        "system=patroni maximum_lag_on_failover=1048576 lag=16MB",
         "system=mysql replica-net-timeout=60s promotion=5s outage=30s",
         "system=mongodb pauses=p50:500ms,p99:8s",
         "system=redis down-after=2s pauses=..4s",

@@ -325,7 +325,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
     found = simulated(given, trials, candidates(given))
     best = choose(given, found)
     crashes = "1 host crashes" if given.crashes == 1 else f"{given.crashes} hosts crash"
-    columns = ("write p99", f"writes lost if {crashes}", "writes lost in a power loss", f"refused, {given.down} down")
+    lost = "seconds of writes lost"
+    columns = ("write p99", f"{lost} if {crashes}", f"{lost} in a power loss", f"refused, {given.down} down")
     rows = tuple(Choice(each.label, tuple(seen), each == now, each == best) for each, seen in found.items())
     assumes = [
         "Before the crash, followers are cut off for up to 50 s. With healthy followers, a crash loses far less.",

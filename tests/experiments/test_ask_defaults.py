@@ -15,6 +15,7 @@ CASES = [
     ("gossip", "members=3 stalls=8s", "Unsafe, assuming 10 stalls per node and day: "),
     ("failure-detector", "nodes=2 pauses=1s phi=16", "Too slow, assuming detection=35s: "),
     ("lock-ttl", "ttl=5s", "Unsafe, assuming jobs of 1 to 10 s: "),
+    ("lock-ttl", "ttl=1s renew=800ms", "Unsafe, assuming jobs of 1 to 10 s, pauses of up to 1 s and "),
     ("lock-ttl", "job=1s..10s pauses=..1s", "Safe: "),
     ("session-timeout", "pauses=..2s", "Safe, assuming a failover of 2 s and kazoo's timeout: "),
     ("leader-lease", "pauses=..20s", "Unsafe, assuming 100 pauses per day: "),

@@ -46,6 +46,8 @@ def by_formula(found: Search) -> dict[timeouts.Setting, Tried]:
 EXPERT = [
     ("", "Safe", "Keep --election-timeout=1000"),
     ("network=75ms stalls=900ms", "Unsafe: stalls", "Set --election-timeout=1500,"),
+    ("stalls=2.88s", "Unsafe: stalls", "tolerates stalls of 3.79 s"),
+    ("stalls=2.88s", "Unsafe: stalls", "if they are slow fsyncs, use a faster disk."),
     ("stalls=30s", "Unsafe: stalls", "No setting meets both bounds: remove the cause"),
     ("stalls=..10ms syncs=1ms failover=500ms", "Too slow", "Set --election-timeout=300 --heartbeat-interval=30,"),
     ("network=350ms members=9", "Unsafe: etcd needs", "Set --election-timeout=4000 --heartbeat-interval=400,"),

@@ -45,7 +45,11 @@ def test_patroni_takes_every_setting_that_can_be_recommended(typed: str) -> None
     ("typed", "says"),
     [
         ("ttl=20", r"loop_wait \+ 2 \* retry_timeout <= ttl"),
-        ("ttl=10s", "from 20 s"),
+        ("ttl=10s", "ttl 10s is invalid: Patroni needs"),
+        ("ttl=10.5s loop_wait=3 retry_timeout=3", "whole seconds"),
+        ("lag=16", "16MB or 16B"),
+        ("lag=16s", "a size such as"),
+        ("system=mysql lag=1MB", "does not apply"),
         ("ttl=30.5s", "whole seconds"),
         ("system=mysql heartbeat-period=60s", "below replica-net-timeout"),
         ("down-after=500ms rtt=400ms", "no time for an election"),
@@ -78,7 +82,7 @@ def test_the_formulas_agree_with_trials(system: str) -> None:
 @pytest.mark.parametrize(
     ("typed", "begins", "line"),
     [
-        ("system=postgresql pauses=15s", "Unsafe, assuming one pause per day: ", "retry_timeout: 25"),
+        ("system=postgresql pauses=15s", "Unsafe, assuming one pause per day and no ", "retry_timeout: 25"),
         ("system=mysql pauses=..5s promotion=5s outage=30s", "Too slow: ", "SET PERSIST replica_net_timeout = 20;"),
         ("system=mongodb replicas=1", "Safe, assuming pauses of up to 5 s: ", "rs.reconfig(cfg)"),
         ("down-after=2s pauses=4s", "Unsafe, ", "SENTINEL SET mymaster down-after-milliseconds 5000"),
@@ -101,3 +105,43 @@ def test_a_mysql_replica_keeps_its_relay_log_while_its_heartbeat_is_changed() ->
 def test_the_advice_names_its_condition_and_the_unit_of_the_key(typed: str, text: str, said: bool) -> None:
     module, given = script(NAME), situation(NAME, typed)
     assert (text in module.advice(given, module.candidates(given)[0])) == said
+
+
+LOW = "ttl=10 loop_wait=3 retry_timeout=3 maximum_lag_on_failover=1048576"
+
+
+def test_values_below_patronis_minimum_are_raised_as_it_does() -> None:
+    given = situation(NAME, "ttl=10 loop_wait=5 retry_timeout=2")
+    assert given.current.label == "ttl 20, loop_wait 5, retry_timeout 3"
+
+
+@pytest.mark.parametrize(
+    ("typed", "begins"),
+    [
+        ("lag=1MB", "Safe"),
+        ("lag=1048577B", "No failover: every standby lags by 1,048,577 B or more"),
+        ("lag=1.5GiB maximum_lag_on_failover=2GB", "Safe"),
+        ("lag=1kB maximum_lag_on_failover=0 outage=5s", "No failover"),
+    ],
+)
+def test_a_standby_is_promoted_up_to_the_limit_of_its_lag(typed: str, begins: str) -> None:
+    module, given = script(NAME), situation(NAME, typed)
+    assert module.advice(given, next(iter(module.candidates(given)), None)).startswith(begins)
+
+
+@pytest.mark.long
+def test_a_lagging_cluster_has_no_failover_and_a_higher_limit_is_not_the_advice(tmp_path: Path) -> None:
+    answer = answered(NAME, f"{LOW} lag=16MB", tmp_path)
+    assert answer.recommendation.startswith("No failover: ") and "retry_timeout 8" in answer.recommendation
+    assert answer.current.setting.startswith("10 raised to 20") and answer.current.metrics[2].text == "no failover"
+    assert "raise ttl 10 to 20" in answer.assumes[0]
+    advice, limit, _ = answer.configuration
+    assert "lag" not in str(advice.lines) and "may lose 32 MB" in limit.where and limit.lines[0].endswith("=33554432")
+
+
+@pytest.mark.long
+def test_the_table_shows_why_a_short_retry_timeout_is_unsafe(tmp_path: Path) -> None:
+    answer = answered(NAME, LOW, tmp_path)
+    assert "no standby lag" in answer.recommendation and answer.recommended is not None
+    assert answer.current.metrics[1].value == pytest.approx(2 / 3, abs=0.01)
+    assert answer.recommended.metrics[1].value == 0

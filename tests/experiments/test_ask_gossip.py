@@ -14,8 +14,9 @@ import pytest
 import bench
 from bench.errors import UsageError
 from bench.questions import Decision, Trials, catalog
+from bench.questions.rounding import rounded_down
 from bench.questions.situation import read
-from bench.questions.subjects import flapping, membership
+from bench.questions.subjects import flap_causes, flapping, membership
 from bench.run import run_trial
 from bench.theory.silences import Probes
 from bench.trial import Trial
@@ -130,3 +131,49 @@ def test_the_formulas_hold_in_trials(members: int, mult: int, paused: int, seeds
         assert least <= share <= expected + 2 * np.sqrt(expected * (1 - expected) / (paused * seeds)) + 1e-9
         known += list(found["known_s"])
     assert np.mean(known) == pytest.approx(model.detection_s, rel=0.15)
+
+
+@pytest.mark.parametrize(
+    ("seconds", "text"),
+    [(4.9598, "4.95 s"), (5.0, "5 s"), (0.29, "290 ms"), (0.99999, "999 ms"), (149.9, "149 s"), (659, "10.9 min"),
+     (-1, "0 s")],
+)  # fmt: skip
+def test_a_limit_is_never_rounded_up(seconds: float, text: str) -> None:
+    assert rounded_down(seconds) == text
+
+
+def test_assumed_stalls_do_not_tell_a_user_with_flaps_to_keep_the_setting(tmp_path: Path) -> None:
+    found = decided("members=3 suspicion_mult=5", tmp_path)
+    (now,) = (row for row in found.table.rows if row.current)
+    assert f"up to {now.metrics[0].text} " in found.recommendation
+    assert "flaps-seen=yes" in found.recommendation and "Keep" not in found.recommendation
+
+
+def test_lost_probes_are_counted_by_their_packets() -> None:
+    lost = np.random.default_rng(1).random((50_000, 10)) < 0.3
+    failed = lost[:, :2].any(axis=1) & lost[:, 2:6].any(axis=1) & lost[:, 6:].any(axis=1)
+    assert flap_causes.failed_probes(0.3, 2) == pytest.approx(failed.mean(), abs=0.01)
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("typed", "begins"),
+    [
+        ("members=12 network=1.3ms", "Round trips of 1.3 ms do not explain flaps: "),
+        ("members=2 detection=1s", "Round trips of 1 ms do not explain flaps, assuming the default network: "),
+        ("system=serf profile=wan members=3 stalls=..1s network=5ms", "Your stalls and round trips of 5 ms explain no"),
+    ],
+)
+def test_unexplained_flaps_get_a_limit_and_steps_but_no_setting(typed: str, begins: str, tmp_path: Path) -> None:
+    answer = bench.ask("gossip", budget=1, jobs=1, out=tmp_path, flapping=True, **dict(pairs(typed)))
+    check_shape(answer)
+    assert answer.recommendation.startswith(begins) and answer.recommended is None
+    assert f"a stall of over {answer.current.metrics[0].text}." in answer.recommendation
+    assert "Was able to connect to" in answer.configuration[0].lines[0]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("typed", "begins"), [("stalls=8s", "Unsafe"), ("network=700ms", "Too tight")])
+def test_flaps_that_the_inputs_explain_get_a_setting(typed: str, begins: str, tmp_path: Path) -> None:
+    found = decided(f"members=3 flaps-seen=yes {typed}", tmp_path)
+    assert found.recommendation.startswith(begins) and "gossip_lan" in found.configuration[0].lines[0]

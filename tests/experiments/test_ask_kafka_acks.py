@@ -55,6 +55,7 @@ def test_an_impossible_cluster_is_refused(typed: str) -> None:
 )
 def test_trials_confirm_the_advice(typed: str, says: str, tmp_path: Path) -> None:
     answer = answered(NAME, typed, tmp_path)
+    assert all(each.startswith("seconds of writes lost") for each in answer.table.columns[1:3])
     assert answer.recommendation.startswith(says)
     _, lost, _, refused = answer.current.metrics
     assert (bool(lost.value), bool(refused.value)) == ("lose" in says or "discard" in says, "writes stop" in says)

@@ -77,3 +77,10 @@ def test_its_advice(typed: str, begins: str, ends: str, tmp_path: Path) -> None:
 def test_the_configuration_has_the_durable_key(tmp_path: Path) -> None:
     answer = answered(NAME, "durable.pruning-marker-time-to-live=10d absence=14d", tmp_path)
     assert answer.configuration[0].lines[0].endswith("distributed-data.durable.pruning-marker-time-to-live = 16 d")
+
+
+@pytest.mark.parametrize(("typed", "alters"), [("repair=never", False), ("grace=1d", True)])
+def test_the_table_is_altered_only_for_another_value(typed: str, alters: bool) -> None:
+    module, given = script(NAME), situation(NAME, typed)
+    (block,) = module.configuration(given, module.candidates(given)[1])
+    assert block.lines[0].startswith("ALTER TABLE") == alters

@@ -11,6 +11,7 @@ from ...stats.rare import MONTH_S
 from ...theory.elections import deposed
 from ...theory.stalls import NETWORK, STALLS, SYNCS, Stalls
 from ...tune.timeouts import Setting, System
+from ..rounding import rounded_down
 from .failover import Cluster, Tried, median_s
 
 MARGIN, WIDE_MARGIN = 1.25, 2.0
@@ -151,7 +152,7 @@ class Search:
             least = min(safe, key=lambda each: each.timeout_s)
             accept = f"accept a failover of {tried[least].failover.text} with {least.name}"
             return f"{first} No setting meets both bounds: {f'{remedy}, or ' * bool(remedy)}{accept}."
-        tolerated = shown(self.tolerated(best), "s")
+        tolerated = rounded_down(self.tolerated(best))
         if best == current:
             return f"Safe: the leader survives a stall of up to {tolerated}. Keep {current.name}."
         if not first and best.timeout_s < current.timeout_s:
@@ -159,5 +160,7 @@ class Search:
         first = first or "At risk: the setting covers the stalls that you measured, but not a rarer one twice as long."
         keys = best.lines[0] if best.params.get("heartbeat_s") != current.params.get("heartbeat_s") else best.name
         disk = f", until you can {remedy}" * (remedy == REMEDIES[SYNCS])
+        if remedy == REMEDIES[STALLS] and self.system.waits_for_disk:
+            disk = "; if they are slow fsyncs, use a faster disk"
         effect = f"tolerates stalls of {tolerated} and fails over in {tried[best].failover.text}"
         return f"{first} Set {keys}, which {effect}{disk}."

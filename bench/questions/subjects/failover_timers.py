@@ -5,10 +5,32 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 
 from ...report.results.answer import Configuration
-from .primaries import LEAST_RETRY_S, LEAST_TTL_S, Params
+from .primaries import LEAST_RETRY_S, LEAST_TTL_S, Params, check_patroni
 
 MONGODB_HEARTBEAT_S = 2.0
 """heartbeatIntervalMillis, which is for MongoDB's internal use."""
+KEYS = {
+    "Patroni": "ttl",
+    "MySQL": "replica_net_timeout",
+    "MongoDB": "electionTimeoutMillis",
+    "Redis": "down-after-milliseconds",
+}
+ASSUMES = {
+    "Patroni": "Every pause counts as one in which etcd cannot be reached, so the primary demotes itself after "
+    "retry_timeout.",
+    "MySQL": "MySQL has no failover of its own. Your tool acts once the replicas have lost the source, as Orchestrator "
+    "does, and does not turn back. The source is idle; a busy one is heard more often.",
+    "MongoDB": "Heartbeats come every 2 s, and a new primary waits heartbeatTimeoutSecs for a silent predecessor. A "
+    "killed process closes its connections, which saves that wait.",
+    "Redis": "Each server has a Sentinel, a majority of them decides, and the promotion takes 1 s.",
+}
+NOT_COVERED = {
+    "Patroni": "If only PostgreSQL crashes, Patroni restarts it and waits for primary_start_timeout instead. If "
+    "only etcd is down, failsafe_mode: true (Patroni 3) keeps a primary that reaches all members, with no longer ttl.",
+    "MySQL": "Nothing stops the old source from taking writes after a false failover: your tool must fence it.",
+    "MongoDB": "For 30 s after a primary falls silent, each majority write may wait for a heartbeat, up to 2 s.",
+    "Redis": "After a false failover the old master takes writes for about 10 s more, and loses them.",
+}
 
 
 @dataclass(frozen=True, order=True)
@@ -43,6 +65,37 @@ def patroni(ttl: float, loop_wait: float, retry_timeout: float) -> Timers:
         {"preset": "patroni"} | {f"{key}_s": float(value) for key, value in keys.items()},
         (Configuration("patronictl edit-config", tuple(f"{key}: {value:g}" for key, value in keys.items())),),
     )
+
+
+def patroni_in_force(ttl: float, loop_wait: float, retry_timeout: float) -> Timers:
+    """What Patroni 3.2 and later make of a configuration: they raise a value that is below its minimum."""
+    return patroni(max(ttl, LEAST_TTL_S), loop_wait, max(retry_timeout, LEAST_RETRY_S))
+
+
+def patroni_row(setting: Timers, ttl: float | None = None, retry_timeout: float | None = None) -> str:
+    """A short label, with the configured values if Patroni has raised them."""
+    used = (setting.timeout_s, setting.beat_s, setting.lasts_s - setting.beat_s)
+    pairs = zip(used, (ttl, None, retry_timeout), strict=True)
+    texts = (f"{own:g} raised to {each:g}" if own and own < each else f"{each:g}" for each, own in pairs)
+    return f"{' / '.join(texts)} s"
+
+
+def check_configured(ttl: float, loop_wait: float, retry_timeout: float) -> None:
+    """Raise ``UsageError`` unless the values in force keep Patroni's rule. It names the ttl that was given."""
+    retry_timeout = max(retry_timeout, LEAST_RETRY_S)
+    fits = ttl % 1 == 0 and loop_wait + 2 * retry_timeout <= LEAST_TTL_S
+    check_patroni(max(ttl, LEAST_TTL_S) if fits else ttl, loop_wait, retry_timeout)
+
+
+def raised(ttl: float, retry_timeout: float) -> list[str]:
+    """For ``assumes``: the values that Patroni does not use as they are configured."""
+    keys = (("ttl", ttl, LEAST_TTL_S), ("retry_timeout", retry_timeout, LEAST_RETRY_S))
+    changes = " and ".join(f"{key} {value:g} to {least}" for key, value, least in keys if value < least)
+    text = (
+        f"Patroni 3.2 and later raise {changes} and log a warning, so the answer uses that. Older versions use what "
+        "you gave: they replace a primary sooner, even one that only pauses."
+    )
+    return [text] * bool(changes)
 
 
 def patroni_within(ttl: float, loop_wait: float) -> Timers | None:

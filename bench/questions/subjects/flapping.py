@@ -23,6 +23,7 @@ from ...theory.silences import Floats, Heartbeats, Probes
 from ...trial import Trial
 from .. import inputs
 from ..plots import Curve, over_setting
+from ..rounding import rounded_down, tolerance
 from ..trials import Trials
 from .membership import flaps
 
@@ -199,14 +200,19 @@ class Outcome:
     tried: Sequence[Tried]
     chosen: Tried | None
 
-    def recommendation(self, flap: str, remedy: str) -> str:
-        """Two sentences. ``flap`` says what happens to a node, and ``remedy`` how to shorten the pauses."""
+    def recommendation(self, flap: str, remedy: str, keep: str = "Keep it.") -> str:
+        """Two sentences. ``flap`` says what happens to a node, and ``remedy`` how to shorten the pauses.
+
+        ``keep`` is the second sentence if the present setting is safe.
+        """
         given, now, chosen = self.given, self.tried[0], self.chosen
         model, noun = now.setting.model, given.noun
         if chosen is now:
+            rate = given.flaps(model)
+            rare = f", has {shown(rate)} flaps per month," * (rate >= 0.01)
             return (
-                f"Safe: your setting rides out {noun}s of up to {_rides_out(model)} and detects a crash in about "
-                f"{_detects(now)}. Keep it."
+                f"Safe: your setting rides out {noun}s of up to {_rides_out(model)}{rare} and detects a crash in about "
+                f"{_detects(now)}. {keep}"
             )
         if now.setting.fault:
             state = f"Too tight: {now.setting.fault}."
@@ -253,7 +259,7 @@ class Outcome:
                 monthly = words("seen in trials")
             if not each.setting.cell:
                 monthly = words("unknown")
-            metrics = (number(max(0.0, model.rides_out_s), "s", "computed"), monthly, each.flapped, each.detection)
+            metrics = (tolerance(model.rides_out_s), monthly, each.flapped, each.detection)
             rows.append(Choice(each.setting.label, metrics, each is self.tried[0], each is self.chosen))
         deciding = f"flaps in a {_about(given.deciding_s)} {given.noun}"
         return Comparison(("rides out", "flaps per month", deciding, "crash detected in"), tuple(rows))
@@ -348,9 +354,7 @@ def _detects(tried: Tried) -> str:
 
 
 def _rides_out(model: Model) -> str:
-    """As the table has it, and from 10 s on rounded down to whole seconds."""
-    longest_s = max(0.0, round(model.rides_out_s, 1))
-    return shown(int(longest_s) if longest_s >= 10 else longest_s, "s")
+    return rounded_down(model.rides_out_s)
 
 
 def _often(per_month: float) -> str:

@@ -73,14 +73,14 @@ def configuration(system: str, now: Setting, best: Setting) -> list[Configuratio
         call = ("flow_control = pubsub_v1.types.FlowControl(", f"    {flow}" + "  # N threads" * fewer, ")")
         return [Configuration("the Python subscriber", call)]
     if system == "pubsub-push":
-        return [Configuration("a shell", (f"gcloud pubsub subscriptions update NAME --ack-deadline={seconds}",))]
+        return [Configuration("gcloud CLI", (f"gcloud pubsub subscriptions update NAME --ack-deadline={seconds}",))]
     shell = [f"aws sqs set-queue-attributes --queue-url URL --attributes VisibilityTimeout={seconds}"]
     if system == "lambda":
         function = f"aws lambda update-function-configuration --function-name NAME --timeout {math.ceil(best.cap)}"
         shell += [function] * (best.cap != now.cap)
         shell += [f"aws lambda update-event-source-mapping --uuid UUID --batch-size {best.prefetch}"] * fewer
-        return [Configuration("a shell", tuple(shell))]
+        return [Configuration("AWS CLI", tuple(shell))]
     worker = ["ReceiveMessage: MaxNumberOfMessages=1"] * fewer
     if best.extends:
         worker.append(f"ChangeMessageVisibility: VisibilityTimeout={seconds}, every {exactly(best.heartbeat or 0)}")
-    return [Configuration("a shell", tuple(shell))] + [Configuration("the worker", tuple(worker))] * bool(worker)
+    return [Configuration("AWS CLI", tuple(shell))] + [Configuration("the worker", tuple(worker))] * bool(worker)

@@ -129,3 +129,42 @@ def test_a_user_asks_stops_and_finds_runs(tmp_path: Path, width: int) -> None:
         for name in catalog.paths():
             tab.open(f"{server.address}ask/{name}")
             sound(tab, width)
+
+
+@pytest.mark.parametrize("width", [390, 1280])
+def test_the_search_ranks_as_the_command_does(tmp_path: Path, width: int) -> None:
+    listed = "[...document.querySelectorAll('.questions tbody tr:not([hidden])')].map(row => row.dataset.name)"
+    with serving(tmp_path) as (_, server), browsing() as browser:
+        tab = browser.page()
+        tab.look(width=width)
+        tab.open(server.address)
+        every = tab.run(listed)
+        # A pasted message, and the same words in an order that no row has.
+        for words in ("leader election lost", "lost leader election"):
+            first = catalog.search(words)[0].name
+            assert first == "leader-lease"
+            tab.type("#search input", words)
+            tab.until(f"{listed}[0] === '{first}'")
+            assert (len(tab.run(listed)) == 1) == words.endswith("lost")
+            sound(tab, width, words.replace(" ", "-"))
+        tab.type("#search input", " ")
+        assert tab.run(listed) == every
+
+
+def test_an_answer_is_cards_on_a_phone_and_a_table_again_in_a_wide_window(tmp_path: Path) -> None:
+    cells = "[...document.querySelector('#result tbody tr').cells]"
+    with serving(tmp_path) as (_, server), browsing() as browser:
+        tab = browser.page()
+        tab.look(width=390)
+        tab.open(f"{server.address}ask/visibility-timeout?job=60s..90s&timeout=30s")
+        tab.click("[type=submit]")
+        assert ended(tab) == "answered"
+        labels = tab.run(f"{cells}.slice(1).map(cell => getComputedStyle(cell, '::before').content)")
+        assert '"run twice (computed)"' in labels
+        assert shown(tab, "#result .hint.after")[0] == "AWS CLI"
+        for width, columns in ((390, 1), (1280, len(labels) + 1), (390, 1)):
+            tab.look(width=width)
+            tab.until(f"innerWidth === {width}")
+            assert len(set(tab.run(f"{cells}.map(cell => cell.getBoundingClientRect().x)"))) == columns
+            tab.run("document.getElementById('result').scrollIntoView()")
+            sound(tab, width, "resized")
