@@ -57,7 +57,9 @@ class Situation:
     synchronous_commit: str = inputs.choice(
         for_patroni("on"), "PostgreSQL's present value.", ("off", "local", "remote_write", "on", "remote_apply")
     )
-    ttl: float = or_seconds(inputs.duration(for_patroni("30s"), "The time to live of Patroni's leader key.", 20, 600))
+    ttl: float = or_seconds(
+        inputs.duration(for_patroni("30s"), "The time to live of Patroni's leader key, at least 20 s.", 1, 600)
+    )
     maximum_lag_on_failover: int = inputs.count(
         for_patroni("1048576"), "The bytes of WAL that a standby may lack and still be promoted.", 0, 10**12
     )
@@ -92,7 +94,9 @@ class Situation:
     wait: int = inputs.count({"redis": "0"}, "The replicas that a WAIT after each write asks for today.", 0, MOST)
 
     def __post_init__(self) -> None:
-        """Refuse a setting that needs more replicas than there are."""
+        """Refuse a setting that the system does not use, or that needs more replicas than there are."""
+        if self.ttl is not None and self.ttl < 20:
+            raise UsageError(f"ttl {self.ttl:g}s is below Patroni's minimum: 3.2 and later raise it, so give ttl=20")
         primaries.check_network(self.network)
         for name in ("down", "synchronous_node_count", "wait_for_replica_count", "min_replicas_to_write", "wait"):
             if (value := getattr(self, name) or 0) > self.replicas:

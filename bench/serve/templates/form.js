@@ -90,8 +90,6 @@
     for (const cell of result.querySelectorAll(".answer p, tbody :is(th, td)")) {  // a number stays with its unit
       if (cell.firstChild?.data) cell.firstChild.data = cell.firstChild.data.replace(/(?<=\d) (?=([mµn]?s|min|h)\b)/g, "\u00a0");
     }
-    // On a phone a heading becomes one line of a card, where its source needs the brackets that the terminal has.
-    for (const source of result.querySelectorAll("thead small")) source.textContent = `(${source.textContent})`;
     result.hidden = false;
     result.classList.remove("stale");
     document.dispatchEvent(new Event("toggle"));  // table.js fits the table to a phone
