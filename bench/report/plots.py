@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import io
 import re
+import textwrap
 import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
@@ -340,15 +341,21 @@ def curves(
     log_x: bool = False,
     log_y: bool = False,
     from_zero: bool = False,
+    order: Sequence[int] = (),
+    dotted_label: str = "predicted",
 ) -> Figure:
-    """Lines of (label, x, y); dotted ones, what a model says, have the colour of the line of the same label, if any."""
+    """Lines of (label, x, y); dotted ones, what a model says, have the colour of the line of the same label, if any.
+
+    ``order`` has the place of each line's colour in the palette; by default the lines take the colours in turn.
+    """
     from matplotlib.figure import Figure
     from matplotlib.lines import Line2D
 
     with style() as palette:
         figure = Figure(figsize=(WIDTH, HEIGHT))
         axes = figure.subplots()
-        colours = {label: palette[at % len(palette)] for at, (label, _, _) in enumerate(lines)}
+        places = order or range(len(lines))
+        colours = {line[0]: palette[at % len(palette)] for at, line in zip(places, lines, strict=True)}
         for label, x, y in lines:
             axes.plot(x, y, marker="o", markersize=3.5, linewidth=1.4, color=colours[label], label=label)
         for label, x, y in dotted:
@@ -365,13 +372,16 @@ def curves(
         axes.set_ylabel(y_label)
         names, marks = [label for label, _, _ in lines], list(axes.lines[: len(lines)])
         if any(len(x) for _, x, _ in dotted):
-            names.append("predicted")
+            names.append(dotted_label)
             marks.append(Line2D([], [], linestyle=":", linewidth=1.6, color=INK))
         if any(names):
             labels = [len(label) + 6 for label in names]  # with its line, in characters
+            names = [textwrap.fill(name, LINE - 8) if len(name) > LINE - 8 else name for name in names]
             fit = max(1, min(3, LINE // max(labels)))
             ncols = len(names) if sum(labels) <= LINE else 2 if len(names) == 4 and fit > 2 else fit
             _legend(axes, names, marks, ncols=ncols, handletextpad=0.4, columnspacing=1.2)
+            rows = -(-len(names) // ncols) + sum(name.count("\n") for name in names)
+            figure.set_figheight(HEIGHT + 0.2 * max(0, rows - 2))  # else the label of the y axis runs into the legend
         return as_typed(figure)
 
 

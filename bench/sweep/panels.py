@@ -76,6 +76,7 @@ def lines(
     log_y: bool = False,
     from_zero: bool = True,
     mean: bool = False,
+    model_label: str = "predicted",
 ) -> Panel:
     """Medians over trials as lines: a figure over a number, in colours by another column.
 
@@ -86,6 +87,7 @@ def lines(
         log_x, log_y: whether an axis is logarithmic.
         from_zero: whether the figure's own axis begins at 0, where it is not logarithmic.
         mean: means instead of medians.
+        model_label: what the legend calls the dotted lines.
     """
 
     def draw() -> Figure:
@@ -94,14 +96,24 @@ def lines(
         def line(column: str, kind: Any) -> Line:
             groups = (rows[rows[by] == kind] if by else rows).dropna(subset=column).groupby(x)[column]
             found = (groups.mean() if mean else groups.median()).sort_index() * scale
-            return "" if kind is None else named(by, kind), [float(at) for at in found.index], found.tolist()
+            return label(kind), [float(at) for at in found.index], found.tolist()
+
+        def label(kind: Any) -> str:
+            if kind is not None:
+                return named(by, kind)
+            return ("measured" if (rows["runtime"] == "ray").all() else "simulated") if model else ""
 
         rows = one_world(frame)
         kinds: list[Any] = list(dict.fromkeys(rows[rows[y].notna()][by])) if by else [None]
         drawn, names = together([line(y, kind) for kind in kinds])
         said = [line(model, kind) for kind in kinds] if model else []
+        # A value keeps its colour in every plot of the frame, also where lines before it coincide or are missing.
+        every = [label(kind) for kind in (dict.fromkeys(rows[by].dropna()) if by else kinds)]
+        order = {names[name]: at for at, name in reversed(list(enumerate(every))) if name in names}
         return curves(
             drawn,
+            order=[order.get(name, len(every)) for name, _, _ in drawn],
+            dotted_label=model_label,
             dotted=[(names[label], at, values) for label, at, values in said],
             x_label=x_label or x,
             y_label=y_label,

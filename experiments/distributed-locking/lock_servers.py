@@ -114,7 +114,9 @@ def _named(ways: list[str]) -> str:
 def _panel(df: pd.DataFrame, name: str, column: str) -> Panel:
     """One metric by way and fault, high enough for a dozen rows."""
     title, mean = name.partition(" [")[0].capitalize(), {name: lambda rows: round(rows[column].mean(), 1)}
-    panel = tables(df, "way", "trouble", mean, title=title, x_label="fault", harm=column != "gap_s")
+    panel = tables(
+        df, "way", "trouble", mean, title=title, x_label="fault", y_label="protection", harm=column != "gap_s"
+    )
 
     def draw() -> Figure:
         figure = panel.draw()

@@ -271,12 +271,13 @@ def conclude(result: SweepResult) -> Conclusion:
         messages = written.groupby("kind", sort=False)["messages_per_operation"].median()
         details += [f"With a {kind}, a write takes {count:.1f} messages between servers."
                     for kind, count in messages.items()]
-        panels.append(pairs(written, "kind", {"measured": "write_p50_s", "predicted": "model"}, scale=1e3,
+        panels.append(pairs(written, "kind", {"simulated": "write_p50_s", "predicted": "model"}, scale=1e3,
                             title="Latency of writes", x_label="median write latency [ms]"))
     if len(down):
         down = down.assign(model=[predicted_held_up(index) for index in down["index"]])
-        panels.append(pairs(down, "kind", {"measured": "held_up", "predicted": "model"}, scale=100.0,
-                            title="Writes while one of eight servers is down", x_label="writes that wait for it [%]"))
+        panels.append(pairs(down, "kind", {"simulated": "held_up", "predicted": "model"}, scale=100.0,
+                            title="Writes while one of eight servers is down",
+                            x_label="writes that wait while 1 of 8 servers is down [%]"))
     if len(stale):
         missed = stale.groupby(["kind", "flush_s"], sort=False)["missed"].mean()
         details += [f"With a {kind}{gathering(flush)}, {share:.1%} of the look-ups miss a record that was just read."

@@ -159,13 +159,13 @@ def conclude(result: SweepResult) -> Conclusion:
             columns[name] = only(statistic("throughput_ops_s"), part="load", skew=skew)
         panels.append(lines(load, "share", "throughput_ops_s", by="partitioning", model="model",
                             title="Throughput when neighbouring keys are hot", y_label="operations per second",
-                            caption="In the model, no server is busier than it must be.",
+                            caption="In the model, no server is busier than it must be.", model_label="best possible",
                             x_label="share of the writes that go to the hottest key [%]"))
     if len(insert):
         answers.append(f"Ascending keys reach {contrast(insert)}.")
         columns["operations per second, ascending keys"] = only(statistic("throughput_ops_s"), part="insert")
-        panels.append(pairs(insert, "partitioning", {"": "throughput_ops_s"}, x_label="operations per second",
-                            title="Keys inserted in ascending order"))
+        panels.append(pairs(insert, "partitioning", {"": "throughput_ops_s"}, title="Keys inserted in ascending order",
+                            x_label="operations per second, with ascending keys"))
     if len(size):
         largest = size[size["size"] == size["size"].max()]
         answers.append(f"A store of {size['size'].max():,} keys ends up in {shown(largest['partitions'].median())} "
@@ -174,7 +174,7 @@ def conclude(result: SweepResult) -> Conclusion:
         bounds = size.assign(model=size["size"] / SPLIT_KEYS)
         panels.append(lines(bounds, "size", "partitions", model="model", title="Partitions of a growing store",
                             caption=f"A partition splits above {SPLIT_KEYS} keys. In the model, all are full.",
-                            x_label="keys", y_label="partitions"))
+                            x_label="keys in the store", y_label="partitions", model_label="if all were full"))
     if len(join):
         moved = join.groupby("partitioning", sort=False)["moved"].median()
         answers += [f"With {way}, a fifth server gets {share:.0%} of the keys." for way, share in moved.items()]
