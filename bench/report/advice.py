@@ -32,8 +32,8 @@ def answer(result: SweepResult) -> str:
     return "\n".join([best, *sentences] if best and not violated(result) else [*sentences, *[best] * bool(best)])
 
 
-def violated(result: SweepResult) -> list[str]:
-    """Which cells violated something, and how often; empty if none did."""
+def violated(result: SweepResult, *, by_cell: bool = True) -> list[str]:
+    """Which cells violated something, and how often, or only how many trials did; empty if none did."""
     if not result.rows:
         return []
     frame = result.frame()
@@ -49,7 +49,7 @@ def violated(result: SweepResult) -> list[str]:
     told += [f"{len(cells) - NAMED} more"] * (len(cells) > NAMED)
     safety, _ = promises.counts(row.result for row in result.rows)
     what = "A property that must hold was violated" if safety else "Liveness, not safety, was violated"
-    if len(names) < 2:
+    if len(names) < 2 or not by_cell:
         return [f"{what} in {len(bad):,} of {plural(len(frame), 'trial')}."]
     return [f"{what}: {'; '.join(told)}."]
 
@@ -75,7 +75,11 @@ def _labels(result: SweepResult) -> list[str]:
     """Each cell by the axes that vary: ``nodes 3, election timeout 150-300 ms``."""
     points = result.description.points
     varying = [name for name in result.axes if len({repr(point[name]) for point in points}) > 1]
-    return [describe({name: point[name] for name in varying}) for point in points]
+    return [describe({name: _switched(point[name]) for name in varying}) for point in points]
+
+
+def _switched(value: object) -> object:
+    return ("on" if value else "off") if isinstance(value, bool) else value
 
 
 def _best(result: SweepResult) -> str:

@@ -265,6 +265,7 @@ def heat(
     rows_named: Sequence[str] = (),
     one_scale: bool = False,
     harm: bool = False,
+    more_is_better: bool = False,
 ) -> Figure:
     """Tables of numbers as colours; rows and columns count from 1, row 1 at the bottom.
 
@@ -275,6 +276,7 @@ def heat(
         columns, rows_named: names instead of numbers; the first named row is at the top.
         one_scale: a colour is the same number in all tables; else each has its own scale.
         harm: the numbers count losses, so only those above 0 are coloured.
+        more_is_better: low numbers are dark, so that dark is the worse end here too.
     """
     import seaborn as sns
     from matplotlib.figure import Figure
@@ -286,6 +288,7 @@ def heat(
         places = figure.subplots(down, across, squeeze=False).flat
         every = np.concatenate([np.ravel(np.array(rows, dtype=float)) for _, rows in tables])
         low, high = (np.nanmin(every), np.nanmax(every)) if one_scale else (None, None)
+        shades = "crest_r" if more_is_better else "crest"
 
         def written(value: float) -> str:
             if np.isnan(value):
@@ -302,7 +305,7 @@ def heat(
                 annot=np.vectorize(written, otypes=[str])(data),
                 fmt="",
                 cbar=False,
-                cmap=sns.color_palette("flare", as_cmap=True).with_extremes(under="#f3f3f3") if harm else "crest",
+                cmap=sns.color_palette("flare", as_cmap=True).with_extremes(under="#f3f3f3") if harm else shades,
                 vmin=1e-9 if harm else low,
                 vmax=max(1.0, float(np.nanmax(every))) if harm else high,
                 annot_kws={"size": 7.5},

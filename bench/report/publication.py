@@ -30,8 +30,11 @@ def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> No
 
     for own in (*result.folder.glob("*.csv"), *result.folder.glob("*.png")):  # what the script's conclude wrote
         shutil.copyfile(own, folder / own.name)
-    answer = [*advice.violated(result), *conclusion.answer.splitlines(), *advice.harmed(result)]
-    write_texts(answer, conclusion.table, [*conclusion.details, *result.uncounted()], folder)
+    # The answer counts the violations whatever the script says. The names of their cells would crowd out the rest.
+    counted = advice.violated(result, by_cell=False)
+    cells = [each for each in advice.violated(result) if each not in counted]
+    answer = [*conclusion.answer.splitlines(), *counted, *advice.harmed(result)]
+    write_texts(answer, conclusion.table, [*cells, *conclusion.details, *result.uncounted()], folder)
     _write(folder / "cells.csv", _cells(result))
     write_plots(conclusion.panels or general_panels(result, curves=True)[:1], folder)
 

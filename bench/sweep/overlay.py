@@ -171,7 +171,7 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
     from matplotlib.lines import Line2D
     from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
 
-    from ..report.plots import HEIGHT, WIDTH, style
+    from ..report.plots import HEIGHT, INK, WIDTH, style
 
     values = list(dict.fromkeys(each.point[x] for each in cells))
     numbers = all(isinstance(value, (int, float, np.number)) and not isinstance(value, bool) for value in values)
@@ -210,8 +210,9 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
         axes.set_xlabel(axis_title(x) + unit)
         axes.set_ylabel(label)
         handles = [
-            Line2D([], [], marker="o", color=palette[i % len(palette)], label=name or "measured, and the model")
+            Line2D([], [], marker="o", linestyle="", color=palette[i % len(palette)], label=name or "measured")
             for i, name in enumerate(groups)
         ]
+        handles.append(Line2D([], [], color=INK, linewidth=1.3, label="model"))
         figure.legend(handles=handles, loc="outside upper left", ncols=3, handlelength=1.6, columnspacing=1.4)
         return as_typed(figure)

@@ -200,6 +200,7 @@ def tables(
     y_label: str = "",
     one_scale: bool = False,
     harm: bool = False,
+    more_is_better: bool = False,
 ) -> Panel:
     """Numbers as colours, a table for each of ``values``, with a row and a column for each value of two axes.
 
@@ -211,6 +212,7 @@ def tables(
         x_label, y_label: of the figure.
         one_scale: whether a colour is the same number in all tables.
         harm: the numbers count losses or anomalies, so only those above 0 are coloured.
+        more_is_better: low numbers are dark, instead of high ones.
     """
 
     def draw() -> Figure:
@@ -236,6 +238,7 @@ def tables(
             rows_named=[show(rows, each) for each in down],
             one_scale=one_scale,
             harm=harm,
+            more_is_better=more_is_better,
         )
 
     return Panel(title=title, caption=caption, draw=draw)

@@ -145,7 +145,8 @@ def _size(ran: Description, cells: Sequence[Cell], trials: dict[tuple[int, str],
     if ran.precision is not None and ran.seeds:
         words = ["--precision", str(ran.precision.width)]
     elif ran.saturation is not None:
-        words = ["--seeds", str(ran.seeds)]
+        # The search tops every load up to its own number of seeds, so a smaller --seeds would understate the trials.
+        words = ["--seeds", str(ran.seeds and max(ran.seeds, ran.saturation.seeds))]
     else:
         counts = [(cell, len(trials[cell.index, "sim"])) for cell in cells]
         most = max(done for _, done in counts)

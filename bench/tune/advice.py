@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from statistics import NormalDist
 
 import numpy as np
 
 from ..report.model import number_text, seconds_text
 from ..report.results.harmed import UNCHECKED, harm_in
+from ..stats.intervals import LEVEL
 from ..units import plural
 from .log import harm_of
 from .outcome import Again, Comparison, Estimate, Finalist, Kept, apart
@@ -32,6 +34,8 @@ def spanned(found: Estimate, unit: str) -> str:
     if math.isnan(low) or low == high:
         return text_of(found.number, unit)
     first, last = text_of(low, unit), text_of(high, unit)
+    if first == last:
+        return text_of(found.number, unit)
     first, _, same = first.partition(" ")
     if same != last.partition(" ")[2]:
         first = f"{first} {same}".strip()
@@ -94,13 +98,14 @@ def _scaled(values: Sequence[float], objective: Objective) -> list[float]:
 
 
 def _named(each: Finalist) -> str:
-    if each.name == YOURS:
-        return each.name
-    return f"{each.name}'s default" if each.default else each.name
+    """Its settings, and whose they are. The number that the search gave a candidate means nothing to a reader."""
+    if not each.default or each.name == YOURS or "," in each.name:
+        return each.title
+    return f"{each.settings} ({each.name}'s default)"
 
 
 def _figures(each: Finalist, study: Study) -> str:
-    return ", ".join(f"{o.name} {spanned(each.objectives[o.name], o.unit)}" for o in study.objectives)
+    return ", and ".join(f"{o.title} is {spanned(each.objectives[o.name], o.unit)}" for o in study.objectives)
 
 
 def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Finalist | None, bool]:
@@ -111,32 +116,30 @@ def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Fi
     feasible = [each for each in found if each.feasible and not each.passed_over]
     undecided = len(feasible) > 1 and set(best.alike) == {each.name for each in feasible} - {best.name}
     mine = next((each for each in feasible if each.name == YOURS and YOURS in (best.name, *best.alike)), None)
-    chosen = f"{best.settings} ({_named(best)})"
+    chosen = _named(best)
     if mine is not None:
         lines = [f"Keep what you have, {mine.settings}: {_figures(mine, study)}."]
         if mine is not best:
             lines.append(f"{chosen} cannot be distinguished from it by these trials: {_figures(best, study)}.")
     elif undecided and not study.want:
-        names = " and ".join([_named(best), *(_named(each) for each in feasible if each.name in best.alike)])
-        advised = "Any of them will do, as"
+        names = "; ".join([chosen, *(_named(each) for each in feasible if each.name in best.alike)])
+        advised = "Any of them will do, for example"
         if any(each.harmful for each in feasible):
             advised = "Compare their harm before you choose. The objectives alone lead to"
-        lines = [
-            f"These trials cannot distinguish the candidates: {names} are alike in every objective. {advised} {chosen}."
-        ]
+        lines = [f"These trials cannot distinguish the candidates: {names}. {advised} {chosen}."]
     else:
         lines = [f"Choose {chosen}: {_figures(best, study)}."]
         if best.alike:
-            alike = [f"{_named(each)} ({each.settings})" for each in found if each.name in best.alike]
-            lines.append(f"These trials cannot distinguish it from {' and '.join(alike)}.")
+            alike = [_named(each) for each in found if each.name in best.alike]
+            lines.append(f"These trials cannot distinguish it from {', or from '.join(alike)}.")
     if len(study.objectives) > 1 and not undecided:
         lines += _extremes(found, best, study)
     best = mine or best
     lines += _doubts(best)
-    if passed := [f"{each.settings} ({_named(each)})" for each in found if each.passed_over]:
+    if passed := [_named(each) for each in found if each.passed_over]:
         more = f" and {len(passed) - 2} more" * (len(passed) > 2)
         named = "; ".join(passed[:2]) + more
-        lines.append(f"Passed over for a safer setting, because an interval crosses a bound: {named}.")
+        lines.append(f"Passed over for a safer setting, because the trials leave a constraint in doubt: {named}.")
     return tuple(lines), best, undecided
 
 
@@ -156,12 +159,12 @@ def with_harm(
     if mine.harmful:
         first += f" This setting did {harm_in(best.harmful, best.trials, best.harm) or mine.text()}."
         harmless = [each for each in others if harmed[each.name].total and not harmed[each.name].harmful]
-        more += [f"No harm was seen with {each.settings} ({_named(each)})." for each in harmless[:1]]
+        more += [f"No harm was seen with {_named(each)}." for each in harmless[:1]]
         more.append("To rule out harm, add Constraint('harm', 'harmful', at_most=0) to the study's constraints.")
     if mine.unchecked:
         first += f" In its trials {UNCHECKED}."
     if harmful := [_named(each) for each in others if harmed[each.name].harmful]:
-        more.append(f"Other finalists that did harm: {', '.join(harmful)}.")
+        more.append(f"Other finalists that did harm: {'; '.join(harmful)}.")
     return (first, *more, *lines[1:])
 
 
@@ -175,8 +178,8 @@ def _extremes(found: Sequence[Finalist], best: Finalist, study: Study) -> list[s
         if extreme.name == best.name or extreme.name in best.alike:
             continue
         lost = f", with {harm_in(extreme.harmful, extreme.trials, extreme.harm)}" if extreme.harmful else ""
-        which = f"{extreme.settings} ({_named(extreme)})"
-        lines.append(f"{EXTREME}{objective.name} alone counts: {which}, {_figures(extreme, study)}{lost}.")
+        metrics = _figures(extreme, study)
+        lines.append(f"{EXTREME}{objective.title} alone counts: {_named(extreme)}, with which {metrics}{lost}.")
     return lines
 
 
@@ -187,12 +190,17 @@ def _doubts(best: Finalist) -> list[str]:
         lines.append(f"{best.void} of its {best.trials} fresh trials were void: its metrics leave them out.")
     for name, kept in best.constraints.items():
         if kept.word == "likely":
-            low, high = kept.share.bounds
+            more = "more fresh seeds (--confirm) may" if kept.broken else f"--confirm {_enough(kept.tolerated)} can"
             lines.append(
-                f"{UNSETTLED} '{name}' came up in {kept.broken} of {kept.trials} trials ({low:.1%} to {high:.1%}), "
-                f"and {kept.tolerated:.0%} is tolerated; more fresh seeds (--confirm) decide it."
+                f"{UNSETTLED} '{name}' occurred in {kept.broken} of {kept.trials} trials, so its true share may be as "
+                f"high as {kept.share.bounds[1]:.1%}, where {kept.tolerated:.0%} is tolerated; {more} settle it."
             )
     return lines
+
+
+def _enough(tolerated: float) -> int:
+    """The fewest trials without a break whose Wilson interval lies within the tolerated share."""
+    return math.ceil(NormalDist().inv_cdf((1 + LEVEL) / 2) ** 2 * (1 - tolerated) / tolerated)
 
 
 def _how(kept: Kept) -> str:
@@ -207,7 +215,7 @@ def _none(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:
             for name, kept in each.constraints.items()
             if kept.word in ("broken", "unlikely", "unknown")
         ]
-        lines.append(f"{_named(each)} ({each.settings}): {', '.join(broken) or 'too little was observed'}.")
+        lines.append(f"{_named(each)}: {', '.join(broken) or 'too little was observed'}.")
     return tuple(lines)
 
 
@@ -241,14 +249,14 @@ def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | N
         if broken:
             parts.append(f"{' and '.join(broken)}, so it is ruled out")
         if each.passed_over:
-            parts.append("it was passed over, because an interval crosses a bound")
+            parts.append("it was passed over, because the trials leave a constraint in doubt")
         text = f"{each.name} ({each.settings}): {'; '.join(parts)}."
         listed.append(Comparison(default=each.name, ratios=ratios, told_apart=told, text=text))
     return listed
 
 
 def _part(objective: Objective, value: float, ratio: float | None, told: bool) -> str:
-    text = f"{objective.name} {text_of(value, objective.unit)}{' what was observed' * math.isinf(value)}"
+    text = f"{objective.title} {text_of(value, objective.unit)}{' what was observed' * math.isinf(value)}"
     if not told:
         return f"{text}, no significant difference"
     if ratio is None:
@@ -276,7 +284,7 @@ def details(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:
         ]
         if rose:
             listed.append(
-                f"On fresh seeds the finalists' {objective.name} ({objective.statistic}) was "
+                f"On fresh seeds the finalists' {objective.title} ({objective.statistic}) was "
                 f"{float(np.median(rose)):.2f} times what the search had seen of them (median over finalists)."
             )
     return tuple(listed)

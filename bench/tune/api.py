@@ -108,7 +108,9 @@ class Tuning:
             looks=tuple(study.looks),
             parameters=tuple(study.parameters),
             objectives=tuple(
-                ObjectiveNote(name=each.name, statistic=each.statistic, unit=each.unit, maximise=each.maximise)
+                ObjectiveNote(
+                    name=each.name, statistic=each.statistic, unit=each.unit, maximise=each.maximise, label=each.label
+                )
                 for each in study.objectives
             ),
             constraints=tuple(each.name for each in study.constraints),
@@ -117,6 +119,7 @@ class Tuning:
             read=files_read(study, self.options) or (before.read if before else ()),
             want=study.want,
             stalls=study.stalls,
+            computed=study.computed,
         )
         self._save(self.header)
 
@@ -266,7 +269,8 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
         print(f"beside {comparison.text}")
     for figure in dict.fromkeys(each.figure for each in result.influences):
         ranked = [each for each in result.influences if each.figure == figure]
-        print(f"{figure} depends on {', '.join(f'{each.parameter} ({each.share:.0%})' for each in ranked)}")
+        shares = ", ".join(f"{each.parameter} ({each.share:.0%})" for each in ranked)
+        print(f"{result.title_of(figure)} depends on {shares}")
     for line in live.answer if live is not None else ():
         print(line)
     print(f"\n{replace(top, rest=()).text()}")

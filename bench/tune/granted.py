@@ -178,7 +178,7 @@ def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Fi
     if not pairs:
         return f"{next_one}, the next weaker constraint, is met by none of them either."
     row, other = min(pairs, key=lambda pair: sign * pair[1].objectives[objective.name].number)
-    reached = f"{objective.name} {text_of(other.objectives[objective.name].number, objective.unit)}"
+    reached = f"{objective.title} {text_of(other.objectives[objective.name].number, objective.unit)}"
     if best is None:
         return f"{next_one}, the next weaker constraint, is met by {other.settings}: {reached}."
     mine = next(each for each in rows if each.name == best.name)

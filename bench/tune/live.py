@@ -200,7 +200,7 @@ def compared(
     violations, stuck = (sum(getattr(one, what) for one in every) for what in ("unsafe", "stuck"))
     void = sum(one.trial != "complete" for one in every)
     answer = _answer(study, result, rows, orders, broken, len(every), violations, stuck, void)
-    answer += [f"Live, {each.name} did {lost}." for each in chosen if (lost := harm_of(live[each.name]).text())]
+    answer += [f"Live, {each.title} did {lost}." for each in chosen if (lost := harm_of(live[each.name]).text())]
     return LiveResult(
         answer=tuple(answer),
         rows=tuple(rows),
@@ -286,6 +286,7 @@ def _answer(
     void: int,
 ) -> list[str]:
     each = trials // max(1, len(broken))
+    called = {one.name: one.name if one.default else one.settings for one in result.finalists}
     lines = [f"Live, {len(broken)} finalists and defaults, {plural(each, 'trial')} each:"]
     for objective in study.objectives:
         mine = [row for row in rows if row.objective == objective.name]
@@ -293,9 +294,9 @@ def _answer(
         ratios = [r for row in mine if math.isfinite(r := _ratio(row.live, row.simulated))]
         inside, of = sum(row.inside for row in mine), sum(row.trials for row in mine)
         if not of:
-            lines.append(f"{objective.name}: not observed live.")
+            lines.append(f"{objective.title}: not observed live.")
             continue
-        text = f"{objective.name}: {inside} of {plural(of, 'live trial')} lie in the middle 90% of the simulated ones"
+        text = f"{objective.title}: {inside} of {plural(of, 'live trial')} lie in the middle 90% of the simulated ones"
         if _too_few(inside, of):
             text += ", fewer than expected by chance, so live trials differ somewhat from simulated ones"
         if ratios:
@@ -304,19 +305,21 @@ def _answer(
             lines.append(f"{text}. Live and simulation differ for every one.")
         elif differ:
             shown = [
-                f"{row.finalist} ({text_of(read(row.live), objective.unit)}, simulated "
+                f"{called[row.finalist]} ({text_of(read(row.live), objective.unit)}, simulated "
                 f"{text_of(read(row.simulated), objective.unit)})"
                 for row in differ
             ]
-            lines.append(f"{text}. Live and simulation differ for {', '.join(shown)}.")
+            lines.append(f"{text}. Live and simulation differ for {'; '.join(shown)}.")
         else:
             lines.append(f"{text}. No single candidate shows a significant difference.")
     if orders:
-        other = [f"{o.default} in {o.objective}" for o in orders if not o.same]
+        other = [f"{o.default} in {result.title_of(o.objective)}" for o in orders if not o.same]
         kept = len(orders) - len(other)
         text = f"Differences between the recommended setting and a default: {kept} of {len(orders)} point the same way"
         lines.append(f"{text} live{'; not ' + ', '.join(other) if other else ''}.")
-    listed = [f"{name} in {count} of {each} ({who})" for who, found in broken.items() for name, count in found.items()]
+    listed = [
+        f"{name} in {count} of {each} ({called[who]})" for who, found in broken.items() for name, count in found.items()
+    ]
     lines.append(f"Constraints broken live: {', '.join(listed)}." if listed else "No constraint was broken live.")
     lines.append(f"Violations of a safety property live: {violations}; of liveness: {stuck}; void trials: {void}.")
     before = result.sittings[-1].get("code_version") if result.sittings else None

@@ -117,6 +117,11 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
     harmful: int = 0
     passed_over: bool = False
 
+    @property
+    def title(self) -> str:
+        """Its settings, and its name unless that is only a number of the search."""
+        return f"{self.settings} ({self.name})" if self.default else self.settings
+
 
 class Tried(msgspec.Struct, frozen=True, kw_only=True):
     """A candidate of the search, as it is kept; see :class:`bench.tune.search.Candidate`."""
@@ -165,6 +170,12 @@ class ObjectiveNote(msgspec.Struct, frozen=True, kw_only=True):
     statistic: str
     unit: str
     maximise: bool
+    label: str = ""
+
+    @property
+    def title(self) -> str:
+        """What readers see."""
+        return self.label or self.name
 
 
 class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
@@ -189,6 +200,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         steps: the front of two objectives in words.
         harmful, unchecked: trials that did harm, and valid ones in which no safety property was checked.
         real: the trials ran on real servers, not in the simulator.
+        computed: its metrics were computed, not simulated.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -235,6 +247,11 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     harmful: int = 0
     unchecked: int = 0
     real: bool = False
+    computed: bool = False
+
+    def title_of(self, metric: str) -> str:
+        """What readers see of an objective or a constraint with this name."""
+        return next((note.title for note in self.objectives if note.name == metric), metric)
 
     @classmethod
     def load(cls, folder: Path) -> StudyResult:

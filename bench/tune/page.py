@@ -16,7 +16,7 @@ from ..history.readers.text import json_text
 from ..report.model import Cell, Column, Table
 from ..report.opening import Opening
 from ..report.render import deciding, draw, write_page
-from ..report.results.answer import Choice, Comparison, Metric, words
+from ..report.results.answer import Choice, Comparison, Metric, Source, words
 from ..report.results.grid import axis_title, show
 from ..report.results.harmed import Harmed, harm_in
 from ..report.templates import environment
@@ -90,15 +90,16 @@ def opening(result: StudyResult) -> Opening:
     ruled_out = not all(each.feasible for each in result.finalists)
     rows = []
     first = (result.recommended, YOURS)
+    source: Source = "measured" if result.real else "computed" if result.computed else "simulated"
     for each in sorted(result.finalists, key=lambda each: (*(each.name != name for name in first), not each.feasible)):
         texts = [spanned(each.objectives[note.name], note.unit) for note in result.objectives]
-        cells = [Metric(text=text, source="measured" if result.real else "simulated") for text in texts]
+        cells = [Metric(text=text, source=source) for text in texts]
         cells += [words(_harm(each.harmful, each.trials, each.harm).text)] * harmed
         broken = [name for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
         cells += [words("" if each.feasible else ", ".join(broken) or "too little was observed")] * ruled_out
-        label = each.settings if each.name == YOURS else f"{each.settings} ({each.name})"
+        label = each.settings if each.name == YOURS else each.title
         rows.append(Choice(label, tuple(cells), each.name == YOURS, each.name == result.recommended))
-    columns = (*(note.name for note in result.objectives), *["harm"] * harmed, *["ruled out by"] * ruled_out)
+    columns = (*(note.title for note in result.objectives), *["harm"] * harmed, *["ruled out by"] * ruled_out)
     lines = result.answer or ("The study has not ended yet.",)
     # A recommendation that may break a constraint must not hide that in a folded part.
     doubts = [line for line in lines[1:] if line.startswith(UNSETTLED)]
@@ -180,7 +181,7 @@ def live_table(live: LiveResult, result: StudyResult) -> Table:
         table.rows.append(
             [
                 Cell(row.finalist, row.finalist),
-                Cell(row.objective, row.objective),
+                Cell(result.title_of(row.objective), row.objective),
                 Cell(text_of(simulated, units[row.objective]), min(simulated, 1e300), "number"),
                 Cell(text_of(lived, units[row.objective]), min(lived, 1e300), "number"),
                 Cell(f"{row.inside} of {row.trials}", row.inside, "number", f"Mann-Whitney p {row.p:.2g}"),
@@ -200,7 +201,7 @@ def finalist_table(result: StudyResult) -> Table:
             Column("candidate", numeric=False),
             Column("", numeric=False),
             Column("settings", numeric=False),
-            *(Column(note.name, f"{note.statistic} over trials with its 95% interval") for note in result.objectives),
+            *(Column(note.title, f"{note.statistic} over trials with its 95% interval") for note in result.objectives),
             *[_HARM] * measured,
             *(Column(name, "trials that broke it") for name in constraints),
             Column("void", "trials whose metrics are meaningless"),
@@ -238,7 +239,7 @@ def influence_table(result: StudyResult) -> Table:
     for each in result.influences:
         span = "–" if math.isnan(each.low) else f"{each.low:.0%} to {each.high:.0%}"
         share = Cell(f"{each.share:.0%}", each.share, "number")
-        table.rows.append([Cell(each.figure), Cell(axis_title(each.parameter)), share, Cell(span)])
+        table.rows.append([Cell(result.title_of(each.figure)), Cell(axis_title(each.parameter)), share, Cell(span)])
     return table
 
 
@@ -249,7 +250,7 @@ def tried_table(result: StudyResult) -> Table:
         [
             Column("number"),
             *(Column(axis_title(name)) for name in result.parameters),
-            *(Column(note.name, f"{note.statistic}, on the seeds of the search") for note in result.objectives),
+            *(Column(note.title, f"{note.statistic}, on the seeds of the search") for note in result.objectives),
             *[_HARM] * measured,
             Column("seeds", "trials it was given"),
             Column("", numeric=False),

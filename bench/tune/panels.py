@@ -17,6 +17,7 @@ from .outcome import Estimate, Finalist, ObjectiveNote, StudyResult
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
+    from matplotlib.axis import Axis
     from matplotlib.figure import Figure
 
 MARGIN = 0.12
@@ -34,7 +35,7 @@ def panels(result: StudyResult) -> list[Panel]:
         only = result.objectives[0]
         listed.append(
             Panel(
-                f"{_capital(only.name)}, on fresh seeds",
+                f"{_capital(only.title)}, on fresh seeds",
                 f"The {only.statistic} over trials with its 95% interval. Filled: meets every constraint. "
                 "Diamonds: defaults of systems. Ringed: recommended.",
                 lambda: _single(result),
@@ -44,7 +45,7 @@ def panels(result: StudyResult) -> list[Panel]:
         first, second = result.objectives[x], result.objectives[y]
         listed.append(
             Panel(
-                f"{_capital(first.name)} against {second.name}",
+                f"{_capital(first.title)} against {second.title}",
                 f"{_capital(first.statistic)} and {second.statistic} over trials. Dots: what the search tried (hollow: "
                 "breaks a constraint). Large, with 95% intervals: measured again on fresh seeds, joined where no other "
                 "is better. Diamonds: defaults of systems. Crossed: breaks a constraint. Ringed: recommended.",
@@ -67,8 +68,31 @@ def _capital(text: str) -> str:
     return text[:1].upper() + text[1:]
 
 
-def _label(note: ObjectiveNote) -> str:
-    return f"{note.name} [{note.unit}]" if note.unit else note.name
+def _label(axis: Axis, note: ObjectiveNote, drawn: Sequence[Finalist]) -> None:
+    """Name an axis after its objective. Times are in ms if those of most finalists are below a second."""
+    from matplotlib.ticker import FuncFormatter
+
+    unit = note.unit
+    if unit == "s" and 2 * sum(each.objectives[note.name].number < 1 for each in drawn) > len(drawn):
+        unit = "ms"
+        axis.set_major_formatter(FuncFormatter(lambda value, _: f"{1e3 * value:,g}"))
+    text = note.title + f" [{unit}]" * bool(unit) + ", more is better" * note.maximise
+    axis.set_label_text(textwrap.fill(text, 48 if axis.axis_name == "y" else 70))  # type: ignore[attr-defined]
+
+
+def _legend(figure: Figure, drawn: Sequence[Finalist], palette: Sequence[Any], more: Sequence[Any] = ()) -> None:
+    """The marks of finalists, and ``more``."""
+    from matplotlib.lines import Line2D
+
+    handles: list[Any] = [
+        Line2D([], [], marker="o", markersize=6, color=palette[1], label="finalist, on fresh seeds"),
+        Line2D([], [], marker="D", linestyle="", markersize=6, color=palette[2], label="default"),
+        Line2D([], [], **_HOLLOW, markersize=11, color=INK, label="recommended"),
+        *more,
+    ]
+    if not all(each.feasible for each in drawn):
+        handles.append(Line2D([], [], marker="x", linestyle="", color=INK, label="finalist or default, ruled out"))
+    figure.legend(handles=handles, loc="outside upper left", ncols=2, handletextpad=0.5, columnspacing=1.0)
 
 
 def _scale(axes: Axes, which: str, values: Sequence[float]) -> None:
@@ -114,7 +138,7 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
     notes = result.objectives[x], result.objectives[y]
     names = [note.name for note in notes]
     with style() as palette:
-        figure = Figure(figsize=(WIDTH, 4.1))
+        figure = Figure(figsize=(WIDTH, 4.3))
         axes = figure.subplots()
         axes.grid(axis="both")
         every: tuple[list[float], list[float]] = ([], [])
@@ -137,17 +161,14 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
         for which, values, name in zip("xy", every, names, strict=True):
             _scale(axes, which, values)
             _limit(axes, which, drawn, name)
-        _name_defaults(axes, [each for each in drawn if each.default], names)
-        axes.set_xlabel(_label(notes[0]) + (", more is better" if notes[0].maximise else ""))
-        axes.set_ylabel(textwrap.fill(_label(notes[1]) + (", more is better" if notes[1].maximise else ""), 45))
-        handles: list[Any] = [
+        _label(axes.xaxis, notes[0], drawn)
+        _label(axes.yaxis, notes[1], drawn)
+        searched = [
             Line2D([], [], marker="o", linestyle="", markersize=4, color=palette[0], alpha=0.5, label="searched"),
-            Line2D([], [], marker="o", markersize=6, color=palette[1], label="measured again"),
-            Line2D([], [], marker="D", linestyle="", markersize=6, color=palette[2], label="default"),
-            Line2D([], [], **_HOLLOW, markersize=11, color=INK, label="recommended"),
-            Line2D([], [], **_HOLLOW, markersize=6, color=palette[0], label="hollow: breaks a constraint"),
+            Line2D([], [], **_HOLLOW, markersize=4, color=palette[0], label="searched, breaks a constraint"),
         ]
-        figure.legend(handles=handles, loc="outside upper left", ncols=3, handletextpad=0.5, columnspacing=1.0)
+        _legend(figure, drawn, palette, searched)
+        _name_defaults(axes, [each for each in drawn if each.default], names)  # last, as it needs the final layout
         return as_typed(figure)
 
 
@@ -179,13 +200,13 @@ def _name_defaults(axes: Axes, defaults: Sequence[Finalist], names: Sequence[str
     axes.figure.draw_without_rendering()  # type: ignore[union-attr]
     points = 72 / axes.figure.dpi  # in which annotations are placed; the axes answer in dots
     places = {each.name: axes.transData.transform(_pair(each, names)) * points for each in defaults}
-    taken = [(x - 5, y - 5, x + 5, y + 5) for x, y in places.values()]
+    taken = [(x - 8, y - 5, x + 8, y + 5) for x, y in places.values()]
     window = axes.get_window_extent()
     left, right = window.x0 * points, window.x1 * points
     for each in sorted(defaults, key=lambda each: _pair(each, names)):
         x, y = places[each.name]
-        width, height = 4.6 * len(each.name), 9.0
-        options = [(dx, dy) for dy in (4.0, -12.0, 16.0, -24.0) for dx in (8.0, -8.0 - width)]
+        width, height = 4.9 * len(each.name), 9.0
+        options = [(dx, dy) for dy in (6.0, -14.0, 17.0, -25.0) for dx in (9.0, -9.0 - width)]
         boxes = [(x + dx, y + dy, x + dx + width, y + dy + height) for dx, dy in options]
         free = [
             i
@@ -216,7 +237,7 @@ def _single(result: StudyResult) -> Figure:
     with style() as palette:
         labels = [f"{each.name}:\n" * each.default + each.settings.replace(", ", "\n") for each in rows]
         lines = sum(max(2, label.count("\n") + 1) for label in labels)
-        figure = Figure(figsize=(WIDTH, 0.9 + 0.22 * lines))
+        figure = Figure(figsize=(WIDTH, 1.3 + 0.22 * lines))
         axes = figure.subplots()
         every: list[float] = []
         for place, each in enumerate(rows):
@@ -229,13 +250,16 @@ def _single(result: StudyResult) -> Figure:
             face = colour if each.feasible else PAPER
             mark = {"marker": "D" if each.default else "o", "s": 38, "facecolor": face, "edgecolor": colour}
             axes.scatter([value], [place], linewidths=1.3, zorder=4, **mark)
+            if not each.feasible:
+                axes.scatter([value], [place], marker="x", s=26, color=colour, linewidths=1.2, zorder=6)
         _scale(axes, "x", every)
         axes.set_yticks(range(len(rows)), labels)
         axes.set_ylim(len(rows) - 0.4, -0.6)
         axes.tick_params(axis="y", length=0)
         axes.grid(axis="x")
         axes.grid(visible=False, axis="y")
-        axes.set_xlabel(_label(note) + ", more is better" * note.maximise)
+        _label(axes.xaxis, note, rows)
+        _legend(figure, rows, palette)
         return as_typed(figure)
 
 
@@ -251,7 +275,7 @@ def _influence(result: StudyResult) -> Figure:
             rows = {each.parameter: each for each in result.influences if each.figure == name}
             for place, parameter in enumerate(parameters):
                 each = rows[parameter]
-                axes.barh(place, each.share, height=0.62, color=palette[place % len(palette)], zorder=3)
+                axes.barh(place, each.share, height=0.62, color=palette[0], zorder=3)
                 if not math.isnan(each.low):
                     axes.plot([each.low, each.high], [place, place], color=INK, linewidth=1.1, zorder=4)
             axes.set_yticks(range(len(parameters)), [axis_title(parameter) for parameter in parameters])
@@ -259,7 +283,7 @@ def _influence(result: StudyResult) -> Figure:
             axes.tick_params(axis="y", length=0)
             axes.grid(axis="x")
             axes.grid(visible=False, axis="y")
-            axes.set_title(name, loc="left")
+            axes.set_title(result.title_of(name), loc="left")
             axes.set_xlim(0, 1)
-        grid[-1, 0].set_xlabel("share of the difference that a parameter makes")
+        grid[-1, 0].set_xlabel("importance of the parameter (all add up to 1)")
         return as_typed(figure)

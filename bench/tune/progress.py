@@ -159,7 +159,7 @@ def standing(search: Search, study: Study) -> str:
         values = [each.values[i] for each in good if math.isfinite(each.values[i])]
         if values:
             best = max(values) if objective.maximise else min(values)
-            parts.append(f"best {objective.name} {text_of(best, objective.unit)}")
+            parts.append(f"best {objective.title} {text_of(best, objective.unit)}")
     return ", ".join(parts)
 
 

@@ -17,18 +17,18 @@ def told(found: Sequence[Finalist], study: Study) -> list[str]:
         return []
     first, second = study.objectives
     front.sort(key=lambda each: each.objectives[first.name].number, reverse=first.maximise)
-    lines = [f"The front begins at {front[0].settings} ({front[0].name})."]
+    lines = [f"The front begins at {front[0].title}."]
     for before, after in pairwise(front):
         changes = ", ".join(_change(before, after, each) for each in (first, second))
         luck = "; these trials do not distinguish the two" * (after.name in before.alike)
-        lines.append(f"The step to {after.settings} ({after.name}): {changes}{luck}.")
+        lines.append(f"The step to {after.title}: {changes}{luck}.")
     return lines if study.want or len(front) < 3 else [*lines, _knee(front, study)]
 
 
 def _change(before: Finalist, after: Finalist, objective: Objective) -> str:
     old, new = (each.objectives[objective.name].number for each in (before, after))
     share = f" ({new / old - 1:+.0%})" if old > 0 else ""
-    return f"{objective.name} {text_of(new, objective.unit)}{share}"
+    return f"{objective.title} {text_of(new, objective.unit)}{share}"
 
 
 def _knee(front: Sequence[Finalist], study: Study) -> str:
@@ -36,12 +36,12 @@ def _knee(front: Sequence[Finalist], study: Study) -> str:
 
     def of(part: Sequence[Finalist]) -> str:
         values = [[each.objectives[objective.name].number for objective in study.objectives] for each in part]
-        return part[compromise(values, study)].name
+        return part[compromise(values, study)].title
 
     knee = of(front)
     if moved := sorted({of(front[1:]), of(front[:-1])} - {knee}):
         return (
-            f"The knee is {knee}, but without one end of the front it is {' or '.join(moved)}: "
+            f"The knee is {knee}, but without one end of the front it is {', or '.join(moved)}: "
             "choose by the steps, or state your goal with --want."
         )
     return f"The knee is {knee}, also without either end of the front."

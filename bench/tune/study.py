@@ -81,6 +81,7 @@ class Objective:
         maximise: whether more is better.
         unit: ``s`` for times, shown as 20 ms; any other stands behind the number.
         key: what ``--want`` calls it; empty: the name.
+        label: what answers and plots call it, if not by the name, under which its measurements are stored.
     """
 
     name: str
@@ -89,6 +90,12 @@ class Objective:
     maximise: bool = False
     unit: str = "s"
     key: str = ""
+    label: str = ""
+
+    @property
+    def title(self) -> str:
+        """What readers see."""
+        return self.label or self.name
 
     @property
     def statistic(self) -> str:
@@ -208,6 +215,7 @@ class Study:
         paste: called as ``trial``, returns the configuration of a study that is about one system, without ``--for``.
         risk: called as ``trial``, returns a number that is lower for a candidate that is safer by design. It decides
             where the trials are too few to show that any candidate is within the bounds.
+        computed: the function simulates nothing, so tables call its metrics computed.
     """
 
     name: str
@@ -243,6 +251,7 @@ class Study:
     files: Mapping[str, FromFile] = field(default_factory=dict)
     paste: Callable[..., str] | None = None
     risk: Callable[..., float] | None = None
+    computed: bool = False
 
     @property
     def runs(self) -> str:

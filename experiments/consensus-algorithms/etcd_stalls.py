@@ -61,13 +61,14 @@ def conclude(result: SweepResult) -> Conclusion:
         details += [f"{title}, {setting} against {first}: {compared(trials, before)}." for setting, trials in others]
         panels.append(outages_of(title, case))
     share = {"trials with a needless election [%]": lambda trials: 100 * trials["hit"].mean()}
-    elections = tables(frame, "setting", "stall_s", share, title="Needless elections by the length of the stalls")
+    title = "Needless elections by the length of the stalls"
+    elections = tables(frame, "setting", "stall_s", share, title=title, harm=True)
     columns = {"trials with a needless election": comparisons.share_of("needless"), "median outage": _outage}
     return Conclusion(
         answer=_answer(frame),
         table=comparisons.compared(frame, ["setting", *CASE], columns),
         details=details,
-        panels=[elections, *panels],
+        panels=[elections, *panels] if frame["hit"].any() else panels,
     )
 
 
@@ -86,7 +87,8 @@ def _answer(frame: pd.DataFrame) -> str:
         return f"With {first}, etcd held a needless election in {_hit(before)}. {assumed}"
     setting, trials = min(others, key=lambda each: each[1]["hit"].mean())
     (elections, _), (outages, _) = _tested(trials, before)
-    return f"With {setting} instead of {first}, needless elections {elections}, and outages {outages}. {assumed}"
+    between = "" if elections == outages else f" {elections},"
+    return f"With {setting} instead of {first}, needless elections{between} and outages {outages}. {assumed}"
 
 
 def _hit(trials: pd.DataFrame) -> str:
@@ -101,7 +103,7 @@ def _tested(new: pd.DataFrame, old: pd.DataFrame) -> tuple[tuple[str, float], tu
     outages = mannwhitneyu(new["waited_s"], old["waited_s"]).pvalue
     often = "are rarer" if new["hit"].mean() < old["hit"].mean() else "are more frequent"
     long = "are shorter" if new["waited_s"].median() < old["waited_s"].median() else "are longer"
-    alike = "cannot be told apart"
+    alike = "do not differ significantly"
     return (often if elections < LEVEL else alike, elections), (long if outages < LEVEL else alike, outages)
 
 

@@ -14,7 +14,7 @@ import numpy as np
 from bench.faults.spec import Crash
 from bench.history import OK
 from bench.network import Constant, Network
-from bench.report.results.answer import Choice, Comparison, number
+from bench.report.results.answer import Choice, Comparison, number, shown
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.panels import pairs
@@ -23,6 +23,8 @@ from bench.trial.presets import closed_loop, open_loop
 from bench.units import nanoseconds
 
 if TYPE_CHECKING:
+    import pandas as pd
+
     from bench.trial.record import RunRecord
 
 DELAY = 1_000_000
@@ -115,6 +117,32 @@ COLUMNS = {
 """Heading -> the setting, the metric, its scale and its unit."""
 
 
+def _answer(medians: dict[str, pd.Series[float]]) -> str:
+    """The range of each cost with the protocols at its ends, and what a crash does."""
+
+    def at(name: str, value: float) -> str:
+        alike = medians[name].index[abs(medians[name] - value) <= 0.01 * value]
+        return f"{shown(value, COLUMNS[name][3])} ({listed(list(alike))})"
+
+    def span(name: str) -> str:
+        return " to ".join(dict.fromkeys(at(name, medians[name].agg(how)) for how in ("min", "max")))
+
+    clauses = {
+        "writes per second": "throughput in one data centre is {} writes per second",
+        "latency in five regions": "a write across five regions takes {}",
+    }
+    if not clauses.keys() & medians.keys():
+        clauses = {"one-way delays per write": "a write takes {} one-way delays"}
+    costs = ", and ".join(text.format(span(name)) for name, text in clauses.items() if name in medians)
+    told = [f"{costs[:1].upper()}{costs[1:]}."] * bool(costs)
+    if (outages := medians.get("outage after a crash")) is not None:
+        stopped, spared = outages[outages > 0], listed(list(outages.index[outages == 0]))
+        ends = " to ".join(dict.fromkeys(shown(stopped.agg(how), "s") for how in ("min", "max")))
+        but = f", except with {spared}" * bool(spared)
+        told.append(f"A crash stops writes for {ends}{but}." if len(stopped) else "A crash does not stop writes.")
+    return " ".join(told) or "No trial was complete."
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """Medians by protocol."""
     df = result.complete("clients_s")
@@ -133,13 +161,8 @@ def conclude(result: SweepResult) -> Conclusion:
         )
         for family in df["family"].unique()
     ]
-    best = []
-    for name in [name for name in list(COLUMNS)[2:] if name in medians] or medians:
-        of = medians[name]
-        first = of.max() if COLUMNS[name][1] == "throughput_ops_s" else of.min()
-        best.append(f"{listed(list(of.index[abs(of - first) <= 0.02 * first]))} for {name}")
     return Conclusion(
-        answer=f"The best medians, or within 2% of them: {'; '.join(best)}.",
+        answer=_answer(medians),
         table=Comparison(tuple(medians), tuple(choices), "protocol"),
         panels=panels[3:] + panels[:3],  # the protocols differ most in the last two
     )

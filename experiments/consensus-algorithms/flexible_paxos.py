@@ -188,7 +188,7 @@ def conclude(result: SweepResult) -> Conclusion:
             f"outage, leader and others down for {DOWN_S:g} s [s]": of("leader down", "unavailable_s", 1),
         }
         panels.append(tables(near, "affected", "phase2", values, title="Slow and failed servers", x_label=axis,
-                             y_label="affected"))  # fmt: skip
+                             y_label="servers affected"))  # fmt: skip
     return Conclusion(
         answer=_answer(beside_s, int(df["phase2"].min())),
         table=_table(df, beside_s),

@@ -98,7 +98,7 @@ def conclude(result: SweepResult) -> Conclusion:
     told += [f"failed at every size tried with {listed(never)} faulty"] * bool(never)
     promise = f"{plural(against, 'trial') if against else 'No trial'} with enough servers failed"
     if beyond:
-        promise += f", and {plural(beyond, 'trial')} with too few violated a safety property (exit code 1)"
+        promise += f", and {plural(beyond, 'trial')} with too few violated a safety property"
     answer = f"PBFT {', but '.join(told)}. " * bool(told) + f"{promise}."
     return Conclusion(answer=answer, table=_table(df), details=details, panels=[panel(df)])
 
@@ -150,7 +150,7 @@ def panel(df: pd.DataFrame) -> Panel:
         figure = heat(
             [(f"{case.split()[1]}, {what[case.split()[0]]} [%]", table(case)) for case in cases],
             x_label="servers in the cluster",
-            y_label="faulty",
+            y_label="faulty servers",
             columns=[str(size) for size in sizes],
             rows_named=[str(count) for count in counts],
             one_scale=True,

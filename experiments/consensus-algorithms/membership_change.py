@@ -92,8 +92,9 @@ def _answer(outages: pd.Series[float]) -> str:
     if len(others):
         worst = others.idxmax()
         remedies = {"leader killed": ", so hand over before a planned stop", "removed unaware": ", so turn PreVote on"}
-        outage = shown(others.max(), "s")
-        said.append(f'The scenario "{worst}" interrupts service for {outage}{remedies.get(worst, "")}.')
+        subjects = {"leader killed": "Killing the leader", "removed unaware": "A server that is unaware of its removal"}
+        subject, outage = subjects.get(str(worst), f'The scenario "{worst}"'), shown(others.max(), "s")
+        said.append(f"{subject} interrupts service for {outage}{remedies.get(worst, '')}.")
     return " ".join(said)
 
 
@@ -118,8 +119,8 @@ def conclude(result: SweepResult) -> Conclusion:
         "elections per trial": statistic("elections", how="mean"),
     }
     panel = pairs(
-        df, "scenario", {"longest outage": "unavailable_s", "time until the change is through": "change_s"},
-        title="Outages, and the time a change takes", x_label="[ms]", scale=1e3,
+        df, "scenario", {"outage for clients": "unavailable_s", "the change itself": "change_s"},
+        title="Outages, and the time a change takes", x_label="duration [ms]", scale=1e3,
     )  # fmt: skip
     return Conclusion(
         answer=_answer(outages),

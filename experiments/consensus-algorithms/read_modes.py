@@ -15,7 +15,7 @@ from bench.network.presets import network as named
 from bench.report.results.answer import Comparison
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, share_of, statistic
-from bench.sweep.panels import by_axis, one_world
+from bench.sweep.panels import one_world, pairs
 from bench.trial import Trial
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
@@ -23,7 +23,8 @@ from bench.workload.spec import Workload
 if TYPE_CHECKING:
     import pandas as pd
 
-MODES = ("log", "index", "follower", "lease")
+LABELS = {"log": "through the log", "index": "ReadIndex", "follower": "at followers", "lease": "leader's lease"}
+MODES = tuple(LABELS)
 CLOCKS = {"clocks within the bound": 0.0, "leaders' clocks 30% slow": -300_000.0}
 """Setting -> by how many millionths the leader's clock is off from shortly before it is cut off."""
 CUTS_S = (0.7, 2.9)
@@ -95,7 +96,7 @@ def conclude(result: SweepResult) -> Conclusion:
     details += [f"Throughput over that of reads through the log, {'; '.join(gains)}."] * bool(gains)
     trials = one_world(df).assign(broken=lambda rows: (rows["verdict"] == "invalid").astype(float))
     chosen, answer = _advice(trials)
-    return Conclusion(answer=answer, table=_table(trials, chosen), details=[*details, *told], panels=panels(load))
+    return Conclusion(answer=answer, table=_table(trials, chosen), details=[*details, *told], panels=panels(trials))
 
 
 def _advice(trials: pd.DataFrame) -> tuple[str | None, str]:
@@ -132,24 +133,25 @@ def _table(trials: pd.DataFrame, chosen: str | None) -> Comparison:
     return compared(trials, "reads", columns, recommended={"reads": chosen})
 
 
-def panels(load: pd.DataFrame) -> list[Panel]:
-    """Throughput and latency, a panel a network."""
-    found = []
-    for setting in dict.fromkeys(load["setting"]):
-        rows = load[load["setting"] == setting]
-        for column, label, scale in (("throughput_ops_s", "operations/s", 1.0), ("p50_s", "median latency [ms]", 1e3)):
-            found.append(
-                by_axis(
-                    rows,
-                    "reads",
-                    column,
-                    title=f"Nine reads in ten on {setting}: {label}",
-                    x_label="how reads are answered",
-                    y_label=label,
-                    scale=scale,
-                )
-            )
-    return found
+def panels(trials: pd.DataFrame) -> list[Panel]:
+    """Throughput and latency on the first two networks. A mode that violated safety says so in its label."""
+    load = trials[~trials["setting"].isin(list(CLOCKS))]
+    networks = list(load["setting"].unique())[:2]
+    if not networks:
+        return []
+    unsafe = set(trials.loc[trials["broken"] > 0, "reads"])
+    load = load.assign(mode=[LABELS[mode] + "\n(violated safety)" * (mode in unsafe) for mode in load["reads"]])
+    medians = load.groupby(["setting", "reads"])["throughput_ops_s"].transform("median")
+    gains = load["throughput_ops_s"] / medians.groupby(load["setting"]).transform("min")
+
+    def panel(values: pd.Series[float], title: str, label: str) -> Panel:
+        columns = {f"network {each}": values.where(load["setting"] == each) for each in networks}
+        return pairs(load.assign(**columns), "mode", {name: name for name in columns}, title=title, x_label=label)
+
+    return [
+        panel(gains, "Throughput with nine reads in ten", "throughput, as a multiple of the slowest mode's"),
+        panel(1e3 * load["p50_s"], "Latency with nine reads in ten", "median latency [ms]"),
+    ]
 
 
 sweep = Sweep(

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from bench.errors import UsageError
 from bench.faults.spec import LoseDisk
 from bench.questions.subjects.tombstones import Step, scripted
+from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines
@@ -77,6 +78,27 @@ def along(df: pd.DataFrame, axis: str) -> pd.DataFrame:
     return df
 
 
+def _answer(df: pd.DataFrame, growing: dict[str, list[str]]) -> str:
+    """What updates cost, which is what matters most, and then what replicas cost."""
+
+    def types(axis: str) -> str:
+        others = [each for each in df["datatype"].unique() if each not in growing[axis]]
+        if len(growing[axis]) > 2 > len(others):
+            return " except ".join(["every type", *others])
+        return listed(growing[axis]) or "no type"
+
+    largest = df.nlargest(1, ENTRIES).iloc[0]
+    size = f"{largest[ENTRIES]:,.0f} entries after {largest['updates']:,} updates"
+    first = f"The largest state is that of {largest['datatype']}, with {size}."
+    if growing.get("updates") == [largest["datatype"]]:
+        first = f"Only {largest['datatype']} grows with the number of updates, to {size}."
+    elif "updates" in growing:
+        first = f"Updates add entries to {types('updates')}, and the largest state has {size}."
+    clauses = {"replicas": "more replicas add entries to", "replaced": "replaced replicas leave entries behind in"}
+    second = ", and ".join(f"{text} {types(axis)}" for axis, text in clauses.items() if axis in growing)
+    return f"{first} {second[:1].upper()}{second[1:]}." if second else first
+
+
 def conclude(result: SweepResult) -> Conclusion:
     """Which types grow along which axis."""
     df = result.complete()
@@ -86,13 +108,13 @@ def conclude(result: SweepResult) -> Conclusion:
     base = {axis: df[axis].min() for axis in AXES}
     columns = {", ".join(f"{base[axis]} {axis}" for axis in AXES if base[axis]): only(statistic(ENTRIES), **base)}
     nouns = {"updates": "updates", "replicas": "replicas", "replaced": "replaced replicas"}
-    clauses, panels = [], []
+    growing, panels = {}, []
     for axis in (each for each in AXES if df[each].nunique() > 1):
         most, rows = df[axis].max(), along(df, axis)
         columns[f"{most} {axis}"] = only(statistic(ENTRIES), **(base | {axis: most}))
         sizes = rows.groupby(["datatype", axis], sort=False, observed=True)[ENTRIES].median()
         grow = [each for each in rows["datatype"].unique() if sizes[each, most] > sizes[each, base[axis]]]
-        clauses.append(f"with {nouns[axis]} for {', '.join(grow) or 'no type'}")
+        growing[axis] = grow
         title = f"Entries by the number of {nouns[axis]}"
         panels.append(
             lines(
@@ -101,15 +123,13 @@ def conclude(result: SweepResult) -> Conclusion:
                 ENTRIES,
                 by="datatype",
                 title=title,
-                x_label=nouns[axis],
+                x_label=f"number of {nouns[axis]}",
                 y_label="entries in one replica",
                 log_x=axis == "updates",
                 log_y=True,
             )
         )
-    largest = df.nlargest(1, ENTRIES).iloc[0]
-    answer = f"The state grew {'; '.join(clauses)}. " * bool(clauses)
-    answer += f"The largest was that of {largest['datatype']}, with {largest[ENTRIES]:,.0f} entries."
+    answer = _answer(df, growing)
     return Conclusion(answer=answer, table=compared(df, "datatype", columns, heading="entries of"), panels=panels)
 
 

@@ -137,6 +137,7 @@ def panel(df: pd.DataFrame) -> Panel:
             number=".0f",
             columns=list(SHAPES.values()),
             rows_named=list(ABOUT.values()),
+            more_is_better=True,
         )
 
     return Panel(

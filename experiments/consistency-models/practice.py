@@ -307,7 +307,8 @@ def _panel(df: pd.DataFrame, names: Mapping[str, str], title: str, caption: str)
         groups = {str(label): rows for label, rows in df.groupby("label", sort=False)}
         shares = [[COLUMNS[name](rows).value for name in names] for rows in groups.values()]
         data = [[np.nan if share is None else round(100 * share) for share in row] for row in shares]
-        figure = heat([(title, data)], x_label="", y_label="", columns=list(names.values()), rows_named=list(groups))
+        figure = heat([(title, data)], x_label="", y_label="", columns=list(names.values()), rows_named=list(groups),
+                      more_is_better=True)  # fmt: skip
         figure.set_size_inches(9.0, 1.2 + 0.26 * len(groups))
         return figure
 

@@ -105,15 +105,16 @@ def conclude(result: SweepResult) -> Conclusion:
         for fence, rows in df.groupby("fence")
     ]
     values = {"two holders": "two_holders", "writes refused": "refused", "updates lost": "lost"}
+    df = df.assign(resource=df["fence"].map({False: "no fence", True: "fence"}))
     table = compared(
-        df.assign(resource=df["fence"].map({False: "no fence", True: "fence"})),
+        df,
         ["schedule", "resource"],
         {name: statistic(column) for name, column in {"writes after expiry": "after_the_hold", **values}.items()},
     )
     panel = tables(
-        df, "schedule", "fence",
+        df, "schedule", "resource",
         {name: lambda rows, column=column: rows[column].median() for name, column in values.items()},
-        title="Redlock's three schedules", x_label="the resource checks tokens", y_label="what goes wrong", harm=True,
+        title="Redlock's three schedules", x_label="the resource", y_label="what goes wrong", harm=True,
     )  # fmt: skip
     cells = [(str(row.schedule), bool(row.fence)) for row in df.itertuples()]
     drawn = Panel("Holds and writes", "A write is drawn when it reaches the resource.", lambda: timelines(cells))

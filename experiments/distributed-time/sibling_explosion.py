@@ -34,7 +34,9 @@ def trial(conflict: str, writes: int) -> Trial:
     for number in range(writes):
         script.append(Call(at=number * TURN, client=number % WRITERS, function="write", value=number + 1))
         script.append(Call(at=number * TURN + TURN // 2, client=WRITERS, function="read"))
-    return scripted("leaderless", script, writes * TURN / 1e9, params={"conflict": conflict})
+    # A history holds one value per read, the sibling with the highest version. That is the latest write only if one
+    # server numbers them all; otherwise a read that returned the latest write among its siblings would count as stale.
+    return scripted("leaderless", script, writes * TURN / 1e9, params={"conflict": conflict, "routing": "token"})
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:

@@ -139,7 +139,8 @@ def conclude(result: SweepResult) -> Conclusion:
     table = compared(df, "way", columns, recommended={"way": "one database"} if database else None, heading="design")
     panels = []
     if len(crowded):
-        style: dict[str, Any] = {"by": "way", "log_x": True, "log_y": True, "from_zero": False, "x_label": "articles"}
+        label = "articles that the orders are spread over"
+        style: dict[str, Any] = {"by": "way", "log_x": True, "log_y": True, "from_zero": False, "x_label": label}
         panels += [
             lines(crowded, "keys", "orders_s", title="Throughput of 30 clients by the number of articles",
                   y_label="orders per second", **style),
@@ -150,13 +151,14 @@ def conclude(result: SweepResult) -> Conclusion:
         panels += [
             pairs(calm, "way", {"median": "order_p50_s", "p99": "order_p99_s"}, scale=1e3,
                   title="Latency of an order", x_label="latency [ms]"),
-            pairs(calm, "way", {"": "half_seen"}, scale=100.0, x_label="reads [%]",
+            pairs(calm, "way", {"": "half_seen"}, scale=100.0, x_label="reads that see half of an order [%]",
                   title="Reads that see half of an order"),
         ]  # fmt: skip
     if len(down):
         held = {"orders": "order_held_up", "new stock": "supply_held_up"}
         title = "Delayed while the payment service is down"
-        panels.append(pairs(down, "way", held, scale=100.0, title=title, x_label="delayed [%]"))
+        label = "requests delayed while the payment service is down [%]"
+        panels.append(pairs(down, "way", held, scale=100.0, title=title, x_label=label))
     details = [
         "Assumes 1 ms per message and 0.5 ms per sync. With one database, the outage takes the whole database down.",
         "The saga of events has no broker here. With one, see `bench sweep saga_broker`.",

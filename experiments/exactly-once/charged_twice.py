@@ -16,7 +16,7 @@ from bench.faults.spec import Crash, SendOmission
 from bench.network import Constant, Network
 from bench.report.results.answer import Comparison, shown
 from bench.report.results.grid import listed
-from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import lines, pairs, tables
 from bench.trial import Result, Trial
@@ -114,11 +114,12 @@ def _patterns(df: pd.DataFrame) -> Conclusion:
         "discarded": statistic("effects.swallowed", how="mean"),
     }
     advised = {"pattern": "request id"} if "request id" in right else None
+    answer = f"No request was lost or applied twice with these patterns: {listed(right)}."
     return Conclusion(
-        answer=f"Patterns that lost nothing and duplicated nothing: {listed(right) or 'none'}.",
+        answer=answer if right else "Every pattern tried lost some requests or applied some twice.",
         table=compared(df, ["pattern", "loss", "runtime"], columns, recommended=advised),
         panels=[pairs(df, "pattern", {"lost": "lost", "duplicated": "duplicated"}, scale=100.0,
-                      title="Lost and duplicated, by pattern", x_label="requests [%]")],
+                      title="Lost and duplicated, by pattern", x_label="requests lost or duplicated [%]")],
     )  # fmt: skip
 
 
@@ -141,7 +142,8 @@ def _retries(df: pd.DataFrame) -> Conclusion:
         table=compared(df, ["tries", "loss"], columns),
         details=told[:-1],
         panels=[lines(df, "tries", "unknown", by="loss", model="model", scale=100.0, mean=True, log_x=True,
-                      title="Requests whose client gives up", y_label="outcome unknown [%]")],
+                      title="Requests whose client gives up", x_label="tries before the client gives up",
+                      y_label="requests with an unknown outcome [%]")],
     )  # fmt: skip
 
 
@@ -152,6 +154,12 @@ def _by_window(df: pd.DataFrame, by: list[str]) -> Comparison:
         for window_s in df["window_s"].unique()
     }
     return compared(df.assign(**shares), by, {name: statistic(name, "share", "mean") for name in shares})
+
+
+def _duplicates(df: pd.DataFrame, condition: str, caption: str = "") -> Panel:
+    shares = {f"requests applied twice, {condition} [%]": lambda cell: 100 * cell["duplicated"].mean()}
+    return tables(df, "window_s", "outage_s", shares, title=f"Requests in flight at an outage, {condition}", harm=True,
+                  caption=caption, x_label="length of the outage", y_label="ids are kept for")  # fmt: skip
 
 
 def _window(df: pd.DataFrame) -> Conclusion:
@@ -169,10 +177,8 @@ def _window(df: pd.DataFrame) -> Conclusion:
         answer=told[-1],
         table=_by_window(df, ["outage_s", "backoff_max_s"]),
         details=[*told[:-1], RULE],
-        panels=[tables(rows, "window_s", "outage_s", {"duplicated [%]": lambda cell: 100 * cell["duplicated"].mean()},
-                       title=f"Requests in flight at an outage, backoff capped at {cap:,g} s")
-                for cap, rows in df.groupby("backoff_max_s")],
-    )  # fmt: skip
+        panels=[_duplicates(rows, f"backoff capped at {cap:,g} s") for cap, rows in df.groupby("backoff_max_s")],
+    )
 
 
 def _lossy_window(df: pd.DataFrame) -> Conclusion:
@@ -182,15 +188,14 @@ def _lossy_window(df: pd.DataFrame) -> Conclusion:
         for window_s, share in worst.items()
     ]
     span_s = CAPPED.span_s
+    caption = f"An outage beyond {span_s:g} s duplicates nothing, but leaves outcomes unknown."
     return Conclusion(
         answer=f"Keep each id for a window of at least {span_s + MARGIN_S:g} s, assuming that the client's last try "
         f"comes within {span_s:g} s of its first.",
         table=_by_window(df, ["outage_s", "loss"]),
         details=[*told, RULE],
-        panels=[tables(df, "window_s", "outage_s", {"duplicated [%]": lambda cell: 100 * cell["duplicated"].mean()},
-                       title="Requests in flight at an outage, with lost messages",
-                       caption=f"An outage beyond {span_s:g} s duplicates nothing, but leaves outcomes unknown.")],
-    )  # fmt: skip
+        panels=[_duplicates(df, "with lost messages", caption)],
+    )
 
 
 def conclude(result: SweepResult) -> Conclusion:

@@ -97,10 +97,10 @@ def _cap(rows: pd.DataFrame) -> str:
 
 def _panels(lag: pd.DataFrame, cap: pd.DataFrame, skips: pd.DataFrame) -> list[Panel]:
     plots: list[tuple[pd.DataFrame, str, str, str, dict[str, Any]]] = [
-        (lag, "lag_s", "From an order to its effect", "mean lag [ms]", {"scale": 1e3, "log_y": True}),
-        (skips, "skipped", "Events that are never published", "skipped [%]", {"scale": 100.0, "mean": True}),
-        (lag, "statement_rate", "The relay's load on the database", "statements/s", {"log_y": True}),
-        (cap, "publish_rate", "A relay that sleeps after a full batch", "published [events/s]", {}),
+        (lag, "lag_s", "From an order to its effect", "mean lag of an event [ms]", {"scale": 1e3, "log_y": True}),
+        (skips, "skipped", "Events that are never published", "events skipped [%]", {"scale": 100.0, "mean": True}),
+        (lag, "statement_rate", "The relay's load on the database", "SQL statements per second", {"log_y": True}),
+        (cap, "publish_rate", "A relay that sleeps after a full batch", "events published per second", {}),
     ]
     return [
         lines(rows, "poll_s", metric, by="reads" if rows is skips else "batch", title=title, y_label=label,

@@ -12,6 +12,7 @@ from bench.errors import UsageError
 from bench.report.results.answer import Metric
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared
+from bench.sweep.panels import tables
 from protocols.delivery.generals import census
 
 MOST = 4
@@ -59,7 +60,10 @@ def conclude(result: SweepResult) -> Conclusion:
         "solutions": _exact("solutions"),
     }
     table = compared(df.sort_values("channel", kind="stable"), ["channel", "messages"], columns)
-    return Conclusion(answer=" ".join(told), table=table)
+    solutions = {"pairs of rules that solve the problem": lambda rows: rows["solutions"].iloc[0]}
+    panel = tables(df, "channel", "messages", solutions, title="Solutions by channel and number of messages",
+                   x_label="messages before the generals decide", more_is_better=True)  # fmt: skip
+    return Conclusion(answer=" ".join(told), table=table, panels=[panel])
 
 
 sweep = Sweep(

@@ -208,7 +208,7 @@ def panel(found: pd.DataFrame, networks: list[str]) -> Panel:
         from matplotlib.figure import Figure
         from matplotlib.ticker import FuncFormatter
 
-        from bench.report.plots import PAPER, style
+        from bench.report.plots import INK, PAPER, style
 
         with style() as palette:
             figure = Figure(figsize=(5.4, 2.7 * len(networks)))
@@ -236,10 +236,12 @@ def panel(found: pd.DataFrame, networks: list[str]) -> Panel:
                     scale("log")
                     axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,g}"))
                 axes.set_ylabel("mistakes per hour and pair")
-                axes.set_title(network, loc="left")
+                axes.set_title(f"{network} network", loc="left")
             axes_of[-1].set_ylim(bottom=1)
             axes_of[-1].set_xlabel("detection time, median [s]")
-            figure.legend(loc="outside upper left", ncols=3, handlelength=1.6, columnspacing=1.2, fontsize=8)
+            for face, label in ((INK, "a threshold, as numbered"), (PAPER, "no mistake seen: upper bound")):
+                axes_of[0].scatter([], [], s=22, color=INK, facecolor=face, label=label)
+            figure.legend(loc="outside upper left", ncols=2, handlelength=1.6, columnspacing=1.2, fontsize=8)
             return figure
 
     return Panel(

@@ -193,8 +193,8 @@ study = Study(
     function=figures,
     shown=shown,
     objectives=[
-        Objective("crash noticed, 99 of 100", "p99_s", key="detection"),
-        Objective("heartbeats a second", "heartbeats_s", unit="/s", key="heartbeats"),
+        Objective("crash noticed, 99 of 100", "p99_s", key="detection", label="p99 detection time"),
+        Objective("heartbeats a second", "heartbeats_s", unit="per second", key="heartbeats", label="heartbeat rate"),
     ],
     constraints=[Constraint("more than one mistake a month", "mistakes_month", at_most=1.0, tolerated=0.1)],
     rates={

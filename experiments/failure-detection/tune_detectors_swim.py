@@ -242,8 +242,8 @@ study = Study(
     trial=trial,
     shown=shown,
     objectives=[
-        Objective("crash known to all", known_s, key="detection"),
-        Objective("traffic of a member", messages, unit="messages/s", key="traffic"),
+        Objective("crash known to all", known_s, key="detection", label="time until all know of a crash"),
+        Objective("traffic of a member", messages, unit="messages/s", key="traffic", label="traffic per member"),
     ],
     constraints=[Constraint("a healthy member declared dead", buried, at_most=0.0, tolerated=0.1)],
     rates={

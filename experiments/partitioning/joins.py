@@ -283,7 +283,8 @@ def conclude(result: SweepResult) -> Conclusion:
                             x_label="rows of the larger table / rows of the smaller one"))
     if found:
         frame = pd.DataFrame(found).assign(trial="complete", runtime="sim", cell=range(len(found)))
-        panels.append(lines(frame, "workers", "ratio", by="same", model="model", y_label="ratio of the tables' sizes",
+        panels.append(lines(frame, "workers", "ratio", by="same", model="model", x_label="workers",
+                            y_label="size ratio above which broadcast wins",
                             title="The ratio above which a broadcast is cheaper", caption="By bytes and by time."))
     if len(skews):
         panels.append(lines(skews, "skew", "busiest", by="way", model="model",

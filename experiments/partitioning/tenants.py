@@ -52,11 +52,11 @@ def conclude(result: SweepResult) -> Conclusion:
     fullest = middle.groupby("entries")["fullest"].median()
     bound = middle["bound"].median()
     answer = (
-        f"With {fullest.index[-1]} entries in the directory the fullest server has {fullest.iloc[-1]:.2f} times the "
-        f"mean, against {fullest.iloc[0]:.2f} with {fullest.index[0]}, at a skew of {middle['skew'].iloc[0]:g}."
+        f"If a directory places {fullest.index[-1]} tenants, the fullest server has {fullest.iloc[-1]:.2f} times the "
+        f"mean, against {fullest.iloc[0]:.2f} times with {fullest.index[0] or 'a hash alone'}. This assumes that the "
+        f"tenants' sizes have a skew of {middle['skew'].iloc[0]:g}"
     )
-    if bound > 1:
-        answer += f" No directory gets below {bound:.2f} unless it splits the largest tenant."
+    answer += f", at which no directory gets below {bound:.2f} without splitting a tenant." if bound > 1 else "."
     columns = {
         "fullest server / mean": statistic("fullest", source="computed"),
         "lowest possible": statistic("bound", source="computed"),
@@ -64,8 +64,8 @@ def conclude(result: SweepResult) -> Conclusion:
     }
     ends = df[df["entries"].isin([df["entries"].min(), df["entries"].max()])]
     panel = lines(df, "entries", "fullest", by="skew", model="bound", title="What a directory brings over a hash",
-                  caption="The model is the lowest that whole tenants allow.",
-                  x_label="tenants placed by the directory", y_label="fullest server / mean")  # fmt: skip
+                  model_label="lowest possible without splitting a tenant", x_label="tenants placed by the directory",
+                  y_label="data on the fullest server / mean")  # fmt: skip
     return Conclusion(answer=answer, table=compared(ends, ["skew", "entries"], columns), panels=[panel])
 
 

@@ -66,11 +66,20 @@ study = Study(
     parameters={"vnodes": Choice(COUNTS), "tokens": Choice(("random", "chosen"))},
     settings={"nodes": 30, "replicas": 3},
     function=figures,
+    computed=True,
     objectives=[
-        Objective("fullest node over the mean", "peak", unit="times", key="fullest"),
-        Objective("pairs of nodes that may not fail together", "exposed", unit="of all pairs", key="exposed"),
+        Objective(
+            "fullest node over the mean", "peak", unit="times the mean", key="fullest", label="load of the fullest node"
+        ),
+        Objective(
+            "pairs of nodes that may not fail together",
+            "exposed",
+            unit="",
+            key="exposed",
+            label="share of node pairs that may not fail together",
+        ),
     ],
-    constraints=[Constraint("a join moves more than twice its due", "moved", at_most=2.0, tolerated=0.05)],
+    constraints=[Constraint("a join moves more than twice the fair share", "moved", at_most=2.0, tolerated=0.05)],
     defaults=[
         Default("Cassandra 4", {"vnodes": 16, "tokens": "chosen"}, "num_tokens 16 with allocate_tokens_for_... (4.0)"),
         Default("Cassandra 3", {"vnodes": 256, "tokens": "random"}, "num_tokens 256 (cassandra.yaml until 3.11)"),
@@ -89,7 +98,7 @@ study = Study(
     cannot={"network": "a ring is computed from the names of its nodes, and nothing is sent"},
     candidates=2 * len(COUNTS),
     looks=(5, 20),
-    confirm=60,
+    confirm=75,
     biases=(
         "Load is the share of the key space, so hot keys are not covered.",
         "Tokens are chosen for one replica, as Cassandra's simpler allocator does; its other one weighs replicas too.",

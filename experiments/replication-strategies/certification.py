@@ -108,7 +108,7 @@ def conclude(result: SweepResult) -> Conclusion:
         panels.append(
             lines(multi, "row_rate", "aborted", by="apart", title=title, x_label=x_label, y_label=y_label, scale=100)
         )
-    title, y_label = f"Commit latency, {far['apart'].iloc[0]}", "p99 commit latency [ms]"
+    title, y_label = f"Commit latency, {far['apart'].iloc[0]}", f"p99 commit, {far['apart'].iloc[0]} [ms]"
     panels.append(
         lines(far, "row_rate", "commit_p99_s", by="mode", title=title, x_label=x_label, y_label=y_label, scale=1e3)
     )

@@ -116,8 +116,9 @@ def conclude(result: SweepResult) -> Conclusion:
         ("capacity", "Capacity", "capacity [operations/s]", 1.0),
         ("latency_s", "Latency without queues", "mean latency [ms]", 1e3),
     )
+    share = "share of the operations that are reads [%]"
     panels = [
-        lines(percent, "percent", metric, by="system", title=title, x_label="reads [%]", y_label=label, scale=scale)
+        lines(percent, "percent", metric, by="system", title=title, x_label=share, y_label=label, scale=scale)
         for metric, title, label, scale in plots
         if df[metric].notna().any()
     ]

@@ -21,6 +21,7 @@ from bench.questions.subjects import failover_timers as timers
 from bench.questions.subjects import primaries
 from bench.questions.subjects.leases import longest
 from bench.report.results.answer import Comparison, shown
+from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import tables
@@ -29,7 +30,14 @@ from bench.trial import Trial
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
-SYSTEMS = ("patroni", "mysql", "mysql-manual", "mongodb", "redis")
+NAMES = {
+    "patroni": "Patroni",
+    "mysql": "MySQL",
+    "mysql-manual": "MySQL, manual",
+    "mongodb": "MongoDB",
+    "redis": "Redis Sentinel",
+}
+SYSTEMS = tuple(NAMES)
 OPERATOR_S, DOWN_S, EVERY_S = 60.0, 120.0, 0.5
 GOLDEN = 0.6180339887498949
 """Its multiples, modulo 1, cover the unit interval evenly for any number of seeds."""
@@ -99,7 +107,10 @@ def _trade_off(df: pd.DataFrame) -> Panel:
 
         figure = Figure(figsize=(WIDTH * 1.15, HEIGHT))
         row = figure.subplots(1, 2)
-        shows = {"silent_s": ("outage if the primary stays silent", "s"), "false": ("pauses that depose it", "share")}
+        shows = {
+            "silent_s": ("outage if the primary stops answering", "s"),
+            "false": ("pauses that cause a failover", "share"),
+        }
         for axes, (metric, label) in zip(row, shows.items(), strict=True):
             for (system, rows), colour, marker in zip(df.groupby("system", sort=False), COLOURS, "osD^v", strict=False):
                 means = rows.groupby("timeout_s")[metric].mean()
@@ -107,7 +118,7 @@ def _trade_off(df: pd.DataFrame) -> Panel:
                 style = RINGS if system == "patroni" else {"marker": marker, "markersize": 4}
                 axes.plot(means.index, means, color=colour, label=system, clip_on=False, **style)
             axes.set(xlim=(0, None), ylim=(0, None))
-            label_axes(axes, ("timeout", "s"), label)
+            label_axes(axes, ("failover timeout", "s"), label)
         figure.legend(*row[0].get_legend_handles_labels(), loc="outside lower center", ncols=5)
         return figure
 
@@ -125,17 +136,23 @@ def _timeouts(df: pd.DataFrame) -> tuple[list[str], Comparison]:
     calm = calm.sort_values("timeout_s").groupby("system", sort=False).head(1)
     told = []
     if len(calm):
-        each = ", ".join(f"{row.system} {row.timeout_s:g} s" for row in calm.itertuples())
-        low, high = (shown(round(calm["silent_s"].agg(how)), "s") for how in ("min", "max"))
+        each = [
+            f"{timeout_s:g} s with {listed([NAMES[system] for system in rows['system']])}"
+            for timeout_s, rows in calm.groupby("timeout_s")
+        ]
+        pause_s = max(longest(distribution(pauses, "pause", "pauses")) for pauses in df["pauses"].unique())
+        ends = dict.fromkeys(shown(round(calm["silent_s"].agg(how)), "s") for how in ("min", "max"))
         told.append(
-            f"The shortest timeouts that tolerate every pause of {' and '.join(df['pauses'].unique())} are "
-            f"{each}; a silent primary then cost {low} to {high}."
+            f"The shortest timeout tried that tolerates pauses of up to {shown(pause_s, 's')} is {', and '.join(each)}"
+            f"; a primary that stops answering then blocks writes for {' to '.join(ends)}."
         )
     elif len(automatic):
         told.append("No timeout of the grid tolerates every pause.")
     if len(lost := df.groupby("system")["lost_s"].mean().dropna()):
-        worst = f"lost most under {lost.idxmax()}: {shown(float(f'{lost.max():.2g}'), 's')} of writes on average"
-        told.append(f"A false failover {worst if lost.max() else 'lost no write'}.")
+        amount = shown(float(f"{lost.max():.2g}"), "s")
+        which = "only" if (lost > 0).sum() == 1 < len(lost) else "above all"
+        worst = f"lost writes {which} with {NAMES[str(lost.idxmax())]}, {amount} of them on average"
+        told.append(f"A failover that a mere pause caused {worst if lost.max() else 'lost no write'}.")
     columns = {
         "outage, killed": statistic("killed_s", "s", "mean"),
         "outage, silent": statistic("silent_s", "s", "mean"),
@@ -158,7 +175,10 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(rows := df[df["part"] == "lag"]):
         blocked = int((rows["deposed"] == 0).sum())
         told.append(f"The limit on the standbys' lag blocked {blocked} of {len(rows)} failovers.")
-        values = {"outage [s]": lambda e: e["outage_s"].mean(), "writes lost [s]": lambda e: e["lost"].mean()}
+        values = {
+            "outage after the primary is killed [s]": lambda each: each["outage_s"].mean(),
+            "seconds of acknowledged writes lost": lambda each: each["lost"].mean(),
+        }
         labels: dict[str, Any] = {"x_label": "maximum_lag_on_failover [MB]", "y_label": "lag of the standbys"}
         panels.append(tables(rows, "lag_s", "max_lag_mb", values, title="The lag allowed to promote", **labels))
     return Conclusion(

@@ -79,8 +79,8 @@ study = Study(
     cannot={"stall": "no server fails or pauses in its trials"},
     trial=trial,
     objectives=[
-        Objective("median response", "p50_s", key="median"),
-        Objective("99th percentile of the response", "p99_s", key="p99"),
+        Objective("median response", "p50_s", key="median", label="median latency"),
+        Objective("99th percentile of the response", "p99_s", key="p99", label="p99 latency"),
     ],
     constraints=[Constraint("more than one read in a thousand stale", stale, at_most=0.001, tolerated=0.05)],
     risk=disjoint,
@@ -95,7 +95,7 @@ study = Study(
     ],
     candidates=27,
     looks=(3, 8),
-    confirm=70,
+    confirm=75,
     biases=(
         "No server fails. With a replica down, a quorum of three fails, and hints and repair begin to matter.",
         "Reads and writes of the mix are judged together; a load that mostly reads weighs R more.",

@@ -45,6 +45,10 @@ def test_the_answer(name: str, overrides: str, said: str) -> None:
     assert {row.result.exit_code() for row in result.rows} == {EXIT_VALID}
 
 
+def test_a_read_that_returns_the_latest_write_among_siblings_is_not_stale() -> None:
+    assert not run(f"{SECTION}/sibling_explosion", "writes=10,30").harmful
+
+
 def test_the_page_has_its_incidents() -> None:
     assert len(INCIDENTS) >= 10
     assert set(checks(SECTION)) == {each.name for each in INCIDENTS}

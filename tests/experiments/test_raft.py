@@ -100,7 +100,7 @@ def test_an_operation_takes_as_many_delays_and_messages_as_the_papers_say() -> N
     delays = {"Raft": 4, "Multi-Paxos": 4, "basic Paxos": 6, "Viewstamped R.": 4, "Zab": 4, "EPaxos": 4, "PBFT": 5}
     assert {name: round(seconds * 1e3, 2) for name, seconds in rows["p50_s"].items()} == delays
     assert rows.loc["PBFT", "messages_per_operation"] == pytest.approx(24, rel=0.05)
-    assert "Raft, Multi-Paxos, Viewstamped R., Zab and EPaxos for one-way delays per write" in (
+    assert "takes 4 (Raft, Multi-Paxos, Viewstamped R., Zab and EPaxos) to 6 (basic Paxos) one-way delays" in (
         small.concluded("consensus-algorithms/families", result).answer
     )
 

@@ -19,7 +19,7 @@ def test_only_a_setting_that_promises_no_loss_and_survives_a_replica_is_chosen()
 def test_a_timeout_that_few_trials_survive_by_luck_is_not_named() -> None:
     result = small.run(TIMEOUT, "part=timeout", "system=redis", "timeout_s=5,20,30", "fault=silent,pause")
     assert result.complete().query("fault == 'pause'")["deposed"].tolist() == [1, 0, 0]
-    assert "are redis 30 s;" in small.concluded(TIMEOUT, result).answer
+    assert "is 30 s with Redis Sentinel;" in small.concluded(TIMEOUT, result).answer
 
 
 def test_the_limit_on_lag_blocks_a_failover() -> None:

@@ -191,7 +191,7 @@ def _draw(
             if knee_ is not None and knee_.rate is not None and asked is not None:
                 axes.plot([knee_.rate], [asked.at_most], "v", color=colour, markersize=8, zorder=7, clip_on=False)
         if asked is not None:
-            axes.axhline(asked.at_most, color=INK, linewidth=0.8, zorder=1)
+            axes.axhline(asked.at_most, color=INK, linestyle="-.", linewidth=0.8, zorder=1)
         axes.set_yscale("log")
         axes.yaxis.set_major_locator(LogLocator(base=10, subs=(1.0, 2.0, 5.0)))
         axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value * 1e3:g}"))
@@ -210,6 +210,10 @@ def _draw(
         handles += [Line2D([], [], color=INK, linestyle="--", label=_name(metrics[1]))]
         if predict is not None:
             handles.append(Line2D([], [], color=INK, linestyle=":", label="model"))
+        if asked is not None:
+            bound = f"bound on {_name(asked.metric)}"
+            handles.append(Line2D([], [], color=INK, linestyle="-.", linewidth=0.8, label=bound))
+            handles.append(Line2D([], [], color=INK, linestyle="", marker="v", label="highest load within it"))
         figure.legend(handles=handles, loc="outside upper left", ncols=3, handlelength=1.8, columnspacing=1.4)
         return as_typed(figure)
 
@@ -218,7 +222,8 @@ def _line(axes: Any, points: Sequence[CurvePoint], metric: str, line: str, colou
     """One latency of one setting, with error bars where there are bounds."""
     import math
 
-    drawn = [p for p in points if p.trials and math.isfinite(p.latency[metric].estimate)]
+    # Where one latency is beyond what the trials could observe, the system did not keep up, and the other misleads.
+    drawn = [p for p in points if p.trials and all(math.isfinite(each.estimate) for each in p.latency.values())]
     x = [p.throughput.estimate for p in drawn]
     y = [p.latency[metric].estimate for p in drawn]
     axes.plot(x, y, line, marker="o", markersize=3.5, linewidth=1.3, color=colour, zorder=4)

@@ -10,6 +10,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 
 from bench.errors import UsageError
@@ -17,7 +18,8 @@ from bench.provenance import ROOT
 from bench.refresh import pages
 from bench.refresh.stale import differences, examine
 from bench.report import panels
-from bench.report.results.result import SweepResult
+from bench.report.publication import write_files
+from bench.report.results.result import Conclusion, SweepResult
 from bench.sweep import Options, functions, publishing, scripts
 from bench.sweep.published import Published, read_reference, sample
 
@@ -248,3 +250,12 @@ def test_pages_include_a_whole_result_and_a_decision_table() -> None:
     assert "\n\n![Cost by kind](../results/scripts/toy/plot-1.png)\n\nFrom [`bench sweep toy.py" in shown
     assert includes.decision("0042") == "| [a](../toy.py) | [b](adr/0042-toy.md#context) | [c](https://c.org) |"
     assert "| [toy](../results/scripts/toy) |  | 18 simulated or computed trials |" in includes.index()
+
+
+def test_the_answer_counts_violations_after_the_conclusion_and_the_details_name_their_cells(tmp_path: Path) -> None:
+    _, result = run()
+    first, *others = sorted(result.rows, key=lambda row: (row.point["kind"], row.point["size"]))
+    bad = msgspec.structs.replace(first, result=msgspec.structs.replace(first.result, verdict="invalid"))
+    write_files(replace(result, rows=(bad, *others)), Conclusion(answer="Take a."), tmp_path)
+    assert Path("answer.md").read_text() == "Take a.\n\nA property that must hold was violated in 1 of 18 trials.\n"
+    assert "kind a, size 1 (1 of 3 trials)" in Path("details.md").read_text()

@@ -73,3 +73,17 @@ def test_lines_that_would_hide_each_other_are_one_with_both_names() -> None:
     assert [text.get_text() for text in figure.legends[0].get_texts()] == ["a, c", "b", "predicted"]
     colours = {line.get_color() for line in figure.axes[0].lines}
     assert len(colours) == 2, "what the model says of either has their colour"
+
+
+def test_a_value_keeps_its_colour_when_lines_before_it_coincide() -> None:
+    twin = complete()[lambda df: df["kind"] == "a"].assign(kind="c", cell=-1)
+    rows = pd.concat([complete(), twin])
+    rows = rows.assign(apart=rows["p50_s"] * (1 + 5 * (rows["kind"] == "c")))
+    drawn = [lines(rows, "size", y, by="kind", title="t", y_label="s").draw().axes[0].lines for y in ("p50_s", "apart")]
+    assert [len(each) for each in drawn] == [2, 3]
+    assert len({line.get_color() for each in drawn for line in each if line.get_label() == "b"}) == 1
+
+
+def test_a_lone_line_beside_a_model_is_in_the_legend() -> None:
+    figure = lines(complete(), "size", "p50_s", model="bound", model_label="lowest", title="t", y_label="s").draw()
+    assert [text.get_text() for text in figure.legends[0].get_texts()] == ["simulated", "lowest"]

@@ -246,6 +246,7 @@ def test_a_curve_shows_throughput_and_what_did_not_keep_up(tmp_path: Path, monke
     drawn = panel.draw()
     assert drawn.axes[0].get_xlabel() == "throughput [operations/s]"
     assert len(drawn.axes[0].lines) >= 6
+    assert {"bound on p99", "highest load within it"} <= {text.get_text() for text in drawn.legends[0].get_texts()}
     with pytest.raises(UsageError, match="unknown axis 'rates': did you mean 'rate'"):
         settings(result, "rates")
 

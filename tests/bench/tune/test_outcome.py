@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import math
 import re
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import numpy as np
 import pytest
 
@@ -17,7 +19,7 @@ from bench.tune.advice import choose, spanned, text_of
 from bench.tune.api import exit_code
 from bench.tune.log import Measurement
 from bench.tune.outcome import Again, Estimate, Finalist, kept, summarise
-from bench.tune.page import render
+from bench.tune.page import opening, render
 
 from . import studies
 
@@ -216,6 +218,7 @@ def test_figures_are_written_for_people() -> None:
     assert spanned(estimate(0.135, 0.15), "s") == "142 ms (135 to 150 ms)"
     assert spanned(estimate(0.135, 1.5), "s") == "142 ms (135 ms to 1.50 s)"
     assert spanned(estimate(None, None), "s") == "142 ms"
+    assert spanned(estimate(0.1419, 0.1421), "s") == "142 ms"
 
 
 def test_the_page_is_complete_and_made_of_study_json_alone(result: StudyResult, tmp_path: Path) -> None:
@@ -272,3 +275,25 @@ def test_void_trials_of_the_recommended_are_told() -> None:
     assert best is not None and any("15 of its 40 fresh trials were void" in line for line in lines)
     lines, _, _ = advice.answer(summarise([_measured_again(rng, "#1")], study), study)
     assert not any("void" in line for line in lines)
+
+
+def test_readers_see_labels_and_settings_instead_of_stored_names(result: StudyResult) -> None:
+    study = replace(_study_of_outages(), objectives=[Objective("outage", "outage", label="time without writes")])
+    lines, _, _ = advice.answer(summarise([_measured_again(np.random.default_rng(1), "#1")], study), study)
+    assert lines[0].startswith("Choose x 0.5: time without writes is ")
+    top = opening(msgspec.structs.replace(result, computed=True))
+    assert "#" not in top.text()
+    assert top.table is not None and top.table.sources()[0] == "computed"
+
+
+@pytest.mark.parametrize(("tolerated", "enough"), [(0.05, 73), (0.1, 35)])
+def test_an_unsettled_constraint_says_how_many_seeds_settle_it(tolerated: float, enough: int) -> None:
+    study = replace(_study_of_outages(), constraints=[Constraint("slow", "outage", at_most=9, tolerated=tolerated)])
+
+    def told(seeds: int) -> str:
+        figures: dict[str, Any] = {"outage": 1.0, "slow": 1.0}
+        found = tuple(Measurement(key="", point={}, seed=seed, figures=figures) for seed in range(seeds))
+        return " ".join(advice.answer(summarise([Again("#1", None, {"x": 0.5}, found)], study), study)[0])
+
+    assert f"--confirm {enough} can settle it" in told(enough - 1)
+    assert "Not settled" not in told(enough)

@@ -53,7 +53,7 @@ def test_a_safer_candidate_is_measured_again_although_the_search_prefers_another
     by_margin = {each.point["margin"]: each for each in found.finalists}
     assert by_margin[0].feasible and by_margin[0].passed_over and not by_margin[0].front
     assert found.recommended == by_margin[1].name
-    assert "because an interval crosses a bound: margin 0" in "\n".join(found.answer)
+    assert "leave a constraint in doubt: margin 0" in "\n".join(found.answer)
 
 
 @pytest.mark.parametrize("trials", [30, 100], ids=["no interval is within the bound", "one is"])
