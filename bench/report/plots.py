@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import io
 import re
+import textwrap
 import warnings
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
@@ -264,6 +265,7 @@ def heat(
     rows_named: Sequence[str] = (),
     one_scale: bool = False,
     harm: bool = False,
+    more_is_better: bool = False,
 ) -> Figure:
     """Tables of numbers as colours; rows and columns count from 1, row 1 at the bottom.
 
@@ -274,6 +276,7 @@ def heat(
         columns, rows_named: names instead of numbers; the first named row is at the top.
         one_scale: a colour is the same number in all tables; else each has its own scale.
         harm: the numbers count losses, so only those above 0 are coloured.
+        more_is_better: low numbers are dark, so that dark is the worse end here too.
     """
     import seaborn as sns
     from matplotlib.figure import Figure
@@ -285,6 +288,7 @@ def heat(
         places = figure.subplots(down, across, squeeze=False).flat
         every = np.concatenate([np.ravel(np.array(rows, dtype=float)) for _, rows in tables])
         low, high = (np.nanmin(every), np.nanmax(every)) if one_scale else (None, None)
+        shades = "crest_r" if more_is_better else "crest"
 
         def written(value: float) -> str:
             if np.isnan(value):
@@ -301,7 +305,7 @@ def heat(
                 annot=np.vectorize(written, otypes=[str])(data),
                 fmt="",
                 cbar=False,
-                cmap=sns.color_palette("flare", as_cmap=True).with_extremes(under="#f3f3f3") if harm else "crest",
+                cmap=sns.color_palette("flare", as_cmap=True).with_extremes(under="#f3f3f3") if harm else shades,
                 vmin=1e-9 if harm else low,
                 vmax=max(1.0, float(np.nanmax(every))) if harm else high,
                 annot_kws={"size": 7.5},
@@ -340,15 +344,21 @@ def curves(
     log_x: bool = False,
     log_y: bool = False,
     from_zero: bool = False,
+    order: Sequence[int] = (),
+    dotted_label: str = "predicted",
 ) -> Figure:
-    """Lines of (label, x, y); dotted ones, what a model says, have the colour of the line of the same label, if any."""
+    """Lines of (label, x, y); dotted ones, what a model says, have the colour of the line of the same label, if any.
+
+    ``order`` has the place of each line's colour in the palette; by default the lines take the colours in turn.
+    """
     from matplotlib.figure import Figure
     from matplotlib.lines import Line2D
 
     with style() as palette:
         figure = Figure(figsize=(WIDTH, HEIGHT))
         axes = figure.subplots()
-        colours = {label: palette[at % len(palette)] for at, (label, _, _) in enumerate(lines)}
+        places = order or range(len(lines))
+        colours = {line[0]: palette[at % len(palette)] for at, line in zip(places, lines, strict=True)}
         for label, x, y in lines:
             axes.plot(x, y, marker="o", markersize=3.5, linewidth=1.4, color=colours[label], label=label)
         for label, x, y in dotted:
@@ -365,13 +375,16 @@ def curves(
         axes.set_ylabel(y_label)
         names, marks = [label for label, _, _ in lines], list(axes.lines[: len(lines)])
         if any(len(x) for _, x, _ in dotted):
-            names.append("predicted")
+            names.append(dotted_label)
             marks.append(Line2D([], [], linestyle=":", linewidth=1.6, color=INK))
         if any(names):
             labels = [len(label) + 6 for label in names]  # with its line, in characters
+            names = [textwrap.fill(name, LINE - 8) if len(name) > LINE - 8 else name for name in names]
             fit = max(1, min(3, LINE // max(labels)))
             ncols = len(names) if sum(labels) <= LINE else 2 if len(names) == 4 and fit > 2 else fit
             _legend(axes, names, marks, ncols=ncols, handletextpad=0.4, columnspacing=1.2)
+            rows = -(-len(names) // ncols) + sum(name.count("\n") for name in names)
+            figure.set_figheight(HEIGHT + 0.2 * max(0, rows - 2))  # else the label of the y axis runs into the legend
         return as_typed(figure)
 
 
