@@ -307,6 +307,13 @@ class Root:
             for timer in sorted(child.armed, key=repr):
                 self.world.disarm(self, timer)
 
+    def orphan_children(self) -> None:
+        """Break the cycles between a node that will never run again and its children."""
+        for child in self._children.values():
+            del child.engine, child.parent, child.node, child._listeners
+            del child.messages, child.timers, child.durable_handler, child.batch_end_handler
+        self._children.clear()
+
     def child_type(self, path: str) -> type[Node] | None:
         """The class of the child at ``path``, if there is one now."""
         child = self._children.get(path)

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from bisect import insort
+from collections import deque
 from collections.abc import Callable, Sequence
 
 from protocols.family import Invariant
 from protocols.node import Node
 
 from ...network.spec import Network
-from ..engine import DiskFull
+from ..engine import DiskFull, Engine
 from .engine import SimEngine
 from .machine import NEVER, WORK, Machine
 from .wires import Wires
@@ -36,6 +37,7 @@ class Lives(Wires):
         self.lives: list[tuple[int, str, bool]] = []
         self.handler_crashes: list[str] = []
         self.on_crash: Callable[[Machine], None] | None = None
+        self._parents: deque[Engine] = deque(maxlen=256)  # the latest dead engines with children, to be dismantled
 
     # --- setting up --------------------------------------------------------------------------------------------------
 
@@ -98,6 +100,8 @@ class Lives(Wires):
         """The process dies; unsynced writes are lost, torn or reordered."""
         if machine.engine is None:
             return
+        if machine.engine.parental:
+            self._parents.append(machine.engine)
         machine.engine = None
         machine.crashes += 1
         if machine.is_server:

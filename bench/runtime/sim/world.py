@@ -206,10 +206,13 @@ class World(Effects):
 
     def dismantle(self) -> None:
         """Break the cycles that hold a world that is over, which is cheaper than to let the collector find them."""
+        for engine in (*self._parents, *(machine.engine for machine in self.machines.values())):
+            if engine is not None and engine.parental:
+                engine.orphan_children()
         for machine in self.machines.values():
             machine.engine, machine.checks, machine.shown, machine.disk = None, {}, None, SimDisk()
             machine.links.clear()
-        for each in (self._heap, self.marks, self.emitted, self.nodes, self.views):
+        for each in (self._heap, self.marks, self.emitted, self.nodes, self.views, self._parents):
             each.clear()
         self.invariants = ()
         self._plans.clear()

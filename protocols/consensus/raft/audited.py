@@ -47,7 +47,7 @@ class State(msgspec.Struct, gc=False):
 def state_of(node: Core) -> State:
     """Copy what the rules need of a server."""
     changed_at, members = node.log.changes[-1]
-    received = sum(map(len, node.pieces)) if node.pieces else 0
+    received = node.gathered if node.pieces else 0
     if node.role != LEADER:
         return State(
             node.role, node.term, node.voted_for, node.leader, node.heard_at, node.log.last, node.commit, members,

@@ -143,6 +143,7 @@ class Core(Node):
         self.term_committed = False
         self.incoming: InstallSnapshot | None = None  # the last piece that arrived
         self.pieces: list[bytes] = []
+        self.gathered = 0  # their bytes, while there are any
         self.target: tuple[str, ...] = ()  # the membership that the operator wants; empty: the one there is
         self.transferee = ""
         self.lease_end = 0

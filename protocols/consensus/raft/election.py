@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import trunc
 from typing import Any, ClassVar
 
 from ...node import Context, Drain, on, on_admin, on_disconnect, on_timer
@@ -22,7 +23,7 @@ class Elections(Core):
 
     def _await_leader(self, ctx: Context) -> None:
         """Randomized timeouts keep servers from standing at the same time, again and again (section 3.4)."""
-        ctx.set_timer("election", self.low + int(self.random() * (self.high - self.low)))
+        ctx.set_timer("election", self.low + trunc(self.random() * (self.high - self.low)))
 
     @on_timer("election")
     def election_timeout(self, ctx: Context, key: Any) -> None:

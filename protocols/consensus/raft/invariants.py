@@ -7,7 +7,6 @@ full only where they may have been rewritten: when one shrank, and after a resta
 from __future__ import annotations
 
 from collections.abc import Mapping
-from contextlib import suppress
 from typing import Any
 from zlib import crc32
 
@@ -253,8 +252,10 @@ class SnapshotSafety:
         if machine is None or done > index:
             done, machine = 0, state_machine(max_sessions)
         for entry in self.committed[done:index]:
-            with suppress(SessionExpired):
+            try:
                 machine.apply(entry.command)
+            except SessionExpired:
+                continue
         self.replayed = (index, machine)
         return machine
 

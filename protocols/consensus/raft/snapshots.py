@@ -92,10 +92,10 @@ class Snapshots(Core):
         if last is None or (last.index, last.last_term) != (message.index, message.last_term):
             self.pieces = []
         self.incoming = message
-        have = sum(map(len, self.pieces))
+        have = self.gathered if self.pieces else 0
         if message.data and message.offset == have:
             self.pieces.append(message.data)
-            have += len(message.data)
+            have = self.gathered = have + len(message.data)
             if message.done:
                 self._install(ctx, message, b"".join(self.pieces))
                 ctx.send(source, Appended(self.term, True, message.index, message.index, 0, message.round))

@@ -47,6 +47,91 @@ def _late(vote: Vote, before: State) -> bool:
     return not vote.pre and vote.term == before.term and before.role != CANDIDATE
 
 
+class _Turns:
+    """The check of one incarnation. It is no closure, because each call of one copies all its variables."""
+
+    __slots__ = (
+        "after", "agreed", "durable", "entries", "findings", "keys_read", "log_read", "matches", "mute", "node",
+        "on_disk", "orders", "silenced", "silent", "skip",
+    )  # fmt: skip
+
+    def __init__(self, node: Core, findings: Findings, orders: list[Any], silenced: set[str], silent: Audit) -> None:
+        self.node, self.findings, self.orders, self.silenced, self.silent = node, findings, orders, silenced, silent
+        self.after: State | None = None
+        self.matches: dict[str, int] = {}
+        self.mute = False
+        self.durable = 0
+        self.skip = 0  # turns until its keys on disk are compared with its memory, which is done in every third
+        self.agreed: tuple[Any, ...] = ()  # memory and disk, when they were last found to agree
+        self.on_disk: tuple[Any, ...] = ()
+        self.entries: list[Any] = []  # the log on disk
+        self.keys_read = self.log_read = -1  # ``Turn.written`` when those two were read
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        node, findings, message = self.node, self.findings, turn.message
+        role, log = node.role, node.log
+        if message is None and log.durable != self.durable:
+            self.durable = log.durable
+            # A follower's sync changes nothing else. If it does, the next turn is judged as if it had done so.
+            if role == FOLLOWER and turn.written == self.log_read and not (turn.timer or turn.sends or self.orders):
+                return None
+        before = self.after
+        after = self.after = state_of(node)
+
+        if self.skip:
+            self.skip -= 1
+        else:
+            self.skip = 2
+            if turn.written != self.keys_read:
+                self.keys_read, read = turn.written, ctx.read
+                self.on_disk = read("vote"), read("snapshot"), read("base"), read("amnesiac")
+            both = node.term, node.voted_for, node.snapshot, log.base, log.base_term, role == AMNESIAC, self.on_disk
+            if both != self.agreed:
+                self.agreed = both
+                if problem := disk_differs(ctx, _stored(node)):
+                    findings.add("state_is_persisted", problem)
+
+        if message is not None and before is not None:
+            has_term, of_leader, applies, judge = _TABLE.get(kind := type(message)) or _row(kind, Rule())
+            if has_term and (message.term < before.term or (kind is Vote and _late(message, before))):
+                _ignored(findings, ctx, turn, before, _standing(before, self.matches) == _standing(after, node.matches))
+            if of_leader and (role != FOLLOWER or node.leader != turn.source or node.term != message.term):
+                _not_followed(findings, ctx, node, turn)
+        else:
+            self.mute = self.mute or (before is None and ctx.id in self.silenced)
+            if self.orders:
+                turn = Turn(OPERATOR, self.orders.pop(), None, "", None, turn.sends, turn.replies, turn.written)
+            _, _, applies, judge = _TABLE.get(turn.timer if turn.message is None else type(turn.message), _NO_RULE)
+
+        if role == LEADER:
+            self.matches = node.matches.copy()
+        if self.mute or role == AMNESIAC:
+            self.mute = True
+            self.silenced.add(ctx.id)
+            findings.step(self.silent, ctx, node, {})
+
+        try:
+            if before is None:
+                problem = booted(ctx, node, turn, after)
+            elif applies is None or applies(before, turn):
+                problem = (judge and judge(ctx, node, turn, before)) or always(ctx, node, turn, before)
+            else:
+                problem = not_ignored(turn) if turn.sends or after != before else None
+            if problem:
+                findings.add("rules_are_followed", f"{ctx.id} {problem}")
+        except IMPOSSIBLE as error:
+            findings.met("rules_are_followed", ctx, error)
+
+        if turn.written != self.log_read:
+            self.log_read, self.entries = turn.written, ctx.read_log("log").entries
+        elif before is not None and before.last == log.last:  # neither the disk nor the log has changed
+            return findings.news
+        kept, entries = log.entries, self.entries
+        if len(kept) != len(entries) or (kept and kept[-1] is not entries[-1]):
+            findings.step(_LOGGED, ctx, node, {})
+        return findings.news
+
+
 def server_turns() -> Audit:
     """A fresh audit, for one run."""
     findings, orders = Findings(), list[Any]()
@@ -58,75 +143,7 @@ def server_turns() -> Audit:
             orders.append(message)
 
     def make(node: Core) -> Check:
-        after, matches, mute = None, {}, False
-        skip = 0  # turns until its keys on disk are compared with its memory, which is done in every third
-        durable = 0
-        agreed: tuple[Any, ...] = ()  # memory and disk, when they were last found to agree
-        on_disk: tuple[Any, ...] = ()
-        entries: list[Any] = []  # the log on disk
-        keys_read = log_read = -1  # ``Turn.written`` when those two were read
-
-        def check(ctx: Context, turn: Turn) -> str | None:
-            nonlocal after, matches, mute, skip, durable, agreed, on_disk, entries, keys_read, log_read
-            role, log, message = node.role, node.log, turn.message
-            if message is None and log.durable != durable:
-                durable = log.durable
-                # A follower's sync changes nothing else. If it does, the next turn is judged as if it had done so.
-                if role == FOLLOWER and turn.written == log_read and not (turn.timer or turn.sends or orders):
-                    return None
-            before, after = after, state_of(node)
-
-            if skip:
-                skip -= 1
-            else:
-                skip = 2
-                if turn.written != keys_read:
-                    keys_read, read = turn.written, ctx.read
-                    on_disk = read("vote"), read("snapshot"), read("base"), read("amnesiac")
-                both = node.term, node.voted_for, node.snapshot, log.base, log.base_term, role == AMNESIAC, on_disk
-                if both != agreed:
-                    agreed = both
-                    if problem := disk_differs(ctx, _stored(node)):
-                        findings.add("state_is_persisted", problem)
-
-            if message is not None and before is not None:
-                has_term, of_leader, applies, judge = _TABLE.get(type(message)) or _row(type(message), Rule())
-                if has_term and (message.term < before.term or (type(message) is Vote and _late(message, before))):
-                    _ignored(findings, ctx, turn, before, _standing(before, matches) == _standing(after, node.matches))
-                if of_leader and (role != FOLLOWER or node.leader != turn.source or node.term != message.term):
-                    _not_followed(findings, ctx, node, turn)
-            else:
-                mute = mute or (before is None and ctx.id in silenced)
-                if orders:
-                    turn = Turn(OPERATOR, orders.pop(), None, "", None, turn.sends, turn.replies, turn.written)
-                _, _, applies, judge = _TABLE.get(turn.timer if turn.message is None else type(turn.message), _NO_RULE)
-
-            if role == LEADER:
-                matches = node.matches.copy()
-            if mute or role == AMNESIAC:
-                mute = True
-                silenced.add(ctx.id)
-                findings.step(silent, ctx, node, {})
-
-            try:
-                if before is None:
-                    problem = booted(ctx, node, turn, after)
-                elif applies is None or applies(before, turn):
-                    problem = (judge and judge(ctx, node, turn, before)) or always(ctx, node, turn, before)
-                else:
-                    problem = not_ignored(turn) if turn.sends or after != before else None
-                if problem:
-                    findings.add("rules_are_followed", f"{ctx.id} {problem}")
-            except IMPOSSIBLE as error:
-                findings.met("rules_are_followed", ctx, error)
-
-            if turn.written != log_read:
-                log_read, entries = turn.written, ctx.read_log("log").entries
-            if len(kept := log.entries) != len(entries) or (kept and kept[-1] is not entries[-1]):
-                findings.step(_LOGGED, ctx, node, {})
-            return findings.news
-
-        return check
+        return _Turns(node, findings, orders, silenced, silent)
 
     return fused("rules_are_followed", make, findings)._replace(received=received, of=())
 
