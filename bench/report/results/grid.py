@@ -66,7 +66,7 @@ class Cell:
     def trial(self, runtime: str, seed: int) -> Trial:
         """The trial of this cell in one world with one seed."""
         made = self.template if self.seeded is None else self.seeded(seed)
-        return msgspec.structs.replace(made, runtime=runtime, seed=seed, service=self.template.service)
+        return msgspec.structs.replace(made, runtime=runtime, seed=seed)
 
 
 def expand(
@@ -241,11 +241,22 @@ def calibrated(cells: Iterable[Cell], calibration: Calibration | None) -> list[C
     """The cells with service times from a floor, where they simulate; unchanged without one."""
     if calibration is None:
         return list(cells)
-    changed = []
-    for cell in cells:
-        service = calibration.apply(cell.template.service)
-        changed.append(replace(cell, template=msgspec.structs.replace(cell.template, service=service)))
-    return changed
+    return [
+        replace(
+            cell,
+            template=_calibrated(calibration, cell.template),
+            seeded=cell.seeded and functools.partial(_calibrated_seed, calibration, cell.seeded),
+        )
+        for cell in cells
+    ]
+
+
+def _calibrated(calibration: Calibration, trial: Trial) -> Trial:
+    return msgspec.structs.replace(trial, service=calibration.apply(trial.service))
+
+
+def _calibrated_seed(calibration: Calibration, seeded: Callable[[int], Trial], seed: int) -> Trial:
+    return _calibrated(calibration, seeded(seed))
 
 
 # --- values as people write and read them ---------------------------------------------------------------------------
