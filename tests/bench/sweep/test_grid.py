@@ -8,10 +8,11 @@ from typing import Any
 import pytest
 
 from bench.errors import UsageError
-from bench.report.results.grid import describe, expand, frozen, override, show
+from bench.report.results.grid import calibrated, describe, expand, frozen, override, show
+from bench.runtime.calibration import Calibration
 from bench.sweep import Sweep
 from bench.sweep.command import parse
-from bench.trial import Trial
+from bench.trial import ServiceTimes, Trial
 
 GRID: dict[str, list[Any]] = {
     "nodes": [3, 5],
@@ -112,6 +113,17 @@ def test_a_trial_may_depend_on_its_seed() -> None:
 
     (cell,) = expand({"nodes": [3]}, as_before)
     assert cell.trial("sim", 2).nodes == 10
+
+
+def test_service_times_may_depend_on_the_seed_and_are_calibrated_at_each() -> None:
+    def drawn(nodes: int, seed: int) -> Trial:
+        return Trial(protocol="raft", nodes=nodes, service=ServiceTimes(fsync=1000 * seed, fence=seed))
+
+    cells = expand({"nodes": [3]}, drawn)
+    assert [cells[0].trial("sim", seed).service.fsync for seed in (1, 2)] == [1000, 2000]
+    (cell,) = calibrated(cells, Calibration(machine="m", measured="2026-01-02", message=1, wakeup=2, fsync=3))
+    service = cell.trial("sim", 2).service
+    assert (service.fsync, service.fence) == (3, 2)
 
 
 def test_a_value_with_a_comma_of_its_own_stays_whole() -> None:
