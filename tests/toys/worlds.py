@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from heapq import heappush
 from typing import Any
 
 import msgspec
@@ -58,7 +59,7 @@ def numbers(world: World, name: str) -> list[int]:
 
 def arrive(world: World, at: int, to: str, message: Any, source: str = "n1") -> None:
     """A message from ``source`` reaches ``to`` at that time, whatever the links do."""
-    world._push(world._heap, (at, next(world._sequence), DELIVER, world.machines[to], source, message))
+    heappush(world._heap, (at, next(world._sequence), DELIVER, world.machines[to], source, message))
 
 
 def send(world: World, at: int, source: str, to: str, message: Any) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from heapq import heappush
 from math import exp, trunc
 from typing import Any
 
@@ -52,7 +53,7 @@ class Effects(Lives):
 
     def at(self, time: int, call: Callable[[], None]) -> None:
         """Run ``call`` at virtual time ``time``."""
-        self._push(self._heap, (time, next(self._sequence), CALL, None, call, None))
+        heappush(self._heap, (time, next(self._sequence), CALL, None, call, None))
 
     def _release(self, machine: Machine, engine: Engine, leave: int) -> None:
         source = machine.name
@@ -63,9 +64,10 @@ class Effects(Lives):
                 sends = self.lied(machine, sends, leave)
             if self.room < 0:
                 sends = self.carried(machine, sends, leave)
-            heap, push, sequence = self._heap, self._push, self._sequence
+            heap, sequence = self._heap, self._sequence
             for to, message in sends:
-                if (link := machine.links.get(to) or self._other_link(machine, to)) is None:
+                link = machine.links.get(to)
+                if link is None and (link := self._other_link(machine, to)) is None:
                     continue
                 link.sent += 1
                 if self.weighing and link.between_servers:
@@ -81,15 +83,16 @@ class Effects(Lives):
                 if link.cuts or (link.loss and link.random() < link.loss):
                     self.dropped += 1
                     continue
-                at = begin + (link.constant if (draw := link.draw) is None else draw())
+                draw = link.draw
+                at = begin + (link.constant if draw is None else draw())
                 if link.extra:
                     for extra in link.extra:
                         at += extra()
                 if link.fifo:
                     at = link.last_arrival = at if at > link.last_arrival else link.last_arrival
-                push(heap, (at, next(sequence), DELIVER, link.target, source, message))
+                heappush(heap, (at, next(sequence), DELIVER, link.target, source, message))
                 if link.duplication and link.random() < link.duplication:
-                    push(heap, (link.arrive(begin), next(sequence), DELIVER, link.target, source, message))
+                    heappush(heap, (link.arrive(begin), next(sequence), DELIVER, link.target, source, message))
         if engine.outs:
             outs, engine.outs = engine.outs, []
             engine.mark_out = 0
@@ -131,7 +134,7 @@ class Effects(Lives):
         if sigma:
             takes = trunc(takes * exp(machine.rng.get().gauss(0.0, sigma)))
         done = leave + takes + machine.slow_disk
-        self._push(self._heap, (done, next(self._sequence), SYNCED, machine, engine, engine.unsynced_turn))
+        heappush(self._heap, (done, next(self._sequence), SYNCED, machine, engine, engine.unsynced_turn))
 
     _arrive: Callable[[Machine, int, Any, Any], None]
     """Of the world, whose loop this is: have a machine handle that, as soon as it can."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from heapq import heappush
 from math import ceil
 from typing import TYPE_CHECKING, Any
 
@@ -32,15 +33,15 @@ class SimEngine(Engine):
         if name not in self.timers:
             check_timer(type(self.node), name)
         timer = name if key is None else ("", name, key)
-        machine, world = self.host, self.world
-        deadline = world.now
+        machine, deadline = self.host, self.world.now
         if delay > 0:
-            deadline += delay if (rate := machine.clock.rate) == 1.0 else ceil(delay / rate)
+            rate = machine.clock.rate
+            deadline += delay if rate == 1.0 else ceil(delay / rate)
         machine.deadlines[timer] = deadline
         armed = machine.armed.get(timer)
         if armed is None or deadline < armed:
             machine.armed[timer] = deadline
-            world._push(world._heap, (deadline, next(world._sequence), EXPIRE, machine, self, timer))
+            heappush(self.world._heap, (deadline, next(self.world._sequence), EXPIRE, machine, self, timer))
 
     def cancel_timer(self, name: str, key: Any = None) -> None:
         """See :class:`Context`."""

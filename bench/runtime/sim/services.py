@@ -15,7 +15,6 @@ from protocols.family import Invariant
 from ...trial.record import Mark
 from ..root import Root
 from ..world import TimerId
-from .agenda import Entry, Push
 from .machine import EXPIRE, Machine
 from .observing import Observer
 
@@ -28,15 +27,14 @@ class Services(Observer):
         marks: in order of time.
     """
 
-    __slots__ = ("_heap", "_push", "_sequence", "machines", "marks", "seed")
+    __slots__ = ("_heap", "_sequence", "machines", "marks", "seed")
 
     def __init__(self, seed: int, invariants: Sequence[Invariant], hashing: bool, tracing: bool) -> None:
         super().__init__(invariants, hashing, tracing)
         self.seed = seed
         self.machines: dict[str, Machine] = {}
         self.marks: list[Mark] = []
-        self._heap: list[Entry] = []
-        self._push: Push = heappush
+        self._heap: list[tuple[int, int, int, Any, Any, Any]] = []
         self._sequence = count()
 
     def monotonic_of(self, node: str) -> int:
@@ -61,7 +59,7 @@ class Services(Observer):
         armed = machine.armed.get(timer)
         if armed is None or deadline < armed:
             machine.armed[timer] = deadline
-            self._push(self._heap, (deadline, next(self._sequence), EXPIRE, machine, engine, timer))
+            heappush(self._heap, (deadline, next(self._sequence), EXPIRE, machine, engine, timer))
 
     def disarm(self, engine: Root, timer: TimerId) -> None:
         """See :class:`bench.runtime.engine.World`."""

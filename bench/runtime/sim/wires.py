@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from heapq import heappush
 from typing import Any
 
 import msgspec
@@ -119,7 +120,7 @@ class Wires(Services):
         arrivals = link.arrivals(begin, size_of(message) if link.bandwidth else 0)
         for arrival in arrivals:
             number = next(self._sequence)
-            self._push(self._heap, (arrival, number, DELIVER, target, source, message))
+            heappush(self._heap, (arrival, number, DELIVER, target, source, message))
             if self.trace is not None:
                 self.note("send", source, target.name, name, number, message, leave)
         if not arrivals:

@@ -7,7 +7,6 @@ has caught up. So throughput, queueing and group commit follow from the service 
 
 from __future__ import annotations
 
-from bisect import insort
 from collections.abc import Callable, Sequence
 from heapq import heappop, heappush
 from random import Random
@@ -22,7 +21,6 @@ from ...network.spec import Network
 from ...trial import ServiceTimes
 from ..engine import Engine
 from ..sizes import size_of
-from .agenda import LONG, Entry
 from .disk import SimDisk
 from .effects import Effects
 from .machine import (
@@ -64,8 +62,6 @@ class World(Effects):
     ) -> None:
         super().__init__(seed, network, service, invariants, hashing, tracing, codec, on_reply)
         self._wakeup, self._per_message, self._per_byte = service.wakeup, service.message, service.byte
-        if type(self) is World:  # a subclass may use heapq on the queue
-            self._push = insort
         self.rng = Random(f"{seed}/world")
         self.events = 0  # heap entries that did something: not timers that were cancelled or put off
         self.on_promise: Callable[[Machine], None] | None = None
@@ -95,22 +91,20 @@ class World(Effects):
 
     def run(self, until: int) -> None:
         """Handle events up to and including virtual time ``until``, or until ``stopped`` is set."""
-        heap, after_turn = self._heap, self.after_turn
-        pop, first = self._taker()
-        self._push(heap, (until, NEVER, STOP, None, None, None))  # after all else at that time
+        heap, pop, after_turn = self._heap, heappop, self.after_turn
+        heappush(heap, (until, NEVER, STOP, None, None, None))  # after all else at that time
         tracing, observing = self.trace is not None, self.observing
         only_checks = observing and self.only_checks
         per_message, well = self._per_message, 0.0 if self._per_byte else 1.0  # no machine has the speed 0
         alone = self._wakeup + per_message
         kind: Any  # the cause of a turn, under which its plan is found
         while not self.stopped:
-            time, sequence, code, machine, a, b = pop(first)
+            time, sequence, code, machine, a, b = pop(heap)
             self.now = time
             # The most common batches are one message or one timer at an idle node. They are handled here.
             if code == DELIVER:
                 self.events += 1
-                engine = machine.engine
-                if engine is None:
+                if (engine := machine.engine) is None:
                     self.dropped += 1
                     if tracing:
                         self.note("drop", machine.name, a, type(b).__name__, sequence)
@@ -147,7 +141,7 @@ class World(Effects):
                     continue
                 if deadline > time:
                     armed[b] = deadline
-                    self._push(heap, (deadline, next(self._sequence), EXPIRE, machine, engine, b))
+                    heappush(heap, (deadline, next(self._sequence), EXPIRE, machine, engine, b))
                     continue
                 del armed[b]
                 self.events += 1
@@ -176,8 +170,6 @@ class World(Effects):
                     return
             else:
                 self.events += 1
-                if len(heap) > LONG:
-                    pop, first = self._taker()
                 if code == SYNCED:
                     self._synced(machine, a, b)
                 elif code == CALL:
@@ -219,16 +211,10 @@ class World(Effects):
 
     # --- inside ------------------------------------------------------------------------------------------------------
 
-    def _taker(self) -> tuple[Callable[[Any], Entry], Any]:
-        """The function that takes the next event from the queue, and its argument; see :mod:`.agenda`."""
-        if len(self._heap) > LONG:
-            self._push = heappush
-        return (heappop, self._heap) if self._push is heappush else (self._heap.pop, 0)
-
     def _schedule(self, machine: Machine) -> None:
         if machine.busy_until < NEVER:
             machine.scheduled = True
-            self._push(self._heap, (machine.busy_until, next(self._sequence), WORK, machine, None, None))
+            heappush(self._heap, (machine.busy_until, next(self._sequence), WORK, machine, None, None))
 
     def _arrive(self, machine: Machine, kind: int, a: Any, b: Any) -> None:
         if machine.engine is None:

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Container, Mapping
+from collections.abc import Container, Mapping, Set
 from types import MappingProxyType
 from typing import Any
 
 import msgspec
 from msgspec.structs import replace
 
-from .core import LEADER, Core, Progress
+from .core import FOLLOWER, LEADER, Core, Progress
 from .messages import InstallSnapshot, Members, Snapshot
 
 _EMPTY: Mapping[str, Any] = MappingProxyType({})
+_NONE: Set[str] = frozenset()
 
 
 class State(msgspec.Struct, gc=False):
@@ -28,7 +29,9 @@ class State(msgspec.Struct, gc=False):
     members: Members
     changed_at: int
     snapshot: Snapshot | None
-    votes: set[str]
+    votes: Set[str]
+    """Of a server that stands for election; of any other they are only counted."""
+    counted: int
     incoming: InstallSnapshot | None
     received: int
     # Of a leader only: it is a rule that other servers have no such work.
@@ -48,18 +51,19 @@ def state_of(node: Core) -> State:
     """Copy what the rules need of a server."""
     changed_at, members = node.log.changes[-1]
     received = node.gathered if node.pieces else 0
-    if node.role != LEADER:
+    if (role := node.role) != LEADER:
+        votes = _NONE if role == FOLLOWER else node.votes.copy()
         return State(
-            node.role, node.term, node.voted_for, node.leader, node.heard_at, node.log.last, node.commit, members,
-            changed_at, node.snapshot, node.votes.copy(), node.incoming, received,
+            role, node.term, node.voted_for, node.leader, node.heard_at, node.log.last, node.commit, members,
+            changed_at, node.snapshot, votes, len(node.votes), node.incoming, received,
         )  # fmt: skip
     progress = {}
     for name, each in node.progress.items():
         progress[name] = replace(each)
     return State(
         LEADER, node.term, node.voted_for, node.leader, node.heard_at, node.log.last, node.commit, members,
-        changed_at, node.snapshot, node.votes.copy(), node.incoming, received, node.transferee, node.target, progress,
-        node.rounds.copy(), node.reads[0] if node.reads else None,
+        changed_at, node.snapshot, _NONE, len(node.votes), node.incoming, received, node.transferee, node.target,
+        progress, node.rounds.copy(), node.reads[0] if node.reads else None,
     )  # fmt: skip
 
 

@@ -182,9 +182,8 @@ def _may_learn(before: State, turn: Turn) -> bool:
 def _confirmed(node: Core, turn: Turn, before: State) -> str | None:
     """An answer confirms its round, and with a quorum the reads and the lease that wait for it."""
     source = turn.source or ""
-    earlier, latest = before.rounds.get(source, 0), node.rounds.get(source, 0)
-    outdated = type(turn.message) is Appended and not turn.message.success and not turn.message.match
-    said = 0 if outdated else turn.message.round
+    earlier, latest, message = before.rounds.get(source, 0), node.rounds.get(source, 0), turn.message
+    said = 0 if type(message) is Appended and not (message.success or message.match) else message.round  # 0: outdated
     if latest != (said if said > earlier else earlier) or latest > node.round:
         return f"takes round {latest} for confirmed by {source} in round {node.round}"
     if latest == earlier or not (node.reads or node.rounds_sent):

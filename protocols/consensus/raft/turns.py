@@ -37,8 +37,9 @@ def _stored(node: Core) -> dict[str, Any]:
     }
 
 
-def _standing(state: State, matches: dict[str, int]) -> tuple[Any, ...]:
-    answers = (sum(matches.values()), sum(state.rounds.values())) if state.role == LEADER else len(state.votes)
+def _standing(state: State) -> tuple[Any, ...]:
+    matched = sum(each.match for each in state.progress.values())
+    answers = (matched, sum(state.rounds.values())) if state.role == LEADER else state.counted
     return state.term, state.role, state.voted_for, state.leader, state.last, state.commit, answers
 
 
@@ -51,14 +52,13 @@ class _Turns:
     """The check of one incarnation. It is no closure, because each call of one copies all its variables."""
 
     __slots__ = (
-        "after", "agreed", "durable", "entries", "findings", "keys_read", "log_read", "matches", "mute", "node",
+        "after", "agreed", "durable", "entries", "findings", "keys_read", "log_read", "mute", "node",
         "on_disk", "orders", "silenced", "silent", "skip",
     )  # fmt: skip
 
     def __init__(self, node: Core, findings: Findings, orders: list[Any], silenced: set[str], silent: Audit) -> None:
         self.node, self.findings, self.orders, self.silenced, self.silent = node, findings, orders, silenced, silent
         self.after: State | None = None
-        self.matches: dict[str, int] = {}
         self.mute = False
         self.durable = 0
         self.skip = 0  # turns until its keys on disk are compared with its memory, which is done in every third
@@ -94,7 +94,7 @@ class _Turns:
         if message is not None and before is not None:
             has_term, of_leader, applies, judge = _TABLE.get(kind := type(message)) or _row(kind, Rule())
             if has_term and (message.term < before.term or (kind is Vote and _late(message, before))):
-                _ignored(findings, ctx, turn, before, _standing(before, self.matches) == _standing(after, node.matches))
+                _ignored(findings, ctx, turn, before, after)
             if of_leader and (role != FOLLOWER or node.leader != turn.source or node.term != message.term):
                 _not_followed(findings, ctx, node, turn)
         else:
@@ -103,8 +103,6 @@ class _Turns:
                 turn = Turn(OPERATOR, self.orders.pop(), None, "", None, turn.sends, turn.replies, turn.written)
             _, _, applies, judge = _TABLE.get(turn.timer if turn.message is None else type(turn.message), _NO_RULE)
 
-        if role == LEADER:
-            self.matches = node.matches.copy()
         if self.mute or role == AMNESIAC:
             self.mute = True
             self.silenced.add(ctx.id)
@@ -148,8 +146,8 @@ def server_turns() -> Audit:
     return fused("rules_are_followed", make, findings)._replace(received=received, of=())
 
 
-def _ignored(findings: Findings, ctx: Context, turn: Turn, before: State, unchanged: bool) -> None:
-    if not unchanged:
+def _ignored(findings: Findings, ctx: Context, turn: Turn, before: State, after: State) -> None:
+    if _standing(before) != _standing(after):
         what = f"{turn.source}'s {type(turn.message).__name__} of term {turn.message.term}"
         findings.add("stale_messages_ignored", f"{ctx.id}, {before.role} in term {before.term}, acted on {what}")
 

@@ -348,7 +348,9 @@ def test_a_trial_under_attack_is_valid(ray_session: RaySession, monkeypatch: pyt
             attackers.append(Attacker(ray_session, 1.8))
 
     faults = (Crash(at=500 * MS, target="leader", down=300 * MS),)
-    long = trial(faults=faults, link=link, duration=4000 * MS)  # a busy machine, too, is to get something done
+    # A busy machine, too, is to get something done, and on one an actor call can take longer than 100 ms.
+    timeout_s = (0.4, 0.8) if link == "ray" else (0.1, 0.2)
+    long = trial(faults=faults, link=link, duration=4000 * MS, params={"election_timeout_s": timeout_s})
     result, record = run_trial(long, session=ray_session, progress=begin)
     attackers[0].join()
     assert attackers[0].streams > 100, "too little was done in time"
