@@ -16,7 +16,7 @@ from typing import Any
 from protocols.node import Node, Outcome
 
 from ...runtime.engine import DiskFull
-from .canonical import canonical, snapshot
+from .canonical import canonical, fields_of, snapshot
 from .machine import Effects, Machine
 from .rng import TurnRandom
 
@@ -158,9 +158,9 @@ class NodeStates:
         if engine is not None:
             turns = [turn for _, turn, _ in machine.unsynced]
             held = [(sum(turn < tag for turn in turns), sends, outs) for tag, sends, outs in engine.held]
-            children = [(path, vars(child.node)) for path, child in engine._children.items()]
+            children = [(path, fields_of(child.node)) for path, child in engine._children.items()]
             image = (engine.image.keys, engine.image.logs)
-            inside = (vars(engine.node), children, image, held, engine._open)
+            inside = (fields_of(engine.node), children, image, held, engine._open)
         armed = tuple(sorted(machine.armed.items(), key=lambda each: (each[1], repr(each[0]))))
         text = canonical(
             inside,

@@ -50,6 +50,17 @@ def _state(node: Client) -> State:
     return State(node.leader, node.scouting, node.silent.copy(), node.named.copy(), took, watched, held, complete)
 
 
+def _concerns_others(ctx: Context, node: Client, before: State) -> bool:
+    """Whether a timer was for requests that are not watched, and has left alone all that is."""
+    if before.complete or len(node.pending) <= WATCHED or node.took:
+        return False
+    now, pending = ctx.monotonic(), node.pending
+    for operation, was in before.watched.items():
+        if was.due <= now or pending.get(operation) != was:
+            return False
+    return node.leader == before.leader and node.scouting == before.scouting and node.silent == before.silent
+
+
 def _goes_anywhere(node: Client, pending: Pending) -> bool:
     return node.config.reads == "follower" and type(pending.requests[0]) is Read
 
@@ -216,7 +227,6 @@ def client_rules() -> Audit:
 
         def check(ctx: Context, turn: Turn) -> str | None:
             nonlocal after, oldest, sent, due
-            before, after = after, _state(node)
             problem = None
             for first in node.pending.values():
                 if first is oldest and due < first.due and sent == first.sent and _waits_in_vain(ctx, node, first):
@@ -228,7 +238,9 @@ def client_rules() -> Audit:
                 break
             if problem is None and node.idle and not node.idle[-1][0]:
                 problem = "keeps a session without a name"
-            message = turn.message
+            if turn.timer and not (problem or turn.sends) and after is not None and _concerns_others(ctx, node, after):
+                return findings.news
+            before, after, message = after, _state(node), turn.message
             key = type(message) if message is not None else REQUEST if turn.request else turn.timer
             try:
                 if key is Opened and before is not None and not _needs_session(before, turn):

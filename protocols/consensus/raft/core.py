@@ -109,6 +109,9 @@ class Core(Node):
     """State, terms and state machine. The parts of :class:`Server` build on it, and call each other by the names at
     its end."""
 
+    # CPython reads attributes and finds methods more slowly on an object that has more than 29 in its dictionary.
+    __slots__ = ("applied", "commit", "heard_at", "leader", "log", "progress", "role", "snapshot", "term", "votes")
+
     config: RaftConfig
 
     # --- boot --------------------------------------------------------------------------------------------------------

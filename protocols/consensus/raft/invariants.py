@@ -6,7 +6,7 @@ full only where they may have been rewritten: when one shrank, and after a resta
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Any
 from zlib import crc32
 
@@ -100,7 +100,8 @@ class LogMatching:
     name = "log_matching"
     watch = _WATCH
 
-    def __init__(self) -> None:
+    def __init__(self, committed: Sequence[Entry] = ()) -> None:
+        self.committed = committed
         self.known: dict[tuple[int, int], tuple[Entry, int]] = {}
         self.seen: dict[str, tuple[int, list[Entry]]] = {}  # node -> (base, entries) at the last look
 
@@ -127,8 +128,13 @@ class LogMatching:
                 start += 1
             del seen[start:]
         previous = log[start - 1].term if start else view.base_term
-        new = log[start:]
-        for index, entry in enumerate(new, view.base + start + 1):
+        new, first = log[start:], view.base + start
+        seen += new
+        if len(self.committed) > first:  # a committed entry was looked at in the log that had it first
+            same = self.committed[first : first + len(new)]
+            if previous == (self.committed[first - 1].term if first else 0) and new[: len(same)] == same:
+                new, first, previous = new[len(same) :], first + len(same), same[-1].term if same else previous
+        for index, entry in enumerate(new, first + 1):
             known = self.known.setdefault((index, entry.term), (entry, previous))
             if known[1] != previous or (known[0] is not entry and known[0] != entry):
                 return (
@@ -136,7 +142,6 @@ class LogMatching:
                     f"elsewhere {known[0].command} after term {known[1]}"
                 )
             previous = entry.term
-        seen += new
         return None
 
     def _compacted(self, view: View, before: tuple[int, list[Entry]] | None) -> list[Entry]:
@@ -176,11 +181,11 @@ class StateMachineSafety:
             return f"{node} says that entry {commit} is committed, but its log ends at {base + len(log)}"
         if done > len(committed):
             return f"{node} has a snapshot of {done} entries, of which nobody has committed the last"
-        for position in range(done, commit):
-            entry = log[position - base]
-            if position == len(committed):
-                committed.append(entry)
-            elif committed[position] is not entry and committed[position] != entry:
+        new = log[done - base : commit - base]
+        if commit > len(committed):
+            committed += new[len(committed) - done :]
+        for position, entry in enumerate(new, done) if committed[done:commit] != new else ():
+            if committed[position] != entry:
                 return (
                     f"{node} applied {entry.command} of term {entry.term} at index {position + 1}, where "
                     f"{committed[position].command} of term {committed[position].term} was applied before"
@@ -319,22 +324,23 @@ class LeaderCompleteness:
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Judge new leaders against all that is committed, and new commitments against all leaders of higher terms."""
-        while len(self.terms) < len(self.committed):
-            position = len(self.terms)
-            self.terms.append(view.term)
+        if new := range(len(self.terms), len(self.committed)):
+            self.terms += [view.term] * len(new)
             for other, seen in views.items():
-                if seen.role == "leader" and seen.term > view.term and not self._has(seen, position):
-                    return (
-                        f"entry {position + 1} was committed in term {view.term}, and {other}, leader of the later "
-                        f"term {seen.term}, lacks it"
-                    )
+                for position in new if seen.term > view.term and seen.role == "leader" else ():
+                    if not self._has(seen, position):
+                        return (
+                            f"entry {position + 1} was committed in term {view.term}, and {other}, leader of the later "
+                            f"term {seen.term}, lacks it"
+                        )
         if view.role != "leader":
             self.leading.pop(node, None)
             return None
         if self.leading.get(node) == view.term:
             return None
         self.leading[node] = view.term
-        for position in range(len(self.committed)):
+        rest = self.committed[view.base :]
+        for position in range(view.base, len(self.committed)) if view.log[: len(rest)] != rest else ():
             if self.terms[position] < view.term and not self._has(view, position):
                 return (
                     f"{node} became leader of term {view.term} without entry {position + 1}, which was committed in "
@@ -383,7 +389,7 @@ def invariants() -> list[Invariant]:
     return [
         ElectionSafety(),
         LeaderAppendOnly(),
-        LogMatching(),
+        LogMatching(committed),
         StateMachineSafety(committed),
         SnapshotSafety(committed),
         SessionAgreement(),

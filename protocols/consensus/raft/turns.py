@@ -69,13 +69,13 @@ class _Turns:
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         node, findings, message = self.node, self.findings, turn.message
-        role, log = node.role, node.log
+        role, log, before = node.role, node.log, self.after
         if message is None and log.durable != self.durable:
             self.durable = log.durable
-            # A follower's sync changes nothing else. If it does, the next turn is judged as if it had done so.
-            if role == FOLLOWER and turn.written == self.log_read and not (turn.timer or turn.sends or self.orders):
+            # A sync that commits nothing changes nothing else. If it does, the next turn gets the blame.
+            same = before is not None and before.role == role and before.commit == node.commit
+            if same and turn.written == self.log_read and not (turn.timer or turn.sends or self.orders):
                 return None
-        before = self.after
         after = self.after = state_of(node)
 
         if self.skip:

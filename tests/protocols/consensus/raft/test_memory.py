@@ -78,9 +78,9 @@ def simulated(minutes: int, every: int, **params: Any) -> list[dict[str, int]]:
                 "entries": max(len(node.log.entries) for node in nodes),
                 "sessions": max(len(node.machine.sessions) for node in nodes),
                 "snapshot": max(len(node.snapshot.state) if node.snapshot else 0 for node in nodes),
-                "server": max(size(vars(node)) for node in nodes),
+                "server": max(size(node) for node in nodes),
                 "disk": max(size(each.disk) for each in servers),
-                "client": max(size(vars(node)) for node in clients),
+                "client": max(size(node) for node in clients),
             }
         )
 
