@@ -23,6 +23,10 @@ class Claim(msgspec.Struct):
     reads: frozenset[str]
     writes: frozenset[str]
 
+    def conflicts(self, other: Claim) -> bool:
+        """Whether both cannot have their keys at a time."""
+        return not (self.writes.isdisjoint(other.writes | other.reads) and self.reads.isdisjoint(other.writes))
+
 
 class Locks:
     """Who has its keys, and who waits for them."""
@@ -49,7 +53,7 @@ class Locks:
         for each in (*self.held.values(), *self.waiting.values()):
             if each is claim:
                 break
-            if not (used.isdisjoint(each.writes) and writes.isdisjoint(each.reads)):
+            if not (used.isdisjoint(each.writes) and writes.isdisjoint(each.reads)):  # conflicts(), without the call
                 found.append(each)
         return found
 

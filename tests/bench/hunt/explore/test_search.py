@@ -96,6 +96,25 @@ def test_a_count_made_by_hand() -> None:
     assert found.word == "valid"
 
 
+class Counter(Greeter):
+    """Counts in memory only, so nothing else distinguishes one hello from two."""
+
+    @on(Hello)
+    def hello(self, ctx: Context, source: str, message: Hello) -> None:
+        """Remember."""
+        self.heard += 1
+
+
+class CounterWithSlots(Counter):
+    __slots__ = ("heard",)
+
+
+def test_state_in_slots_distinguishes_states() -> None:
+    scope = Scope(nodes=2, clients=0, timeouts=1, duplicates=1)
+    plain, slotted = (explored(replace(greeting, server=each), scope).states for each in (Counter, CounterWithSlots))
+    assert slotted == plain
+
+
 def test_a_crash_may_keep_what_was_not_synced_or_not() -> None:
     """One listener, one crash of anybody at any time: all by hand.
 
