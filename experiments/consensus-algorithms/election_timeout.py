@@ -448,7 +448,8 @@ def _panel(df: pd.DataFrame, rtt_s: float) -> Panel:
             for nodes in sorted(rows["nodes"].unique())
         ]
         ticks = [show("election_timeout_s", timeout) for timeout in timeouts]
-        return distribution(series, ticks, x_label="election timeout", y_label="unavailable after the crash [s]")
+        label = f"election timeout, with a round trip of {spaced(rtt_s)}"
+        return distribution(series, ticks, x_label=label, y_label="outage after the crash [s]")
 
     return Panel(
         title=f"Outage after the leader's crash, round trip {spaced(rtt_s)}",

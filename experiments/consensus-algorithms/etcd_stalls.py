@@ -125,7 +125,8 @@ def outages_of(title: str, case: pd.DataFrame) -> Panel:
         lines = []
         for setting, trials in case.groupby("setting", sort=False):
             ended = sorted(trials["outage_s"].dropna())
-            lines.append((setting, ended, [100 * (rank + 1) / len(trials) for rank in range(len(ended))]))
+            label = "election timeout " + str(setting).replace("/", ", heartbeat ")
+            lines.append((label, ended, [100 * (rank + 1) / len(trials) for rank in range(len(ended))]))
         return plots.curves(lines, x_label="time since the crash [s]", y_label="trials that write again [%]")
 
     return Panel(title=title, caption="The outage after the leader's crash; a point is a trial.", draw=draw)

@@ -163,7 +163,7 @@ def by_renewals(df: pd.DataFrame) -> Conclusion:
     columns = {"pauses that cost the lock": share_of("losses", "holders"), **COLUMNS}
     table = compared(df.assign(losses=df["lost"] * df["holders"]), ["renewals", "setting"], columns)
     panel = lines(df, "renewals", "lost", by="setting", model="model", scale=100.0, mean=True,
-                  y_label="locks lost [%]", title="Pauses that cost the holder its lock",
+                  y_label="pauses that cost the lock [%]", title="Pauses that cost the holder its lock",
                   x_label="renewals in a time to live")  # fmt: skip
     return Conclusion(answer=answer, table=table, details=[through_a_pause(df["ttl_s"].max())], panels=[panel])
 
@@ -240,9 +240,10 @@ def conclude(result: SweepResult) -> Conclusion:
     panels = [
         _double_holds(df),
         lines(df, "ttl_s", "lost", by="pauses", model="model", scale=100.0, log_x=True, mean=True,
-              title="Pauses that cost the holder its lock", x_label="time to live [s]", y_label="locks lost [%]"),
+              title="Pauses that cost the holder its lock", x_label="time to live [s]",
+              y_label="pauses that cost the lock [%]"),
         lines(df, "ttl_s", "free_s", log_x=True, log_y=True, title="How long a dead holder keeps its lock",
-              x_label="time to live [s]", y_label="until another one has it [s]"),
+              x_label="time to live [s]", y_label="time that a dead holder blocks the lock [s]"),
     ]  # fmt: skip
     return Conclusion(
         answer=f"{sentence} This assumes renewal, {df['renewals'].iloc[0]} times per TTL; {UNRENEWED}",

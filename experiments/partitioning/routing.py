@@ -32,6 +32,8 @@ WAYS: dict[str, dict[str, Any]] = {
     "8 proxies": {"routing": "proxy", "proxies": 8},
     "2 proxies, tables pushed": {"routing": "proxy", "proxies": 2, "refresh": "push"},
 }
+ROUTERS = {"client": "the client", "2 proxies, tables pushed": "2 proxies to which the tables are pushed"}
+"""The ways whose names do not fit into a sentence."""
 PARTS = {"moves": ("way", "moves_per_s", "clients", "rtt_s"), "saturation": ("way", "rtt_s")}
 
 
@@ -72,8 +74,8 @@ def conclude(result: SweepResult) -> Conclusion:
     moving, full = (df[df["part"] == part] for part in PARTS)
     answers, columns, panels = [], {}, []
     if len(full):
-        rates = full.groupby("way", sort=False)["throughput_ops_s"].median()
-        answer = f"Routing by '{rates.idxmax()}' serves the most, {shown(rates.max())} reads per second"
+        rates = full.groupby("way", sort=False)["throughput_ops_s"].median().rename(ROUTERS)
+        answer = f"Routing by {rates.idxmax()} serves the most, {shown(rates.max())} reads per second"
         if len(others := rates.drop(rates.idxmax())):
             answer += (
                 f"; the other ways reach {others.min() / rates.max():.0%} to {others.max() / rates.max():.0%} of that"
@@ -84,10 +86,10 @@ def conclude(result: SweepResult) -> Conclusion:
                             x_label="reads per second"))  # fmt: skip
     if len(moving):
         calm, busy = moving["moves_per_s"].min(), moving["moves_per_s"].max()
-        stale = moving[moving["moves_per_s"] == busy].groupby("way", sort=False)["redirects"].median()
+        stale = moving[moving["moves_per_s"] == busy].groupby("way", sort=False)["redirects"].median().rename(ROUTERS)
         answers.append(
             f"At {busy:g} moves per second, stale tables cost up to {shown(stale.max())} redirects per operation "
-            f"('{stale.idxmax()}'), and {shown(stale.min())} with '{stale.idxmin()}'."
+            f"with routing by {stale.idxmax()}, and {shown(stale.min())} with {stale.idxmin()}."
         )
         columns |= {
             "median latency": only(statistic("p50_s", "s"), part="moves", moves_per_s=calm),

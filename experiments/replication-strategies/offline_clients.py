@@ -36,6 +36,7 @@ HOUR_S, DAY_S = 3600.0, 86_400.0
 KEYS, EDITED, EDITS_PER_DAY = 200, 0.2, 50
 CENTRE, DEVICE = 0, 1
 LEAVES_S = 60.0
+RESOLUTIONS = {"lww": "last write wins", "winner": "a deterministic winner", "merge": "a merge"}
 
 
 def _calls(part: str, offline_s: float, rng: Random) -> list[Call]:
@@ -98,7 +99,7 @@ def _name(row: Any) -> str:
     return f"deletes undone: {row.resolution}, tombstones for {row.tombstone_days:g} d, {row.resync}"
 
 
-def _panel(rows: pd.DataFrame, by: str, title: str, y_label: str) -> Panel:
+def _panel(rows: pd.DataFrame, by: str, title: str, y_label: str, x_label: str = "days offline") -> Panel:
     return lines(
         rows,
         "offline_days",
@@ -107,7 +108,7 @@ def _panel(rows: pd.DataFrame, by: str, title: str, y_label: str) -> Panel:
         scale=100,
         mean=True,
         title=title,
-        x_label="days offline",
+        x_label=x_label,
         y_label=y_label,
     )
 
@@ -125,23 +126,24 @@ def _of_deletes(rows: pd.DataFrame) -> tuple[str, list[Panel]]:
     beyond = rows[late & (rows["resolution"] == best)].groupby("resync", sort=False)
     if len(beyond):
         told.append("beyond it up to " + listed([f"{worst(each)} with resync={name}" for name, each in beyond]))
-    rows = rows.assign(way=[f"{row.resync}, kept {row.tombstone_days:g} d" for row in rows.itertuples()])
+    rows = rows.assign(way=[f"{row.resync}, tombstones for {row.tombstone_days:g} d" for row in rows.itertuples()])
     panels = [
         _panel(
             each,
             "way",
             f"Deletes undone with {name}, by resync and retention of tombstones",
             "deleted keys that came back [%]",
+            f"days offline, with conflicts resolved by {RESOLUTIONS[str(name)]}",
         )
         for name, each in rows.groupby("resolution", sort=False)
     ]
-    return f"With {best}, the share of deleted keys that came back was {', and '.join(told)}.", panels
+    return f"With {RESOLUTIONS[str(best)]}, the share of deleted keys that came back was {', and '.join(told)}.", panels
 
 
 def _of_edits(rows: pd.DataFrame) -> tuple[str, list[Panel]]:
     days = rows["offline_days"].max()
     lost = rows[rows["offline_days"] == days].groupby("resolution", sort=False)["harmed"].mean()
-    told = listed([f"{shown(share, 'share')} with {name}" for name, share in lost.items()])
+    told = listed([f"{shown(share, 'share')} with {RESOLUTIONS[str(name)]}" for name, share in lost.items()])
     panel = _panel(rows, "resolution", "Edits lost", "acknowledged edits lost [%]")
     return f"After {days:g} d offline, the share of lost edits was {told}.", [panel]
 

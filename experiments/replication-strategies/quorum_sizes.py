@@ -127,17 +127,21 @@ def panel(df: pd.DataFrame, n: int) -> Panel:
     """The square of one N."""
 
     def draw() -> Figure:
-        from bench.report.plots import heat
+        from bench.report.plots import heat, style
 
-        served = [[min(kth_of_n(UP, r, n), kth_of_n(UP, w, n)) * 100 for r in range(1, n + 1)] for w in range(1, n + 1)]
-        tables = [
+        down = [[100 - 100 * kth_of_n(UP, max(r, w), n) for r in range(1, n + 1)] for w in range(1, n + 1)]
+        tables = [  # all are costs, so that dark is worse in each
             ("reads stale [%]", cells(df, n, "stale", 100)),
             ("median latency [ms]", cells(df, n, "p50_s", 1e3)),
-            ("throughput [operations/s]", cells(df, n, "throughput_ops_s")),
-            (f"both served, replicas up {UP:.0%} [%]", served),
+            ("p99 latency [ms]", cells(df, n, "p99_s", 1e3)),
+            (f"unavailable, replicas up {UP:.0%} [%]", down),
         ]
         line = [[r + w > n for r in range(1, n + 1)] for w in range(1, n + 1)]
-        return heat(tables, x_label="R", y_label="W", number=".3g", line=line)
+        figure = heat(tables, x_label="read quorum R", y_label="write quorum W", number=".3g", line=line)
+        if border := figure.axes[0].lines[:1]:
+            with style():
+                figure.legend(border, [f"above this line, R + W > N = {n}"], loc="outside upper left")
+        return figure
 
     return Panel(
         title=f"N = {n}: every R and W",

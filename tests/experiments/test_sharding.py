@@ -18,7 +18,7 @@ def test_a_router_doubles_the_messages_and_many_tables_are_stale_more_often() ->
     calm, busy = (df[(df["part"] == "moves") & (df["moves_per_s"] == moves)] for moves in (0, 10))
     assert calm["all_messages"].tolist() == pytest.approx([2, 4], rel=0.02)
     assert busy["redirects"]["client"] > 4 * busy["redirects"]["2 proxies"] > 0
-    assert "'client' serves the most" in small.concluded("partitioning/routing", result).answer
+    assert "by the client serves the most" in small.concluded("partitioning/routing", result).answer
 
 
 @pytest.mark.long
