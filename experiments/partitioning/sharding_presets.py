@@ -13,7 +13,6 @@ from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.network import Lognormal, Network
-from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import one_world, pairs
@@ -26,13 +25,6 @@ from protocols.partitioning.sharded.presets import MIB, PRESETS
 if TYPE_CHECKING:
     from bench.trial.record import RunRecord
 
-NAMES = {
-    "vitess": "Vitess",
-    "citus": "Citus",
-    "mongodb": "MongoDB",
-    "cockroachdb": "CockroachDB",
-    "dynamodb": "DynamoDB",
-}
 SERVERS, CLIENTS = 4, 4
 KEY_BYTES = 32 * MIB
 FEWEST_KEYS = 1400
@@ -117,13 +109,12 @@ def conclude(result: SweepResult) -> Conclusion:
     df = one_world(result.complete("pieces", "fullest", "busiest", "moved")).dropna(subset="busiest")
     if df.empty:
         return Conclusion(answer="No trial was complete.")
-    df = df.assign(preset=[NAMES.get(name, name) for name in df["preset"]])
     answers = []
     for keys, rows in df.groupby("keys", sort=False):
         busiest = rows.groupby("preset", sort=False)["busiest"].median()
-        best, worst = (listed(list(busiest.index[(busiest - end).abs() < 0.03])) for end in busiest.agg(["min", "max"]))
-        answer = f"With {keys} keys, the busiest of four servers gets {busiest.min():.0%} of the requests in {best}"
-        answers.append(f"{answer}." if best == worst else f"{answer}, and {busiest.max():.0%} in {worst}.")
+        best, worst = (", ".join(busiest.index[(busiest - end).abs() < 0.03]) for end in (busiest.min(), busiest.max()))
+        answer = f"With {keys} keys, the busiest of four servers gets {busiest.min():.0%} of the requests under {best}"
+        answers.append(f"{answer}." if best == worst else f"{answer}, and {busiest.max():.0%} under {worst}.")
     columns = {
         "pieces": statistic("pieces"),
         "data on the fullest server": statistic("fullest", "share"),
