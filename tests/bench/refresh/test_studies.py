@@ -49,7 +49,7 @@ def test_a_finished_study_is_published_and_found_stale() -> None:
     assert cli_run("toy.py", TuneOptions(jobs=1, out=Path("run"), confirm=9)) == 0
     assert cli_run("toy.py", TuneOptions(jobs=1, out=Path("run"), publish="")) == 0
     assert Published.read(FOLDER).command == "bench tune toy.py --candidates 96 --confirm 9 --publish"
-    assert "| **x 2 " in (FOLDER / "table.md").read_text()
+    assert "| **x 2** |" in (FOLDER / "table.md").read_text()
     assert examine(FOLDER).state == "current"
     Path("base").write_text("2")
     assert (examine(FOLDER).state, examine(FOLDER).reason) == ("stale", "x 2: cost changed")
