@@ -1,7 +1,7 @@
 """``make long``: every test at full length, part by part; after a kill it goes on where it was.
 
 A part that passed is not run again until a source, a test or (of the pages) a page changes. What each printed lies in
-``runs/long/``.
+``runs/long/``. The live tests mostly wait, so the parts that do not depend on real time use the idle cores.
 """
 
 from __future__ import annotations
@@ -12,9 +12,13 @@ import os
 import signal
 import subprocess
 import sys
+import threading
 import time
 from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import IO
 
@@ -30,6 +34,10 @@ SOURCES = (".py", ".toml", ".txt", ".csv", ".html", ".js", ".css")
 AT_ONCE = ("-n", "logical", "--dist", "worksteal", "-m", "not live and not alone")
 BATTERY = "tests/protocols/test_conformance.py"
 MUTANTS = "tests/protocols/test_mutants.py"
+NICENESS = 10
+INTERRUPTED = 2
+"""The exit code of pytest after Ctrl-C."""
+_LIBC = ctypes.CDLL(None) if sys.platform == "linux" else None
 
 
 @dataclass(frozen=True)
@@ -39,21 +47,23 @@ class Part:
     Attributes:
         arguments: of pytest.
         reads: endings of the files that decide whether it is out of date.
+        background: whether it runs at low priority, beside the nearest earlier part that does not.
     """
 
     name: str
     arguments: tuple[str, ...]
     reads: tuple[str, ...] = SOURCES
+    background: bool = False
 
 
 PARTS = (
-    Part("batteries", (*AT_ONCE, BATTERY)),
-    Part("mutants", (*AT_ONCE, MUTANTS)),
-    Part("protocols", (*AT_ONCE, "tests/protocols", f"--ignore={BATTERY}", f"--ignore={MUTANTS}")),
-    Part("checkers", (*AT_ONCE, "tests/bench/checkers")),
+    Part("live", ("-n", "2", "--dist", "loadgroup", "-m", "live and not alone", "--ignore=tests/benchmarks")),
+    Part("batteries", (*AT_ONCE, BATTERY), background=True),
+    Part("mutants", (*AT_ONCE, MUTANTS), background=True),
+    Part("protocols", (*AT_ONCE, "tests/protocols", f"--ignore={BATTERY}", f"--ignore={MUTANTS}"), background=True),
+    Part("checkers", (*AT_ONCE, "tests/bench/checkers"), background=True),
     Part("harness", (*AT_ONCE, "tests/bench", "--ignore=tests/bench/checkers")),
     Part("pages", (*AT_ONCE, "tests/docs", "tests/experiments"), (*SOURCES, ".md")),
-    Part("live", ("-n", "2", "--dist", "loadgroup", "-m", "live and not alone", "--ignore=tests/benchmarks")),
     Part("alone", ("-m", "alone")),
     Part("speed", ("--benchmark-enable", "--benchmark-quiet", "-m", "not alone", "tests/benchmarks")),
 )
@@ -80,23 +90,29 @@ def digest(endings: tuple[str, ...]) -> str:
     return found.hexdigest()
 
 
-def _end_with_us() -> None:
+def _prepare(background: bool) -> None:
     """In a child, before it is another program: what is started anew must not run beside what a kill left."""
-    if sys.platform == "linux":
-        ctypes.CDLL(None).prctl(1, signal.SIGINT)  # PR_SET_PDEATHSIG; by SIGINT tests stop what they have started
+    if _LIBC is not None:
+        _LIBC.prctl(1, signal.SIGINT)  # PR_SET_PDEATHSIG; by SIGINT tests stop what they have started
+    if background:
+        os.nice(NICENESS)
+        with suppress(OSError):  # Linux shares the CPU between sessions first, and every server has its own
+            Path("/proc/self/autogroup").write_bytes(b"%d" % NICENESS)
 
 
-def _pytest(arguments: Sequence[str], out: IO[str]) -> int:
+def _pytest(arguments: Sequence[str], out: IO[str], background: bool = False) -> int:
     """The exit code."""
     command, env = (*PYTEST, *arguments), os.environ | {LONG: "1"}
     process = subprocess.Popen(
-        command, cwd=ROOT, env=env, stdout=out, stderr=out,
-        preexec_fn=_end_with_us,  # noqa: PLW1509 - there is one thread
+        command, cwd=ROOT, env=env, stdout=out, stderr=out, start_new_session=background,
+        preexec_fn=partial(_prepare, background),  # noqa: PLW1509 - it takes no lock that another thread may hold
     )  # fmt: skip
     try:
         return process.wait()
     except KeyboardInterrupt:
-        process.wait()  # it has heard that, too
+        if background:  # the terminal reaches only its own session
+            os.killpg(process.pid, signal.SIGINT)
+        process.wait()
         raise
 
 
@@ -106,15 +122,26 @@ def run(part: Part, known: Done | None) -> Done:
     if known is not None and known.files == files and known.code == 0:
         print(f"{part.name:<10} {known.words} (passed before, in {known.took_s / 60:.1f} min)", flush=True)
         return known
-    print(f"{part.name:<10} ...", end="", flush=True)
+    print(f"{part.name:<10} ...", flush=True)
     began = time.monotonic()
     log = FOLDER / f"{part.name}.log"
     with log.open("w") as out:
-        code = _pytest(part.arguments, out)
+        code = _pytest(part.arguments, out, part.background)
     took = time.monotonic() - began
     words = next((line for line in reversed(log.read_text().splitlines()) if " in " in line), "ended without a word")
-    print(f"\r{part.name:<10} {words.strip('= ')}" + (f": see {log.relative_to(ROOT)}" if code else ""), flush=True)
+    print(f"{part.name:<10} {words.strip('= ')}" + (f": see {log.relative_to(ROOT)}" if code else ""), flush=True)
     return Done(files, code, took, words.strip("= "))
+
+
+def _groups(parts: Sequence[Part]) -> list[list[Part]]:
+    """Each part of the foreground, followed by those that run beside it."""
+    groups: list[list[Part]] = []
+    for part in parts:
+        if part.background and groups and not groups[-1][0].background:
+            groups[-1].append(part)
+        else:
+            groups.append([part])
+    return groups
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
@@ -128,15 +155,32 @@ def main(arguments: Sequence[str] | None = None) -> int:
     place = FOLDER / "parts.json"
     done = msgspec.json.decode(place.read_bytes(), type=dict[str, Done]) if place.exists() else {}
     asked = [part for part in PARTS if not wanted or part.name in wanted]
-    for part in asked:
-        try:
-            done[part.name] = run(part, done.get(part.name))
-        except KeyboardInterrupt:
-            print(f"\nstopped: the same command goes on with {part.name}")
-            return 130
-        place.write_bytes(msgspec.json.encode(done))
+    began, storing, ended = time.monotonic(), threading.Lock(), set[str]()
+
+    def finish(part: Part) -> None:
+        outcome = run(part, done.get(part.name))
+        with storing:
+            done[part.name] = outcome
+            place.write_bytes(msgspec.json.encode(done))
+        if outcome.code != INTERRUPTED:
+            ended.add(part.name)
+
+    try:
+        for first, *beside in _groups(asked):
+            if not beside:
+                finish(first)
+                continue
+            with ThreadPoolExecutor(1) as pool:
+                foreground = pool.submit(finish, first)
+                for part in beside:
+                    finish(part)
+                foreground.result()
+    except KeyboardInterrupt:
+        left = next((part for part in asked if part.name not in ended), asked[-1])
+        print(f"\nstopped: the same command goes on with {left.name}")
+        return 130
     failed = [part.name for part in asked if done[part.name].code]
-    took = sum(done[part.name].took_s for part in asked) / 60
+    took = (time.monotonic() - began) / 60
     print(f"{took:.0f} min in all; {'failed: ' + ', '.join(failed) if failed else 'passed'}")
     return bool(failed)
 

@@ -36,7 +36,7 @@ def test_what_passed_is_not_run_again_and_what_failed_is(
     capsys.readouterr()
     monkeypatch.setattr(long, "PARTS", (one, two, three))
     assert long.main([]) == 0
-    said = capsys.readouterr().out.replace("\r", "\n").splitlines()
+    said = capsys.readouterr().out.splitlines()
     assert ["passed before" in line for line in said if " in 1 s" in line] == [True, False, True]
 
 
@@ -56,6 +56,20 @@ def test_a_stopped_run_goes_on_with_the_part_that_it_was_at(
     monkeypatch.setattr(long, "run", run)
     assert long.main([]) == 0
     assert capsys.readouterr().out.count("passed before") == 1
+
+
+def test_background_parts_run_beside_the_part_before_them_at_low_priority(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The two ends of a named pipe open only together, so the parts cannot end one after the other."""
+    os.mkfifo(tmp_path / "pipe")
+    meets = "import os, signal, sys; signal.alarm(30); open('pipe', sys.argv[1]); print(f'nice {os.nice(0)} in 1 s')"
+    monkeypatch.setattr(long, "PYTEST", (sys.executable, "-c", meets))
+    monkeypatch.setattr(long, "PARTS", (Part("front", ("r",)), Part("back", ("w",), background=True)))
+    assert long.main([]) == 0
+    said = " ".join(capsys.readouterr().out.split())
+    assert f"front nice {os.nice(0)} in" in said
+    assert f"back nice {min(19, os.nice(0) + long.NICENESS)} in" in said
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells a process that its parent is gone")

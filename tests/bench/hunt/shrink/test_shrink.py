@@ -75,7 +75,7 @@ def test_any_part_of_a_schedule_is_a_schedule() -> None:
 def test_a_mutant_shrinks_to_the_few_steps_that_matter(mutant: str, most_faults: int, most_steps: int) -> None:
     trial, check = failing(mutant)
     found = Shrunk(check, "")
-    assert shrink(trial, check, found)
+    assert shrink(trial, check, found, budget_s=600)  # it must end by itself, however slow the machine is
     best = found.schedule
     assert best is not None
     assert best.faults <= most_faults
