@@ -272,7 +272,7 @@ def _punished(group: Sequence[Choice]) -> str:
     """Why timeouts were ruled out, as sentences with a space before each."""
     restless = sorted({timeout for choice in group for timeout in choice.restless})
     silent = sorted({timeout for choice in group for timeout in choice.silent})
-    text = f" {' and '.join(map(_name, restless))} held elections that no crash asked for." if restless else ""
+    text = f" {' and '.join(map(_name, restless))} held needless elections." if restless else ""
     names = " and ".join(map(_name, silent))
     return text + (f" With {names} too many trials had not recovered when the load ended." if silent else "")
 
@@ -382,9 +382,9 @@ def _details(df: pd.DataFrame, choices: Sequence[Choice]) -> list[str]:
         details.append(f"{choice.nodes} nodes, round trip {spaced(choice.rtt_s)}: {each or 'no trial to compare'}.")
     extra = simulated[simulated["leader_changes"] > 1]
     details.append(
-        f"In {len(extra)} of {plural(len(simulated), 'simulated trial')} an election was won that no crash asked for."
+        f"In {len(extra)} of {plural(len(simulated), 'simulated trial')} the leader changed without a crash."
         if len(extra)
-        else "In no simulated trial was an election won that no crash asked for."
+        else "In no simulated trial did the leader change without a crash."
     )
     inside, total = inside_band(df)
     if total:
@@ -393,7 +393,7 @@ def _details(df: pd.DataFrame, choices: Sequence[Choice]) -> list[str]:
             "simulated outages of their cell; about 90% would, if the simulation were exact."
         )
     else:
-        details.append("No live trial was run: nothing here says how far the simulation can be believed.")
+        details.append("No live trial was run, so the simulation was not checked against real processes.")
     return [*details, *_against_model(simulated)]
 
 

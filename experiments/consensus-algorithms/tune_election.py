@@ -263,6 +263,8 @@ study = Study(
         "Each message is delayed independently and lost independently; real networks have bursts, which punish short "
         "timeouts more.",
         "The leader stalls once, for one length (stall_s): set it to the longest pause of your own leaders.",
+        "Clients write all the time, and every log entry counts as a heartbeat. In an idle cluster, the heartbeat "
+        "interval plus the longest stall must stay below the shortest timeout.",
         "PreVote is on (pre_vote): a follower that misses heartbeats cannot depose a leader that others still hear.",
         "etcd, Consul and the paper's Raft are represented by their timing on this project's Raft, not run themselves.",
     ),

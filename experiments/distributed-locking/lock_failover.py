@@ -61,7 +61,7 @@ def conclude(result: SweepResult) -> Conclusion:
         safe = [*(name for name in safe if name not in lockless), "the alternatives to a lock"]
     told = [f"The failover lost an update with {listed(losing)}."] * bool(losing)
     if safe:
-        told.append(f"Nothing was lost with {listed(safe)}, assuming that the old primary is dead and not cut off.")
+        told.append(f"If the old primary is dead and not cut off, each of these loses nothing: {listed(safe)}.")
     columns = {name: statistic(column, how="max") for name, column in FIGURES.items()}
     table = compared(df, "way", columns, heading="failover with")
     long = df.rename(columns={column: name for name, column in FIGURES.items()}).melt(

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.network import Lognormal, Network
+from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import one_world, pairs
@@ -32,6 +33,7 @@ FEWEST_KEYS = 1400
 RATE = 200
 """Simulated operations per second."""
 REST_S = 14.0
+PRODUCTS = {name.lower(): name for name in ("Vitess", "Citus", "MongoDB", "CockroachDB", "DynamoDB")}
 WINDOW_S = 2.0
 """The busiest server is found for each window of this length, since a hot spot may wander."""
 
@@ -109,10 +111,12 @@ def conclude(result: SweepResult) -> Conclusion:
     df = one_world(result.complete("pieces", "fullest", "busiest", "moved")).dropna(subset="busiest")
     if df.empty:
         return Conclusion(answer="No trial was complete.")
+    df = df.assign(preset=[PRODUCTS.get(name, name) for name in df["preset"]])
     answers = []
     for keys, rows in df.groupby("keys", sort=False):
         busiest = rows.groupby("preset", sort=False)["busiest"].median()
-        best, worst = (", ".join(busiest.index[(busiest - end).abs() < 0.03]) for end in (busiest.min(), busiest.max()))
+        ends = busiest.min(), busiest.max()
+        best, worst = (listed(list(busiest.index[(busiest - end).abs() < 0.03])) for end in ends)
         answer = f"With {keys} keys, the busiest of four servers gets {busiest.min():.0%} of the requests under {best}"
         answers.append(f"{answer}." if best == worst else f"{answer}, and {busiest.max():.0%} under {worst}.")
     columns = {

@@ -105,7 +105,7 @@ def test_a_timeout_that_disturbs_the_cluster_is_ruled_out_however_fast() -> None
     chosen = {(choice.nodes, choice.rtt_s): choice.timeout for choice in advice.choices}
     assert chosen == {(3, 0.001): SHORT, (5, 0.001): SHORT, (3, 0.02): MIDDLE, (5, 0.02): MIDDLE}
     assert "Round trip 20 ms: choose 150-300 ms." in advice.text
-    assert "50-100 ms held elections that no crash asked for." in advice.text
+    assert "50-100 ms held needless elections." in advice.text
 
 
 def test_a_timeout_that_may_disturb_the_cluster_gives_way_to_one_that_did_not() -> None:
