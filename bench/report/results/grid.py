@@ -264,12 +264,14 @@ def _calibrated_seed(calibration: Calibration, seeded: Callable[[int], Trial], s
 
 def axis_title(name: str) -> str:
     """``election_timeout_s`` as ``election timeout``, ``throughput_ops_s`` as ``throughput``: without the unit."""
+    if name.endswith("_per_s"):
+        return name.removesuffix("_s").replace("_", " ") + " second"
     return name.removesuffix("_s").removesuffix("_ops").replace("_", " ")
 
 
 def in_seconds(name: str) -> bool:
-    """Whether an axis or a figure of that name is a time: operations a second, ``..._ops_s``, are none."""
-    return name.endswith("_s") and not name.endswith("_ops_s")
+    """Whether an axis or a figure of that name is a time: a rate, ``..._ops_s`` or ``..._per_s``, is none."""
+    return name.endswith("_s") and not name.endswith(("_ops_s", "_per_s"))
 
 
 def with_unit(name: str) -> str:

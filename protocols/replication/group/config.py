@@ -55,7 +55,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
             a multiple of expel_period_s. The view changes, and another primary is elected, one heartbeat later. none: 5
             with preset=mysql, otherwise 0.
         apply_delay_s: seconds from the certification of another member's transaction until it is visible here.
-            Longer delays cause more stale reads and more aborts.
+            Longer delays cause more stale reads.
         heartbeat_s: seconds between a member's heartbeats, its checks for silent members and its retransmissions. At
             most half of failure_timeout_s.
         failure_timeout_s: seconds of silence after which a member is suspected.

@@ -13,7 +13,7 @@ import pytest
 
 from bench.errors import UsageError
 from bench.report.results.conclusions import answer, looks, remarks
-from bench.report.results.grid import expand
+from bench.report.results.grid import describe, expand
 from bench.stats.knee import KneeSearch, Saturation, judge, knee
 from bench.stats.looks import Precision
 from bench.sweep import Options, Sweep, SweepResult, curve, curve_panel, knees, settings
@@ -327,3 +327,7 @@ def test_a_cell_with_a_violation_is_not_ranked(tmp_path: Path, monkeypatch: pyte
     monkeypatch.setattr(fake, "run_trial", run_trial)
     told = answer(sweep(seeds=20).run(options(tmp_path / "run")))
     assert told == "1 of 2 cells violate what they promise (nodes 1); fewer than two others are left to compare."
+
+
+def test_a_rate_is_not_shown_as_a_duration() -> None:
+    assert describe({"moves_per_s": 10.0, "lag_s": 10.0}) == "moves per second 10, lag 10 s"
