@@ -171,7 +171,11 @@ class SystemRun:
         """The settings that the system gets."""
         defaults, given = map(msgspec.structs.asdict, (self.system.settings(), self.settings))
         derived = patient(defaults, self.trial.duration / 1e9, round_trip_s(self.trial))
-        unset = {name: value for name, value in derived.items() if given[name] == defaults[name]}
+        unset = {
+            name: value
+            for name, value in derived.items()
+            if given[name] == defaults[name] and name not in self.trial.params
+        }
         return msgspec.structs.replace(self.settings, **unset)
 
     def _wait(self, coroutine: Coroutine[Any, Any, T]) -> T:

@@ -226,3 +226,19 @@ def test_a_sweep_over_it_needs_no_ray(tmp_path: Path, monkeypatch: pytest.Monkey
     sweep = Sweep(name="crowd", question="How many?", grid={"clients": [1, 2]}, trial=trial, seeds=0, live=2)
     found = sweep.run(Options(out=tmp_path / "out", plain=True))
     assert [row.result.verdict for row in found.rows] == ["valid"] * 4
+
+
+@pytest.mark.parametrize(("params", "told"), [({}, {"request_timeout_s": 0.01}), ({"request_timeout_s": 0.02}, {})])
+def test_a_timeout_that_is_given_stays_even_if_it_is_the_default(params: dict[str, Any], told: dict[str, Any]) -> None:
+    started = []
+
+    class Telling(Memory):
+        async def start(self, nodes: int, settings: Mapping[str, float]) -> Memory:
+            started.append(dict(settings))
+            return self
+
+    system = Telling()
+    family = family_of(system)
+    trial = Trial(protocol="memory", runtime="ray", duration=50 * MS, params=params)
+    run_system(trial, system, family, build_configs(family, params, 3)[0])
+    assert started == [told]
