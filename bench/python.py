@@ -28,6 +28,7 @@ if TYPE_CHECKING:
     from .sweep import Sweep, SweepResult
     from .trial import Result, Trial
 
+_TIMES = ("duration", "warmup", "liveness", "nemesis_interval", "nemesis_length", "clock_offset")
 _REPEATED = ("fault", "faults", "param")
 
 
@@ -101,8 +102,10 @@ def _written(name: str, value: Any) -> Any:
         return tuple(f"{key}={_param(each)}" for key, each in value.items())
     if name in _REPEATED:
         return (value,) if isinstance(value, str) else tuple(value)
-    if name in ("duration", "warmup", "liveness") and isinstance(value, (int, float)):
+    if name in _TIMES and isinstance(value, (int, float)):
         return f"{value!r}"
+    if name in ("latency", "client_latency") and isinstance(value, (int, float)):
+        return f"{value:.9f}s"
     return value
 
 

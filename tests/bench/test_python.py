@@ -46,6 +46,12 @@ def test_options_are_those_of_the_command_line() -> None:
     assert trial.params == {"election_timeout_s": (0.2, 0.4), "pre_vote": False}
 
 
+@pytest.mark.parametrize("name", ["latency", "client_latency", "nemesis_interval", "nemesis_length", "clock_offset"])
+def test_any_time_may_be_a_number_of_seconds(name: str) -> None:
+    number, text = (bench.make_trial("raft", nemesis="crash", **{name: value}) for value in (0.25, "250ms"))
+    assert number == text
+
+
 @pytest.mark.parametrize(
     ("options", "sentence"),
     [
