@@ -436,7 +436,8 @@ def test_it_runs_live(name: str, ray_session: Any) -> None:
     if MODULES[name].startswith("protocols.") and name not in ALWAYS_LIVE and not os.environ.get(LONG):
         pytest.skip("runs in make long")
     keys = 16 if family(name).kind in ("lock", "transactions") else 4  # clients wait for each other there
-    slower = 4 if name in ("zkrecipes", "etcdlock", "chubby") else 1  # an update is several commits, one after another
+    # An operation of these is several commits, one after another.
+    slower = 4 if name in ("zkrecipes", "etcdlock", "chubby", "raftcommit") else 1
     trial = Trial(
         protocol=name,
         runtime="ray",
