@@ -100,7 +100,7 @@ class CheckCommand(SectionedCommand):
     metavar="WORD",
     help=(
         "Whether a failed compare-and-set saw another value (unequal) or says nothing about it (unknown).  [default: "
-        "unknown for jsonl and edn, else unequal]"
+        "unknown for jsonl, edn and tables, else unequal]"
     ),
 )
 @option(

@@ -233,7 +233,7 @@ def dry_run(study: Study, options: TuneOptions) -> None:
 
 @escaped_output()
 def execute(study: Study, options: TuneOptions, script: str = "", path: Path | None = None) -> int:
-    """Run, report, and print the answer; the exit code of DESIGN.md, 4 where nothing keeps the constraints."""
+    """Run, report, and print the answer; return the exit code, which is 4 where nothing keeps the constraints."""
     from . import publishing
     from .page import opening, render
 

@@ -23,7 +23,7 @@ class GossipConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         fanout: number of replicas contacted per round, at most all the others.
         period_s: seconds per round.
         synchronised: whether all rounds begin together and updates count from the next round, as the paper's analysis
-            assumes. Otherwise rounds have random phases and updates count at once.
+            assumes. Otherwise each replica times its own rounds, and updates count at once.
         anti_entropy: how a replica exchanges its whole table with a random peer (section 1.3): ``push``, ``pull``,
             ``push-pull`` or ``off``. Only anti-entropy guarantees that every replica gets every update.
         anti_entropy_s: seconds between a replica's anti-entropy exchanges.
