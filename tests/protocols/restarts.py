@@ -15,6 +15,7 @@ from bench.network.latency import Constant, Mixture, Uniform
 from bench.network.spec import Network
 from bench.run import run_trial
 from bench.runtime.engine import Engine
+from bench.runtime.sim.machine import MESSAGE
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.params import build_configs
 from protocols.registry import load
@@ -88,6 +89,7 @@ def echoed(trial: Trial) -> Result:
             for earlier in range(max(0, engine.incarnation - 4), engine.incarnation):
                 for echo in received[engine.id, earlier][:ECHOES]:
                     receive(engine, *echo)
+                    engine.world.after_turn(engine.host, MESSAGE, *echo)  # audits must see every turn
         receive(engine, source, message)
 
     with patch.multiple(Engine, receive=receive_with_echoes, __init__=create_with_detour):
