@@ -35,9 +35,11 @@ class ServerConfig(StoreServerConfig, frozen=True, kw_only=True, forbid_unknown_
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be."""
         super().validate(nodes)
-        for name in ("transaction_timeout_s", "scan_s", "retry_s", "producer_expiry_s"):
+        for name in ("transaction_timeout_s", "scan_s", "retry_s"):
             if not 0.001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.001 to 86400 seconds")
+        if not 0.001 <= self.producer_expiry_s <= 1e8:
+            raise ValueError(f"producer_expiry_s {self.producer_expiry_s:g} is out of range: 0.001 to 1e8 seconds")
 
 
 class ClientConfig(StoreClientConfig, frozen=True, kw_only=True, forbid_unknown_fields=True):
