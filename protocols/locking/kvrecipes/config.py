@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Annotated, Literal
 
-from ...parameters import Delay, Parameters, Seconds
+from ...consensus.raft import RaftConfig
+from ...parameters import Delay, Parameters, Seconds, Within
 
 LEASE_SHARE = 0.9
 """The share of ``ttl_s`` for which a holder trusts its lease. The rest allows for the drift of clocks."""
@@ -31,6 +32,9 @@ class Config(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=True):
         poll_s: mean wait in seconds before a client tries again after it found the lock taken or lost a race.
         attempt_s: seconds after which a client gives up one read or write of the store. It retries after a third.
         operation_timeout_s: seconds after which a client begins no further attempt at an operation.
+        election_timeout_s: with store=linearizable, the range in seconds from which Raft's election timeout is drawn.
+        request_timeout_s: with the other stores, seconds after which a coordinator gives up waiting for replicas. Hints
+            are delivered every two of these, and anti-entropy runs every four.
     """
 
     store: Literal["linearizable", "quorum", "eventual"] = "linearizable"
@@ -42,6 +46,8 @@ class Config(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=True):
     poll_s: Seconds = 0.1
     attempt_s: Seconds = 0.6
     operation_timeout_s: Seconds = 5.0
+    election_timeout_s: tuple[Seconds, Seconds] = (0.15, 0.3)
+    request_timeout_s: Annotated[float, Within(0.0005, 86400)] = 0.25
 
     @property
     def promises(self) -> tuple[str, ...]:
@@ -59,6 +65,7 @@ class Config(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=True):
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if the values do not fit each other."""
         super().validate(nodes)
+        RaftConfig(election_timeout_s=self.election_timeout_s).validate(nodes)
         if self.recipe == "cas" and self.store != "linearizable":
             raise ValueError(f"store {self.store} has no compare-and-set: set recipe=read-write or recipe=read-back")
         if self.recipe == "read-back" and not self.lock:

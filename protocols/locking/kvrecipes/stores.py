@@ -54,6 +54,11 @@ class Server(Node):
     def start(self, ctx: Context, durable: Durable) -> None:
         """Host the store's server."""
         if self.config.store == "linearizable":
-            ctx.child("store", raft.Server(raft.RaftConfig()))
+            ctx.child("store", raft.Server(raft.RaftConfig(election_timeout_s=self.config.election_timeout_s)))
         else:
-            ctx.child("store", leaderless.Server(leaderless.ServerConfig(**_shared(self.config))))
+            timeout = self.config.request_timeout_s
+            config = leaderless.ServerConfig(
+                request_timeout_s=timeout, hint_interval_s=2 * timeout, anti_entropy_s=4 * timeout,
+                **_shared(self.config),
+            )  # fmt: skip
+            ctx.child("store", leaderless.Server(config))
