@@ -169,11 +169,16 @@ class Processes:
     def close(self) -> None:
         """See :class:`Pool`."""
         processes = list((self.executor._processes or {}).values())
+        results: Any = self.executor._result_queue
         self.executor.shutdown(wait=False, cancel_futures=True)
         for process in processes:
             process.kill()
         for process in processes:
             process.join(5)
+        if results is not None:
+            # A worker may have died halfway through a result. The executor's thread, which Python joins at exit, waits
+            # for the rest until every writing end of the pipe is closed.
+            results._writer.close()
 
 
 class RayTasks:
