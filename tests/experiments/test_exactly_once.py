@@ -15,7 +15,7 @@ def test_charged_twice() -> None:
     name = "exactly-once/charged_twice"
     result = run(name, "pattern=fire and forget,retried SET,ledger", "tries=2", "outage_s=260")
     found = concluded(name, result)
-    assert "duplicated nothing: ledger." in found.answer and "a window of at least 571 s" in found.answer
+    assert "with these patterns: ledger." in found.answer and "a window of at least 571 s" in found.answer
     details = " ".join(found.details)
     assert "600 s for an outage of 260 s" in details
     assert "a window of 600 s, the worst outage duplicated 0.0%" in details
