@@ -7,6 +7,7 @@ import subprocess
 import sys
 from heapq import heappop, heappush
 from itertools import count
+from statistics import median
 from time import perf_counter
 from typing import Any
 
@@ -25,7 +26,8 @@ SECOND = 1000 * MS
 CLIENTS = 16
 EVENTS_A_SECOND = 150_000
 EVENTS_A_SECOND_WATCHED = 40_000
-HEAP_SHARE = 0.1
+HEAP_SHARE = 0.07
+"""``EVENTS_A_SECOND`` for a slower machine: its share of the 2.1 million of the bare heap on the one that reaches it."""
 IDLE_HOUR_S = 20
 GIB = 2**30
 NODES = 10_000
@@ -72,6 +74,16 @@ def bare_heap(events: int) -> float:
     return events / (perf_counter() - began)
 
 
+def share_of_bare_heap(slices: int, **options: Any) -> float:
+    """The median over short slices in turns, so that both meet the same load on the machine."""
+    world, shares = raft(CLIENTS, **options), []
+    for _ in range(slices):
+        before, began = world.events, perf_counter()
+        world.run(world.now + 50 * MS)
+        shares.append((world.events - before) / (perf_counter() - began) / bare_heap(100_000))
+    return median(shares)
+
+
 def measured(benchmark: BenchmarkFixture, length: int, **options: Any) -> float:
     """Events a second of the Raft world over ``length`` ns of virtual time, best of three."""
     rates = []
@@ -86,14 +98,9 @@ def measured(benchmark: BenchmarkFixture, length: int, **options: Any) -> float:
         assert world.violations == []
 
     benchmark.pedantic(run, setup=setup, rounds=3 if benchmark.enabled else 1)
-    heap = max(bare_heap(200_000 if benchmark.enabled else 10_000) for _ in range(3))
-    benchmark.extra_info.update(
-        {
-            "events_a_second": round(max(rates)),
-            "bare_heap_events_a_second": round(heap),
-            "share_of_bare_heap": round(max(rates) / heap, 4),
-        }
-    )
+    benchmark.extra_info["events_a_second"] = round(max(rates))
+    if benchmark.enabled:
+        benchmark.extra_info["share_of_bare_heap"] = round(share_of_bare_heap(30, **options), 4)
     return max(rates)
 
 
