@@ -27,7 +27,7 @@ CLIENTS = 16
 EVENTS_A_SECOND = 150_000
 EVENTS_A_SECOND_WATCHED = 40_000
 HEAP_SHARE = 0.07
-"""``EVENTS_A_SECOND`` for a slower machine: its share of the 2.1 million of the bare heap on the one that reaches it."""
+"""``EVENTS_A_SECOND`` for a slower machine: its share of the bare heap on one that reaches it (2.1 million)."""
 IDLE_HOUR_S = 20
 GIB = 2**30
 NODES = 10_000
