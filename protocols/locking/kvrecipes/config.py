@@ -33,8 +33,8 @@ class Config(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=True):
         attempt_s: seconds after which a client gives up one read or write of the store. It retries after a third.
         operation_timeout_s: seconds after which a client begins no further attempt at an operation.
         election_timeout_s: with store=linearizable, the range in seconds from which Raft's election timeout is drawn.
-        request_timeout_s: with the other stores, seconds after which a coordinator gives up waiting for replicas. Hints
-            are delivered every two of these, and anti-entropy runs every four.
+        request_timeout_s: with the other stores, seconds after which a coordinator gives up waiting for replicas. The
+            hint interval is twice this, and the anti-entropy interval four times.
     """
 
     store: Literal["linearizable", "quorum", "eventual"] = "linearizable"
