@@ -64,10 +64,11 @@ class KeyValue:
         last = self.sessions.get(command.session)
         if last is not None and command.sequence <= last[0]:
             return last[1]
-        result: Result
+        result: Result = None
         if command.more:
-            execute = self._execute
-            result = tuple([execute(each) for each in (request, *command.more)])
+            result = tuple(map(self._execute, (request, *command.more)))
+        elif type(request) is Write:  # most commands: every replica saves a call
+            self.data[request.key] = request.value
         else:
             result = self._execute(request)
         self.sessions[command.session] = (command.sequence, result)

@@ -133,7 +133,7 @@ class Engine(Root):
         self.turn += 1
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)
-        self._open[operation] = 0
+        self.attempts[operation] = 0
         handler = self._requests.get(type(request))
         if handler is None:
             self.reply(operation, Fail(f"{type(request).__name__} is not supported"))

@@ -28,6 +28,11 @@ from .world import World
 REPLY, EMIT, FENCE = range(3)
 
 
+def unaccounted(outcome: Fail) -> Info:
+    """The outcome of a failed operation if one of its attempts may still take effect."""
+    return Info(f"{outcome.reason}; an earlier attempt is unaccounted for")
+
+
 class Root:
     """A record of the effects of the turn under way; :class:`bench.runtime.engine.Engine` decides when they happen.
 
@@ -36,6 +41,7 @@ class Root:
         sends, outs: (destination, message) and (kind, what, value). They may leave, except those of the turn under way,
             which begin at ``mark_send`` and ``mark_out``.
         image: the disk with all writes, synced or not; ``disk_full``: writes are dropped with their turn.
+        attempts: for each operation under way, the number of attempts whose outcome is unknown.
         host: any object that the world wants to find quickly.
         parental: whether this node has had children in this life.
         replied: whether it has ended an operation in this life, which a server never does.
@@ -49,11 +55,11 @@ class Root:
         "_batch_end",
         "_children",
         "_inherited",
-        "_open",
         "_rng",
         "_rng_seed",
         "_stored",
         "at_end",
+        "attempts",
         "bootstrap",
         "disk_full",
         "host",
@@ -106,7 +112,7 @@ class Root:
         self._rng: Random | None = None
         self._children: dict[str, Child] = {}
         self.parental = self.replied = False
-        self._open: dict[int, int] = {}  # operation -> attempts whose outcome is unknown
+        self.attempts: dict[int, int] = {}
         self._inherited: Durable | None = None
         self._stored = type(node).stored
         tables = node.handlers
@@ -161,23 +167,23 @@ class Root:
 
     def reply(self, operation: int, outcome: Outcome) -> None:
         """See :class:`Context`. Folding: ``Fail`` only if every attempt is known to have failed."""
-        attempts = self._open.pop(operation, None)
+        attempts = self.attempts.pop(operation, None)
         if attempts is None:
             return  # answered before; the first answer counts
         if attempts and type(outcome) is Fail:
-            outcome = Info(f"{outcome.reason}; an earlier attempt is unaccounted for")
+            outcome = unaccounted(outcome)
         self.replied = True
         self.outs.append((REPLY, operation, outcome))
 
     def attempt(self, operation: int) -> None:
         """See :class:`Context`."""
-        if operation in self._open:
-            self._open[operation] += 1
+        if operation in self.attempts:
+            self.attempts[operation] += 1
 
     def attempt_failed(self, operation: int) -> None:
         """See :class:`Context`."""
-        if self._open.get(operation, 0) > 0:
-            self._open[operation] -= 1
+        if self.attempts.get(operation, 0) > 0:
+            self.attempts[operation] -= 1
 
     def set_timer(self, name: str, delay: int, key: Any = None) -> None:
         """See :class:`Context`."""

@@ -8,15 +8,16 @@ that :class:`.generator.Load` makes of the same seed and the same times.
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections import deque
+from collections.abc import Iterable, Sequence
+from operator import itemgetter
 from typing import Any
 
-from protocols.node import Outcome
+from protocols.node import Ok, Outcome
 from protocols.requests import Delete, Read, Request, Write
 
 from ..history import NIL, NOTHING, OK
 from ..history.history import READ, WRITE
-from .generator import MAX_OPEN, Load, OpenRow, Part, pack_row
+from .generator import MAX_OPEN, Load, Part, pack_row
 from .spec import Workload
 
 MOST_AHEAD = 256
@@ -24,6 +25,10 @@ MOST_AHEAD = 256
 
 Drawn = tuple[Request, int, int, int]
 """A request, and the function, key and argument of its row."""
+Reply = tuple[int, Any, Any]
+"""An operation, its outcome, and the caller's object for its client."""
+
+_request, _outcome = itemgetter(0), itemgetter(1)
 
 
 def can_draw_ahead(workload: Workload) -> bool:
@@ -49,20 +54,22 @@ class ClosedLoad(Load):
         assert can_draw_ahead(workload)
         super().__init__(workload, seed, duration, functions, max_open=max_open, part=part)
         self._stock = min(len(self._mine) * workload.threads, MOST_AHEAD)
-        self._ahead: deque[Drawn] = deque()
-        self._followed: list[tuple[OpenRow, Any, int, Drawn]] = []  # (what ended, its value, when, what followed)
+        self._ahead: list[Drawn] = []
+        # what ended, when, the number of the first operation that followed, and their requests
+        self._followed: list[tuple[Sequence[Reply], int, int, list[Drawn]]] = []
 
-    def follow(self, operation: int, value: Any, now: int) -> tuple[int, Request] | None:
-        """:meth:`finish` an operation with ``Ok(value)`` and :meth:`start` its client's next one, both at ``now``.
+    def follow(self, replies: Sequence[Reply], now: int) -> Iterable[tuple[int, Request]] | None:
+        """:meth:`finish` each of these operations, which are under way, and :meth:`start` its client's next one.
 
-        Does nothing and returns None if no request is drawn, or the operation is not recorded as under way.
+        Does nothing and returns None unless all outcomes are ``Ok`` and enough requests are drawn.
         """
-        if not self._ahead or (row := self._open.pop(operation, None)) is None:
+        if len(self._ahead) < (count := len(replies)) or set(map(type, map(_outcome, replies))) != {Ok}:
             return None
-        drawn = self._ahead.popleft()
-        self._followed.append((row, value, now, drawn))
-        self._operation = following = self._operation + 1
-        return following, drawn[0]
+        drawn = self._ahead[:count]
+        del self._ahead[:count]
+        first, self._operation = self._operation + 1, self._operation + count
+        self._followed.append((replies, now, first, drawn))
+        return enumerate(map(_request, drawn), first)
 
     def settle(self) -> None:
         """Record what :meth:`follow` did, and draw the next requests."""
@@ -71,13 +78,13 @@ class ClosedLoad(Load):
 
     def _record(self) -> None:
         rows, under_way, ended = self._rows, self._open, self._ended
-        operation = self._operation - len(self._followed)
-        for row, value, now, (_, code, key, argument) in self._followed:
-            process, function, _, _, _, _, invoked, client = row
-            ended[client] = completed = now if now > invoked else invoked
-            rows += pack_row(*row, NOTHING if function == WRITE else self._learn(row, value), completed, OK)
-            operation += 1
-            under_way[operation] = (process, code, key, argument, NOTHING, now, completed + 1, client)
+        for replies, now, operation, drawn in self._followed:
+            for (done, outcome, _), (_, code, key, argument) in zip(replies, drawn, strict=True):
+                process, function, _, _, _, _, invoked, client = row = under_way.pop(done)
+                ended[client] = completed = now if now > invoked else invoked
+                rows += pack_row(*row, NOTHING if function == WRITE else self._learn(row, outcome.value), completed, OK)
+                under_way[operation] = (process, code, key, argument, NOTHING, now, completed + 1, client)
+                operation += 1
         self._followed.clear()
 
     def _draw(self, count: int) -> None:
@@ -100,7 +107,7 @@ class ClosedLoad(Load):
         self._record()
         if not self._ahead or len(self._open) >= self.max_open:
             return super().start(client, intended, now)
-        request, code, key, argument = self._ahead.popleft()
+        request, code, key, argument = self._ahead.pop(0)
         return self._open_row(code, key, argument, NOTHING, client, intended, now), request
 
     def finish(self, operation: int, outcome: Outcome, now: int) -> int:

@@ -2,9 +2,10 @@
 
     python -m tests.benchmarks.live_ceiling [--rounds 5]
 
-The real servers and clients run in four pinned processes, on a runtime that only moves messages and syncs the log. It
-has no history, workload, event loop, checksums, counters or faults, and no timers but that of snapshots. It takes turns
-with the bare log and with the real runtime. The machine should do nothing else meanwhile.
+The real servers and clients run in four processes, on a runtime that only moves messages and syncs the log. It has no
+Ray, event loop, checksums, counters or faults, and no timers but that of snapshots. It is measured three times: pinned
+to cores as the bare log is, then also with the workload and its history, and then unpinned as a trial is. All take
+turns with the bare log and with the real runtime. The machine should do nothing else meanwhile.
 """
 
 from __future__ import annotations
@@ -28,7 +29,8 @@ from bench.run import open_session, run_trial
 from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
-from bench.workload.spec import PRESETS, Workload
+from bench.workload.closed import ClosedLoad, Reply
+from bench.workload.spec import FUNCTIONS, PRESETS, Workload
 from protocols.node import Durable
 from protocols.requests import Write
 
@@ -38,6 +40,12 @@ SERVERS = ("n1", "n2", "n3")
 CLIENTS = tuple(f"c{number}" for number in range(1, 65))
 HOSTS = (*SERVERS, "clients")
 REQUEST = Write("k1", bytes(16))
+WORKLOAD = Workload(clients=len(CLIENTS), mix=PRESETS["write-only"], value_bytes=16)
+FREE = {
+    "free runtime, pinned, no history": (True, False),
+    "free runtime, pinned, with history": (True, True),
+    "free runtime, unpinned, with history": (False, True),
+}
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -52,7 +60,7 @@ class Free:
         self.queues = {to: out.get(to, out.get("clients")) for to in (*SERVERS, *CLIENTS)}
         self.handlers = {kind: getattr(node, method) for kind, method in node.handlers.message.items()}
         self.writes: list[Any] = []
-        self.answered = 0
+        self.replies: list[Reply] = []
         self.snapshot_due = False
 
     def send(self, to: str, message: Any, early: bool = False) -> None:
@@ -72,8 +80,7 @@ class Free:
         self.snapshot_due = self.snapshot_due or name == "snapshot"
 
     def reply(self, operation: int, outcome: Any) -> None:
-        self.answered += 1
-        self.node.request(self, operation + 1, REQUEST)
+        self.replies.append((operation, outcome, self))
 
     def attempt(self, operation: int) -> None:
         pass
@@ -90,8 +97,9 @@ class Free:
 class Host:
     """One process: a server, or all clients."""
 
-    def __init__(self, name: str, links: dict[str, socket.socket]) -> None:
-        os.sched_setaffinity(0, {(cores := sorted(os.sched_getaffinity(0)))[HOSTS.index(name) % len(cores)]})
+    def __init__(self, name: str, links: dict[str, socket.socket], pinned: bool) -> None:
+        if pinned:
+            os.sched_setaffinity(0, {(cores := sorted(os.sched_getaffinity(0)))[HOSTS.index(name) % len(cores)]})
         family = load_family("raft")
         server, client = build_configs(family, {}, len(SERVERS))
         kind, config, names = (family.server, server, [name]) if name in SERVERS else (family.client, client, CLIENTS)
@@ -119,9 +127,9 @@ class Host:
                 messages.clear()
 
 
-def serve(name: str, links: dict[str, socket.socket], folder: str) -> None:
+def serve(name: str, links: dict[str, socket.socket], pinned: bool, folder: str) -> None:
     """The first server leads. It sends before it syncs, and the others after."""
-    host = Host(name, links)
+    host = Host(name, links, pinned)
     ctx, log = host.nodes[name], os.open(Path(folder, name), os.O_WRONLY | os.O_CREAT | os.O_APPEND)
     node, leads, announced = ctx.node, name == SERVERS[0], False
     if leads:
@@ -146,21 +154,34 @@ def serve(name: str, links: dict[str, socket.socket], folder: str) -> None:
         host.receive()
 
 
-def load(links: dict[str, socket.socket], rate: Any) -> None:
+def load(links: dict[str, socket.socket], pinned: bool, recorded: bool, rate: Any) -> None:
     """A closed loop of each client, once there is a leader."""
-    host = Host("clients", links)
+    host = Host("clients", links, pinned)
+    history = ClosedLoad(WORKLOAD, 1, round(LENGTH_S * 1e9), FUNCTIONS)
+    replies: list[Reply] = []
+    answered = 0
     links[SERVERS[0]].recv(1)
     began = monotonic_ns()
-    for ctx in host.nodes.values():
-        ctx.node.leader = SERVERS[0]
-        ctx.node.request(ctx, 0, REQUEST)
+    for number, ctx in enumerate(host.nodes.values()):
+        ctx.node.leader, ctx.replies = SERVERS[0], replies
+        ctx.node.request(ctx, *history.start(number, 0, 0) or ())
     while (took_s := (monotonic_ns() - began) / 1e9) < LENGTH_S:
         host.flush()
+        history.settle()  # while the servers work
         host.receive()
-    rate.value = sum(ctx.answered for ctx in host.nodes.values()) / took_s
+        if recorded:
+            following = history.follow(replies[:], monotonic_ns() - began) or ()
+            for (_, _, ctx), (operation, request) in zip(replies, following, strict=True):
+                ctx.node.request(ctx, operation, request)
+        else:
+            for operation, _, ctx in replies:
+                ctx.node.request(ctx, operation + 1, REQUEST)
+        answered += len(replies)
+        replies.clear()
+    rate.value = answered / took_s
 
 
-def ceiling(folder: str) -> float:
+def ceiling(folder: str, pinned: bool, recorded: bool) -> float:
     """Operations per second."""
     links: dict[str, dict[str, socket.socket]] = {host: {} for host in HOSTS}
     with socket.create_server(("127.0.0.1", 0)) as door:
@@ -172,8 +193,8 @@ def ceiling(folder: str) -> float:
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     spawn = multiprocessing.get_context("spawn")
     rate = spawn.Value("d")
-    processes = [spawn.Process(target=serve, args=(name, links[name], folder), daemon=True) for name in SERVERS]
-    processes.append(spawn.Process(target=load, args=(links["clients"], rate), daemon=True))
+    processes = [spawn.Process(target=serve, args=(each, links[each], pinned, folder), daemon=True) for each in SERVERS]
+    processes.append(spawn.Process(target=load, args=(links["clients"], pinned, recorded, rate), daemon=True))
     for process in processes:
         process.start()
     processes[-1].join(60)
@@ -191,18 +212,18 @@ def main() -> None:
     parser = argparse.ArgumentParser(description="What Raft's handlers reach on a runtime that costs nearly nothing.")
     parser.add_argument("--rounds", type=int, default=5)
     rounds = parser.parse_args().rounds
-    workload = Workload(clients=len(CLIENTS), mix=PRESETS["write-only"], value_bytes=16)
-    trial = Trial(protocol="raft", runtime="ray", nodes=3, duration=round(LENGTH_S * 1e9), workload=workload)
-    shares: dict[str, list[float]] = {"real runtime": [], "free runtime": []}
+    trial = Trial(protocol="raft", runtime="ray", nodes=3, duration=round(LENGTH_S * 1e9), workload=WORKLOAD)
+    shares: dict[str, list[float]] = {name: [] for name in (*FREE, "real runtime")}
     with open_session() as session:
         for _ in range(rounds):
             with tempfile.TemporaryDirectory(dir=session.cluster.folder) as folder:
                 result, _ = run_trial(trial, session=session, history=Path(folder, "history.parquet"))
                 bare, _ = bare_log(session, len(CLIENTS))
                 shares["real runtime"].append(result.throughput_ops_s / bare)
-                shares["free runtime"].append(ceiling(folder) / bare)
+                for name, (pinned, recorded) in FREE.items():
+                    shares[name].append(ceiling(tempfile.mkdtemp(dir=folder), pinned, recorded) / bare)
     for name, found in shares.items():
-        print(f"{name} {median(found):.2f} ({min(found):.2f} to {max(found):.2f}) of the bare log")
+        print(f"{name:37} {median(found):.2f} ({min(found):.2f} to {max(found):.2f}) of the bare log")
 
 
 if __name__ == "__main__":

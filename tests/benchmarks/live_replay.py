@@ -25,6 +25,7 @@ from bench.runtime.ray.node.stage import Stage
 from bench.runtime.ray.orders import Address, Peers, Plan
 from bench.trial import Trial
 from bench.workload.spec import PRESETS, Workload
+from protocols.consensus.raft.client import Client
 
 SERVERS = ("n1", "n2", "n3")
 CLIENTS = tuple(f"c{number}" for number in range(1, 65))
@@ -78,6 +79,9 @@ async def measure(batches: int, folder: str) -> None:
     while not (leaders := [name for name in SERVERS if replay.stages[name].marked("committed").is_set()]):
         await replay.step()
     roles = dict.fromkeys(SERVERS, "follower") | {leaders[0]: "leader", "generator": "generator"}
+    for client in replay.stages["generator"].nodes.values():  # or their search for the leader may split them in two
+        assert client.engine is not None and isinstance(client.engine.node, Client)
+        client.engine.node.leader = leaders[0]
     gc.freeze()
     generator.start(monotonic_ns())
     times: dict[str, list[tuple[int, int]]] = defaultdict(list)

@@ -160,7 +160,7 @@ class NodeStates:
             held = [(sum(turn < tag for turn in turns), sends, outs) for tag, sends, outs in engine.held]
             children = [(path, fields_of(child.node)) for path, child in engine._children.items()]
             image = (engine.image.keys, engine.image.logs)
-            inside = (fields_of(engine.node), children, image, held, engine._open)
+            inside = (fields_of(engine.node), children, image, held, engine.attempts)
         armed = tuple(sorted(machine.armed.items(), key=lambda each: (each[1], repr(each[0]))))
         text = canonical(
             inside,

@@ -244,20 +244,19 @@ class Core(Node):
         if index <= self.commit:
             return
         self.commit = index
-        log, apply = self.log, self.machine.apply
+        log, machine, waiting = self.log, self.machine, self.waiting
         for entry in log.entries[self.applied - log.base : index - log.base]:
-            command = entry.command
             try:
-                result, expired = apply(command), False
+                result, expired = machine.apply(entry.command), False
             except SessionExpired:
                 result, expired = None, True
             self.applied += 1
-            client = self.waiting.pop(self.applied, None)
-            if client is not None:
-                if command.request is None:
-                    ctx.send(client[0], Opened(client[1], command.session))
+            if waiting and (asker := waiting.pop(self.applied, None)):
+                client, operation = asker
+                if entry.command.request is None:
+                    ctx.send(client, Opened(operation, entry.command.session))
                 else:
-                    ctx.send(client[0], Expired(client[1]) if expired else Done(client[1], result))
+                    ctx.send(client, Expired(operation) if expired else Done(operation, result))
         if self.parked:
             self._serve_parked(ctx)
         if self.applied - log.changes[0][0] >= self.config.snapshot_entries:

@@ -111,6 +111,9 @@ class Log:
     def synced(self, turn: int) -> int:
         """The writes up to ``turn`` are on disk; returns the index up to which entries are."""
         unsynced = self.unsynced
+        if unsynced and unsynced[-1][0] <= turn:  # nearly always
+            self.durable = unsynced[-1][1]
+            unsynced.clear()
         while unsynced and unsynced[0][0] <= turn:
             self.durable = unsynced.popleft()[1]
         return self.durable

@@ -121,8 +121,8 @@ CORE: tuple[Mutant, ...] = (
         file="core",
         edits=(
             (
-                "            client = self.waiting.pop(self.applied, None)\n",
-                "            client = self.waiting.pop(self.applied, None)\n"
+                "            self.applied += 1\n",
+                "            self.applied += 1\n"
                 "            if self.role != LEADER:\n"
                 "                self.machine.sessions.clear()\n",
             ),

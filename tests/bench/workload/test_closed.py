@@ -29,24 +29,23 @@ def test_requests_and_rows_are_those_of_the_plain_load(distribution: str, part: 
         clients[begun[0]] = client
     for _ in range(600):
         now += rng.choice((0, 0, 1, 50))  # a clock may show the same time twice
-        operation, outcome = rng.choice(list(clients)), rng.choice(OUTCOMES)
-        client = clients.pop(operation)
-        plain.finish(operation, outcome, now)
-        begun = closed.follow(operation, outcome.value, now) if type(outcome) is Ok else None
-        followed += begun is not None
-        if begun is None:
-            assert closed.finish(operation, outcome, now) == client
-            begun = closed.start(client, now, now)
-        assert begun is not None and begun == plain.start(client, now, now)
-        assert closed.follow(operation, None, now) is None, "it has ended"
-        clients[begun[0]] = client
+        ending = rng.sample(list(clients), rng.randint(1, 3))
+        replies = [(operation, rng.choice(OUTCOMES), clients.pop(operation)) for operation in ending]
+        at_once = list(closed.follow(replies, now) or ())
+        followed += bool(at_once)
+        for place, (operation, outcome, client) in enumerate(replies):
+            assert plain.finish(operation, outcome, now) == client
+            assert at_once or closed.finish(operation, outcome, now) == client
+            begun = at_once[place] if at_once else closed.start(client, now, now)
+            assert begun is not None and begun == plain.start(client, now, now)
+            clients[begun[0]] = client
         if rng.random() < 0.1:
             assert closed.under_way(client) == plain.under_way(client)
         if rng.random() < 0.2:
             closed.settle()
             assert closed.builder.columns == plain.builder.columns
             assert closed.opened(0)[0].columns == plain.opened(0)[0].columns
-    assert 200 < followed < 500
+    assert 100 < followed < 500
 
 
 def test_requests_that_depend_on_answers_or_on_times_are_not_drawn_ahead() -> None:

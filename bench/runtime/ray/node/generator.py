@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from array import array
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from time import process_time_ns
@@ -16,7 +16,7 @@ from protocols.family import Family
 from protocols.node import Fail, Info, Ok, Outcome
 
 from ....trial import Trial
-from ....workload.closed import ClosedLoad
+from ....workload.closed import ClosedLoad, Reply
 from ....workload.final import FinalRead, Order, Seen, final_read
 from ....workload.generator import MAX_OPEN, Part
 from ....workload.loads import kind_of, make_load
@@ -151,20 +151,16 @@ class Generator:
             self._probed(operation, outcome, client)
         return None
 
-    def follow(self, operation: int, outcome: Outcome) -> tuple[int, Any] | None:
-        """As :meth:`reply`, but the history may lag until :meth:`settle`, which must be called in the same tick."""
-        if self._ahead is not None and type(outcome) is Ok and not self._probing:
-            now = monotonic_ns() - self._started
-            if now < self._duration and (following := self._ahead.follow(operation, outcome.value, now)) is not None:
-                return following
-        return self.reply(operation, outcome)
+    def follow(self, replies: Sequence[Reply]) -> Iterable[tuple[int, Any]]:
+        """As :meth:`reply` for each, with operation 0 where none follows.
 
-    def following(self) -> tuple[Callable[[int, Any, int], tuple[int, Any] | None], int, int]:
-        """For a caller that does the work of :meth:`follow` itself, in this tick: ``ClosedLoad.follow``, and the start
-        and the end of the time in which it may be called (CLOCK_MONOTONIC)."""
-        if self._ahead is None or self._probing:
-            return lambda operation, value, now: None, 0, 0
-        return self._ahead.follow, self._started, self._started + self._duration
+        The history may lag until :meth:`settle`, which must be called in the same tick.
+        """
+        if self._ahead is not None and not self._probing and not self._over:
+            now = monotonic_ns() - self._started
+            if now < self._duration and (following := self._ahead.follow(replies, now)) is not None:
+                return following
+        return (self.reply(operation, outcome) or (0, None) for operation, outcome, _ in replies)
 
     def settle(self) -> None:
         """Do what :meth:`follow` has put off; once the requests have left, this overlaps with the servers' work."""

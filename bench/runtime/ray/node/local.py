@@ -72,8 +72,8 @@ class LocalNode:
 
     # With so many attributes, each node would have a dictionary of its own, and a generator's tick visits all nodes.
     __slots__ = (
-        "_alarm", "_arrive", "_bootstrap", "_emitted", "_engine_type", "_former", "_held", "_lies", "_map", "_notes",
-        "_read_in", "_reading", "_resting", "_seed", "_shift", "_synced", "_trouble", "_true_offset", "_trust", "clock",
+        "_alarm", "_arrive", "_bootstrap", "_drifted", "_emitted", "_engine_type", "_former", "_held", "_lies", "_map",
+        "_notes", "_read_in", "_reading", "_resting", "_seed", "_synced", "_trouble", "_true_offset", "_trust", "clock",
         "counters", "cpu_before", "deadlines", "engine", "folder", "lie", "make", "name", "number", "on_mark", "paused",
         "pending_at", "turns_before", "waiting", "wal", "ways",
     )  # fmt: skip
@@ -93,7 +93,7 @@ class LocalNode:
         *,
         outlive: bool = True,
         lies: tuple[Lie, ...] = (),
-        engine_type: type[Engine] = Engine,
+        engine_type: Callable[..., Engine] = Engine,
     ) -> None:
         """See :class:`bench.runtime.ray.node.stage.Stage` for the callbacks.
 
@@ -142,7 +142,7 @@ class LocalNode:
         self.clock = Clock(time_ns() - monotonic_ns() - EPOCH)
         self.clock.uncertainty = UNCERTAINTY
         self._true_offset = self.clock.offset
-        self._shift: int | None = 0  # ns that its monotonic clock is ahead of the host's; None while it drifts
+        self._drifted = False  # whether its monotonic clock differs from the host's
 
     @property
     def life(self) -> int:
@@ -220,7 +220,7 @@ class LocalNode:
         self.clock.offset = self._true_offset + trouble.clock_offset
         if self.clock.rate != trouble.clock_rate:
             self.clock.set_rate(monotonic_ns(), trouble.clock_rate)
-            self._shift = self.clock.monotonic(0) if trouble.clock_rate == 1.0 else None
+            self._drifted = True
         if self.engine is not None:
             self.engine.disk_full = trouble.disk_full
         if self.wal is not None:
@@ -382,8 +382,7 @@ class LocalNode:
 
     def monotonic_of(self, node: str = "") -> int:
         """See :class:`bench.runtime.engine.World`; without a name, it is the engine's ``monotonic``."""
-        shift = self._shift
-        self._reading = reading = self.clock.monotonic(monotonic_ns()) if shift is None else monotonic_ns() + shift
+        self._reading = reading = self.clock.monotonic(monotonic_ns()) if self._drifted else monotonic_ns()
         self._read_in = 0 if self.engine is None else self.engine.turn
         return reading
 

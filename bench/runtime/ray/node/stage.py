@@ -9,6 +9,8 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterable
 from contextlib import suppress
+from itertools import groupby
+from operator import itemgetter
 from pathlib import Path
 from typing import Any
 
@@ -17,16 +19,17 @@ from protocols.node import Node
 
 from ....trial.mutation import find_mutant, load_family
 from ....trial.params import build_configs
+from ....workload.closed import Reply
 from ...child import Scoped
 from ...engine import DiskFull, Engine
 from ...root import EMIT, FENCE, REPLY
 from ..links.codec import Sealed
 from ..machine.alarm import Alarm
 from ..orders import Conditions, Event, NodeTrouble, Plan
+from .clients import ClientEngine, Clients
 from .generator import Generator
 from .inbox import Arrival, Inbox
 from .local import ADMIN, DISCONNECT, DROPPED, FENCED, FSYNCS, MESSAGE, REQUEST, SEALED, SYNCED, TIMER, LocalNode
-from .shortpaths import ShortPaths
 from .traced import TracedEngine
 from .trust import Trust
 from .wires import Wires
@@ -34,6 +37,8 @@ from .wires import Wires
 MOST = 128
 """Events handled in one tick at most; the rest is the next batch. Otherwise many clients in a closed loop would move in
 step, with one process at work while all others wait."""
+
+_target = itemgetter(1)
 
 
 class PrematureSend(AssertionError):
@@ -65,13 +70,17 @@ class Stage:
         self._to_sync: LocalNode | None = None
         self._marked: dict[str, asyncio.Event] = {}
         self._broken = False
+        self._clients: Clients | None = None
+        self._replies: list[Reply] = []
         self.family, kind = self._make_nodes()
         self._inbox = Inbox((*plan.servers, *plan.clients), self.nodes.values(), self._wake)
         self.wires = Wires(plan, machine, alarm, kind, self.nodes, self._inbox.put, self._inbox.put_all)
-        self._short = ShortPaths(self._inbox, self.wires, self._handle, self._finish, self._failed)
         if plan.generate:
             clients = list(self.nodes.values())
             self.generator = Generator(plan.trial, self.family, alarm, clients, self.hand_over, plan.part, ahead=True)
+            if not plan.trial.trace:
+                paths = self._handle, self._finish, self._failed
+                self._clients = Clients(kind, self._replies, self._inbox, self.generator, *paths)
         self.apply_conditions(plan.conditions)
 
     def _make_nodes(self) -> tuple[Family, type[Node]]:
@@ -98,10 +107,15 @@ class Stage:
                 self._sync_ended,
                 outlive=not plan.generate,
                 lies=family.lies,
-                engine_type=TracedEngine if trial.trace else Engine,
+                engine_type=self._make_engine,
             )
             node.on_mark = self._on_mark
         return family, kind
+
+    def _make_engine(self, *arguments: Any) -> Engine:
+        if self._clients is not None:
+            return ClientEngine(self._replies, self.wires, *arguments)
+        return (TracedEngine if self.plan.trial.trace else Engine)(*arguments)
 
     def apply_conditions(self, conditions: Conditions) -> None:
         """Set the faults in force; an older version that arrives late is ignored."""
@@ -166,24 +180,38 @@ class Stage:
         self.arrive(node, REQUEST, operation, request)
 
     def _tick(self) -> None:
-        inbox, generator = self._inbox, self.generator
+        inbox, clients = self._inbox, self._clients
         arrivals = inbox.take(MOST)
-        if self.plan.trial.trace:
+        if clients is not None:
+            clients.turns(arrivals)
+        elif not self.plan.trial.trace:
+            self._turns_of_servers(arrivals)
+        else:
             for arrival in arrivals:
                 self._handle(arrival)
-        elif generator is None:
-            self._short.of_servers(arrivals)
-        else:
-            self._short.of_clients(arrivals, generator)
         touched, self._touched = self._touched, {}
         self._end(touched)
-        if generator is not None:
-            generator.settle()
+        if clients is not None:
+            clients.settle()
         self._ticking = bool(inbox)
         if inbox:
             self._loop.call_soon(self._tick)
         elif self.wires.unhandled:
             self.wires.drained()
+
+    def _turns_of_servers(self, arrivals: list[Arrival]) -> None:
+        """Hand each run of messages for one node to its engine at once."""
+        for target, run in groupby(arrivals, _target):
+            node = self._inbox.nodes.get(target)  # other events name the node itself, and find none
+            if node is not None and node.engine is not None and not node.paused:
+                try:
+                    node.engine.receive_all(self._inbox.names, run)
+                except Exception as error:
+                    self._failed(node, error)
+                else:
+                    self._finish(node)
+            for arrival in run:  # noqa: B031 - what the engine has not taken
+                self._handle(arrival)
 
     def _handle(self, arrival: Arrival) -> None:
         """The general path of an event."""
@@ -243,11 +271,10 @@ class Stage:
         """After turns of a node: a client's answers go to the load, and all else waits for the end of the batch."""
         self._touched[node] = None
         if self.generator is not None and (engine := node.engine) is not None and engine.outs:
-            self._answer(node, engine, self.generator)
+            self._release(node, engine)
 
     def _end(self, touched: Iterable[LocalNode]) -> None:
         """End the batch of these nodes: their effects leave, or wait for the disk."""
-        send = self.wires.send
         for node in touched:
             engine = node.engine
             if engine is None:
@@ -258,45 +285,11 @@ class Stage:
                 except Exception as error:
                     self._failed(node, error)
                     continue
-            if engine.unsynced_turn or engine.outs:
+            if engine.unsynced_turn or engine.outs or engine.sends:
                 self._release(node, engine)
-            elif sends := engine.sends:  # this life has never written: nothing has to wait for the disk
-                engine.sends = []
-                engine.mark_send = 0
-                send(node, sends)
         self.wires.flush()
         if self._to_sync:
             self._sync_here()
-
-    def _answer(self, node: LocalNode, engine: Engine, generator: Generator) -> None:
-        """Hand a client's answers to the load at once, and make its next operation part of this tick."""
-        wal = node.wal
-        assert wal is not None
-        if engine.synced_turn and engine.synced_turn > wal.durable_turn and not self.plan.unchecked:
-            self._premature(node, engine.synced_turn, wal.durable_turn)
-            return
-        patience = MOST  # a client that answers without sending a message must not keep us here for ever
-        while (outs := engine.outs) and node.engine is engine:
-            engine.outs = []
-            engine.mark_out = 0
-            for kind, what, value in outs:
-                if kind == REPLY:
-                    following = generator.follow(what, value)
-                    if following is None:
-                        continue
-                    if node.engine is not engine or not patience:
-                        self.arrive(node, REQUEST, *following)
-                        continue
-                    patience -= 1
-                    try:
-                        engine.request(*following)
-                    except Exception as error:
-                        self._failed(node, error)
-                elif kind == EMIT:
-                    node.emit(((what, value),))
-                elif kind == FENCE:
-                    node.save_notes()  # it may be fencing itself
-                    self.events.put_nowait(Event("fence", what, node.name))
 
     def _hand_out(self, node: LocalNode, outs: list[tuple[int, Any, Any]]) -> None:
         if emitted := [(reading, value) for kind, reading, value in outs if kind == EMIT]:
@@ -391,6 +384,8 @@ class Stage:
 
     def down(self, node: LocalNode) -> None:
         """End the node's life; its peers learn that as they would from the broken streams of a dead process."""
+        if isinstance(node.engine, ClientEngine):
+            node.engine.take_back()
         node.stop()
         self.wires.gone(node)
         if self.generator is not None:

@@ -335,6 +335,15 @@ class Wires:
 
     # --- sending -----------------------------------------------------------------------------------------------------
 
+    def take_back(self, client: LocalNode) -> list[tuple[str, Any]]:
+        """Remove a client's messages from the next frames; returns them as (destination, message)."""
+        taken: list[tuple[str, Any]] = []
+        for entries in self._out.values():
+            taken += [(self._names[to], message) for source, to, message in entries if source == client.number]
+            entries[:] = [entry for entry in entries if entry[0] != client.number]
+        client.counters[TO_SERVERS] -= len(taken)
+        return taken
+
     def send(self, node: LocalNode, sends: list[tuple[str, Any]]) -> None:
         """Queue messages of a node; :meth:`flush` sends them."""
         number, ways, engine = node.number, node.ways, node.engine
@@ -342,18 +351,10 @@ class Wires:
             sends = node.lie(sends)
         if engine is None or engine.parental:
             self._scoped = True
-        if len(sends) == 1 and (way := ways.get(sends[0][0])) is not None:  # as of each client for each operation
-            way[1]((number, way[0], sends[0][1]))
-            node.counters[TO_SERVERS if way[2] else TO_CLIENTS] += 1
-            return
         to_servers = nowhere = 0
-        last = None
         for to, message in sends:
-            if to is not last:
-                way, last = ways.get(to), to
-                if way is not None:
-                    there, queue, to_server = way
-            if way is not None:
+            if to in ways:
+                there, queue, to_server = ways[to]
                 queue((number, there, message))
                 to_servers += to_server
             else:
