@@ -3,29 +3,33 @@
     python -m tests.benchmarks.live_ceiling [--rounds 5]
 
 The real servers and clients run in four processes, on a runtime that only moves messages and syncs the log. It has no
-Ray, event loop, checksums, counters or faults, and no timers but that of snapshots. It is measured three times: pinned
-to cores as the bare log is, then also with the workload and its history, and then unpinned as a trial is. All take
-turns with the bare log and with the real runtime. The machine should do nothing else meanwhile.
+Ray, counters or faults, and no timers but that of snapshots. It is measured with and without three things: the history,
+the event loop and checksums of the bare log, and that log's pinning to cores. A trial has the first two. All take turns
+with the bare log and with the real runtime. The machine should do nothing else meanwhile.
 """
 
 from __future__ import annotations
 
 import argparse
+import asyncio
 import multiprocessing
 import os
 import select
 import socket
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from multiprocessing.synchronize import Event
 from pathlib import Path
 from random import Random
 from statistics import median
 from time import monotonic_ns
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
+import uvloop
 
 from bench.run import open_session, run_trial
+from bench.runtime.ray.probes.link import Stream
 from bench.trial import Trial
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
@@ -41,11 +45,23 @@ CLIENTS = tuple(f"c{number}" for number in range(1, 65))
 HOSTS = (*SERVERS, "clients")
 REQUEST = Write("k1", bytes(16))
 WORKLOAD = Workload(clients=len(CLIENTS), mix=PRESETS["write-only"], value_bytes=16)
-FREE = {
-    "free runtime, pinned, no history": (True, False),
-    "free runtime, pinned, with history": (True, True),
-    "free runtime, unpinned, with history": (False, True),
-}
+
+
+class Kept(NamedTuple):
+    """Whether there is a workload with its history, the bare log's event loop and checksums, and its pinning."""
+
+    history: bool
+    loop: bool
+    pinned: bool
+
+
+FREE = (
+    Kept(history=False, loop=False, pinned=True),
+    Kept(history=True, loop=False, pinned=True),
+    Kept(history=True, loop=True, pinned=True),
+    Kept(history=True, loop=False, pinned=False),
+    Kept(history=True, loop=True, pinned=False),
+)
 
 _encode = msgspec.msgpack.Encoder().encode
 
@@ -97,44 +113,75 @@ class Free:
 class Host:
     """One process: a server, or all clients."""
 
-    def __init__(self, name: str, links: dict[str, socket.socket], pinned: bool) -> None:
-        if pinned:
+    def __init__(self, name: str, links: dict[str, socket.socket], kept: Kept) -> None:
+        if kept.pinned:
             os.sched_setaffinity(0, {(cores := sorted(os.sched_getaffinity(0)))[HOSTS.index(name) % len(cores)]})
         family = load_family("raft")
         server, client = build_configs(family, {}, len(SERVERS))
         kind, config, names = (family.server, server, [name]) if name in SERVERS else (family.client, client, CLIENTS)
-        self.links, self.out = links, {peer: list[Any]() for peer in links}
+        self.links, self.out, self.kept = links, {peer: list[Any]() for peer in links}, kept
+        self.streams: dict[str, Stream] = {}
         self.nodes = {each: Free(each, kind(config), self.out) for each in names}
         self.decode = msgspec.msgpack.Decoder(list[tuple[str, str, kind.messages]]).decode  # type: ignore[name-defined]
         for ctx in self.nodes.values():
             ctx.node.start(ctx, Durable())
 
-    def receive(self) -> None:
-        """Wait for frames and handle them; raises ``EOFError`` when a peer has ended."""
+    def run(self, step: Callable[[], None]) -> None:
+        """Call ``step`` now and after each batch of frames, until the process is killed."""
+        if self.kept.loop:
+            uvloop.run(self._on_loop(step))
+        while True:
+            step()
+            for link in select.select(self.links.values(), (), ())[0]:
+                self._handle(link.recv(int.from_bytes(link.recv(4, socket.MSG_WAITALL)), socket.MSG_WAITALL))
+
+    async def _on_loop(self, step: Callable[[], None]) -> None:
+        loop, due = asyncio.get_running_loop(), False
+
+        def tick() -> None:
+            nonlocal due
+            due = False
+            step()
+
+        def arrived(stream: Stream, stamp: int, body: bytes) -> None:
+            nonlocal due
+            self._handle(body)
+            if not due:
+                due = True
+                loop.call_soon(tick)
+
+        for peer, link in self.links.items():
+            _, self.streams[peer] = await loop.create_connection(lambda: Stream(arrived), sock=link)
+        step()
+        await loop.create_future()
+
+    def _handle(self, body: bytes) -> None:
         nodes = self.nodes
-        for link in select.select(self.links.values(), (), ())[0]:
-            if not (size := link.recv(4, socket.MSG_WAITALL)):
-                raise EOFError
-            for source, target, message in self.decode(link.recv(int.from_bytes(size), socket.MSG_WAITALL)):
-                ctx = nodes[target]
-                ctx.handlers[type(message)](ctx, source, message)
+        for source, target, message in self.decode(body):
+            ctx = nodes[target]
+            ctx.handlers[type(message)](ctx, source, message)
 
     def flush(self) -> None:
         for peer, messages in self.out.items():
-            if messages:
+            if messages and self.streams:
+                self.streams[peer]._out = messages  # all at once, which is cheaper than the bare log's call for each
+                self.streams[peer].flush()
+            elif messages:
                 body = _encode(messages)
                 self.links[peer].sendall(len(body).to_bytes(4) + body)
-                messages.clear()
+            messages.clear()
 
 
-def serve(name: str, links: dict[str, socket.socket], pinned: bool, folder: str) -> None:
+def serve(name: str, links: dict[str, socket.socket], kept: Kept, folder: str, elected: Event) -> None:
     """The first server leads. It sends before it syncs, and the others after."""
-    host = Host(name, links, pinned)
+    host = Host(name, links, kept)
     ctx, log = host.nodes[name], os.open(Path(folder, name), os.O_WRONLY | os.O_CREAT | os.O_APPEND)
     node, leads, announced = ctx.node, name == SERVERS[0], False
     if leads:
         node.election_timeout(ctx, None)
-    while True:
+
+    def step() -> None:
+        nonlocal announced
         node.flush(ctx)
         if leads:
             host.flush()
@@ -146,42 +193,47 @@ def serve(name: str, links: dict[str, socket.socket], pinned: bool, folder: str)
         host.flush()
         if node.term_committed and not announced:
             announced = True
-            links["clients"].sendall(b"\x01")
+            elected.set()
         if ctx.snapshot_due:
             ctx.snapshot_due = False
             node.take_snapshot(ctx, None)
         ctx.turn += 1
-        host.receive()
+
+    host.run(step)
 
 
-def load(links: dict[str, socket.socket], pinned: bool, recorded: bool, rate: Any) -> None:
+def load(links: dict[str, socket.socket], kept: Kept, elected: Event, rate: Any) -> None:
     """A closed loop of each client, once there is a leader."""
-    host = Host("clients", links, pinned)
+    host = Host("clients", links, kept)
     history = ClosedLoad(WORKLOAD, 1, round(LENGTH_S * 1e9), FUNCTIONS)
     replies: list[Reply] = []
     answered = 0
-    links[SERVERS[0]].recv(1)
+    elected.wait()
     began = monotonic_ns()
     for number, ctx in enumerate(host.nodes.values()):
         ctx.node.leader, ctx.replies = SERVERS[0], replies
         ctx.node.request(ctx, *history.start(number, 0, 0) or ())
-    while (took_s := (monotonic_ns() - began) / 1e9) < LENGTH_S:
-        host.flush()
-        history.settle()  # while the servers work
-        host.receive()
-        if recorded:
-            following = history.follow(replies[:], monotonic_ns() - began) or ()
-            for (_, _, ctx), (operation, request) in zip(replies, following, strict=True):
+
+    def step() -> None:
+        nonlocal answered
+        answered += len(replies)
+        if (now := monotonic_ns() - began) >= LENGTH_S * 1e9:
+            rate.value = answered / now * 1e9
+            os._exit(0)
+        if kept.history:
+            for (_, _, ctx), (operation, request) in zip(replies, history.follow(replies[:], now) or (), strict=True):
                 ctx.node.request(ctx, operation, request)
         else:
             for operation, _, ctx in replies:
                 ctx.node.request(ctx, operation + 1, REQUEST)
-        answered += len(replies)
         replies.clear()
-    rate.value = answered / took_s
+        host.flush()
+        history.settle()  # while the servers work
+
+    host.run(step)
 
 
-def ceiling(folder: str, pinned: bool, recorded: bool) -> float:
+def ceiling(folder: str, kept: Kept) -> float:
     """Operations per second."""
     links: dict[str, dict[str, socket.socket]] = {host: {} for host in HOSTS}
     with socket.create_server(("127.0.0.1", 0)) as door:
@@ -192,9 +244,10 @@ def ceiling(folder: str, pinned: bool, recorded: bool) -> float:
     for link in sockets:
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     spawn = multiprocessing.get_context("spawn")
-    rate = spawn.Value("d")
-    processes = [spawn.Process(target=serve, args=(each, links[each], pinned, folder), daemon=True) for each in SERVERS]
-    processes.append(spawn.Process(target=load, args=(links["clients"], pinned, recorded, rate), daemon=True))
+    rate, elected = spawn.Value("d"), spawn.Event()
+    orders = [(name, links[name], kept, folder, elected) for name in SERVERS]
+    processes = [spawn.Process(target=serve, args=order, daemon=True) for order in orders]
+    processes.append(spawn.Process(target=load, args=(links["clients"], kept, elected, rate), daemon=True))
     for process in processes:
         process.start()
     processes[-1].join(60)
@@ -213,17 +266,19 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=5)
     rounds = parser.parse_args().rounds
     trial = Trial(protocol="raft", runtime="ray", nodes=3, duration=round(LENGTH_S * 1e9), workload=WORKLOAD)
-    shares: dict[str, list[float]] = {name: [] for name in (*FREE, "real runtime")}
+    shares: dict[Kept | None, list[float]] = {kept: [] for kept in (*FREE, None)}
     with open_session() as session:
         for _ in range(rounds):
             with tempfile.TemporaryDirectory(dir=session.cluster.folder) as folder:
                 result, _ = run_trial(trial, session=session, history=Path(folder, "history.parquet"))
                 bare, _ = bare_log(session, len(CLIENTS))
-                shares["real runtime"].append(result.throughput_ops_s / bare)
-                for name, (pinned, recorded) in FREE.items():
-                    shares[name].append(ceiling(tempfile.mkdtemp(dir=folder), pinned, recorded) / bare)
-    for name, found in shares.items():
-        print(f"{name:37} {median(found):.2f} ({min(found):.2f} to {max(found):.2f}) of the bare log")
+                shares[None].append(result.throughput_ops_s / bare)
+                for kept in FREE:
+                    shares[kept].append(ceiling(tempfile.mkdtemp(dir=folder), kept) / bare)
+    print("runtime history loop    pinned  share of the bare log")
+    for each, found in shares.items():
+        cells = ["free" if each else "real", *("yes" if part else "no" for part in each or FREE[-1])]
+        print(*(f"{cell:7}" for cell in cells), f"{median(found):.2f} ({min(found):.2f} to {max(found):.2f})")
 
 
 if __name__ == "__main__":
