@@ -1,4 +1,4 @@
-"""A closed loop of registers that draws its requests ahead and records their rows later, both in bulk.
+"""A closed loop of registers that draws its requests ahead in bulk, and can record their rows later.
 
 Live clients move in step, so the servers wait while the generator handles a batch of answers. This load does as little
 as it can between an answer and the next request, and the rest while the servers work. Its requests and rows are those
@@ -10,6 +10,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
 from operator import itemgetter
+from struct import Struct
 from typing import Any
 
 from protocols.node import Ok, Outcome
@@ -39,7 +40,7 @@ def can_draw_ahead(workload: Workload) -> bool:
 class ClosedLoad(Load):
     """A load with :meth:`follow`. After a batch of such calls, :meth:`settle` brings the history up to date."""
 
-    __slots__ = ("_ahead", "_followed", "_stock")
+    __slots__ = ("_ahead", "_followed", "_pack_value", "_stock")
 
     def __init__(
         self,
@@ -54,6 +55,7 @@ class ClosedLoad(Load):
         assert can_draw_ahead(workload)
         super().__init__(workload, seed, duration, functions, max_open=max_open, part=part)
         self._stock = min(len(self._mine) * workload.threads, MOST_AHEAD)
+        self._pack_value = Struct(f">Q{len(self._padding)}x").pack
         self._ahead: list[Drawn] = []
         # what ended, when, the number of the first operation that followed, and their requests
         self._followed: list[tuple[Sequence[Reply], int, int, list[Drawn]]] = []
@@ -70,6 +72,26 @@ class ClosedLoad(Load):
         first, self._operation = self._operation + 1, self._operation + count
         self._followed.append((replies, now, first, drawn))
         return enumerate(map(_request, drawn), first)
+
+    def follow_one(self, operation: int, outcome: Ok, now: int) -> tuple[int, Request] | None:
+        """:meth:`finish` an operation and :meth:`start` its client's next one, with nothing left to :meth:`settle`.
+
+        Does nothing and returns None if the operation is not recorded as under way.
+        """
+        if (row := self._open.pop(operation, None)) is None:
+            return None
+        if not self._ahead:
+            self._draw(MOST_AHEAD)
+        request, code, key, argument = self._ahead.pop(0)
+        process, function, target, value, _, intended, invoked, client = row
+        self._ended[client] = completed = now if now > invoked else invoked
+        result = NOTHING if function == WRITE else self._learn(row, outcome.value)
+        self._rows += pack_row(
+            process, function, target, value, NOTHING, intended, invoked, client, result, completed, OK
+        )
+        self._operation = operation = self._operation + 1
+        self._open[operation] = (process, code, key, argument, NOTHING, now, completed + 1, client)
+        return operation, request
 
     def settle(self) -> None:
         """Record what :meth:`follow` did, and draw the next requests."""
@@ -89,12 +111,13 @@ class ClosedLoad(Load):
 
     def _draw(self, count: int) -> None:
         codes, bounds, names, draw_key, add = self._codes, self._bounds, self._names, self._draw_key, self._ahead.append
+        pack = self._pack_value
         for _ in range(count):
             code = codes[bisect_right(bounds, self._rng.random())] if bounds else codes[0]
             key = draw_key(code)
             if code == WRITE:
                 self._value = value = self._value + self._step
-                add((Write(names[key], value.to_bytes(8, "big") + self._padding), WRITE, key, value))
+                add((Write(names[key], pack(value)), WRITE, key, value))
             elif code == READ:
                 add((Read(names[key]), READ, key, NOTHING))
             else:

@@ -49,12 +49,9 @@ class Generator:
         clients: Sequence[LocalNode],
         hand_over: HandOver,
         part: Part | None = None,
-        *,
-        ahead: bool = False,
     ) -> None:
-        """``ahead``: whether the caller uses :meth:`follow` and :meth:`settle`."""
         most = MAX_OPEN // (part.of if part is not None else 1)
-        self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, part=part, ahead=ahead)
+        self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, part=part, ahead=True)
         self._ahead = self.load if isinstance(self.load, ClosedLoad) else None
         self._kind = kind_of(trial.workload, family)
         self._closed_loop = trial.workload.closed
@@ -161,6 +158,14 @@ class Generator:
             if now < self._duration and (following := self._ahead.follow(replies, now)) is not None:
                 return following
         return (self.reply(operation, outcome) or (0, None) for operation, outcome, _ in replies)
+
+    def follow_one(self, operation: int, outcome: Outcome) -> tuple[int, Any] | None:
+        """As :meth:`reply`, but faster, for a client that is up."""
+        if type(outcome) is Ok and self._ahead is not None and not self._probing and not self._over:
+            now = monotonic_ns() - self._started
+            if now < self._duration and (following := self._ahead.follow_one(operation, outcome, now)) is not None:
+                return following
+        return self.reply(operation, outcome)
 
     def settle(self) -> None:
         """Do what :meth:`follow` has put off; once the requests have left, this overlaps with the servers' work."""

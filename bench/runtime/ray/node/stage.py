@@ -77,7 +77,7 @@ class Stage:
         self.wires = Wires(plan, machine, alarm, kind, self.nodes, self._inbox.put, self._inbox.put_all)
         if plan.generate:
             clients = list(self.nodes.values())
-            self.generator = Generator(plan.trial, self.family, alarm, clients, self.hand_over, plan.part, ahead=True)
+            self.generator = Generator(plan.trial, self.family, alarm, clients, self.hand_over, plan.part)
             if not plan.trial.trace:
                 paths = self._handle, self._finish, self._failed
                 self._clients = Clients(kind, self._replies, self._inbox, self.generator, *paths)

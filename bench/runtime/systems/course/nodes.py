@@ -100,7 +100,12 @@ class Connection:
     def ended(self, operation: int, outcome: Outcome) -> None:
         """Record the end of an operation on the short path, and go on."""
         try:
-            if self._send is None and not self._awake.is_set():
+            if (send := self._send) is not None:
+                if (following := self._run.generator.follow_one(operation, outcome)) is not None:
+                    operation, request = following
+                    if not send(operation, request):
+                        self.detour(operation, request)
+            elif not self._awake.is_set():
                 self._run.go(self._hear_later(operation, outcome))
             elif (following := self._run.generator.reply(operation, outcome)) is not None:
                 self.begin(*following)

@@ -65,7 +65,10 @@ class Connection(Batching):
         self._open.append((deadline, hear, token))
         if self._watch is None:
             self._watch = self._loop.call_at(deadline, self._look)
-        self._write(question)
+        if self._held is None:
+            self.transport.write(question)
+        else:
+            self._held.append(question)
         return True
 
     def _look(self) -> None:

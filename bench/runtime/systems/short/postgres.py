@@ -40,6 +40,8 @@ class Statement:
 
 READ = Statement(b"short_read", GET.format("registers"), TEXT)
 WRITE = Statement(b"short_write", PUT.format("registers"), TEXT, BIGINT)
+_WRITTEN = _message(b"2") + _message(b"C", b"INSERT 0 1\0") + _message(b"Z", b"I")
+"""The whole answer to a write, which nearly always arrives in one piece."""
 
 
 def _error(body: bytes) -> Exception:
@@ -89,12 +91,14 @@ class Shared(Connection):
     def data_received(self, data: bytes) -> None:
         """See :class:`asyncio.Protocol`."""
         if self._open:
-            super().data_received(data)
+            Connection.data_received(self, data)
         else:
             self._theirs.data_received(data)
 
     def answers(self, data: bytes) -> Iterable[Any]:
         """See :class:`..members.connection.Connection`."""
+        if data == _WRITTEN and not self._rest and self._answer is None:
+            return (None,)
         data, at = self._rest + data, 0
         while len(data) - at >= 5 and (end := at + 1 + _int.unpack_from(data, at + 1)[0]) <= len(data):
             kind = data[at]
