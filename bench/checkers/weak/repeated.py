@@ -7,7 +7,7 @@ from time import monotonic, perf_counter
 
 import msgspec
 
-from ..sources import Ints, settle
+from ..sources import Ints, Settled, settle
 from ..verdict import Verdict, Word
 from .building import Raw, build
 from .reading import raw
@@ -49,8 +49,8 @@ def whichever(
             unknown.append(verdict)
         return verdict.verdict, verdict.rows
 
-    settled = settle(some, attempt, deadline)
-    if settled.word == "unknown" and some.reads:
+    settled = settle(some, attempt, deadline) if some.reads else Settled("valid", some.likeliest())  # no choice to make
+    if settled.word == "unknown":
         read = found.words(int(found.of[some.reads[0]]))
         several = f"{len(some.reads)} reads, as {read}," if len(some.reads) > 1 else read
         why = unknown[0].reason if unknown else "time ran out before all ways had been tried."
@@ -58,7 +58,7 @@ def whichever(
         return Verdict(name=name, verdict="unknown", reason=reason, took_s=perf_counter() - began)
     verdict = judge(build(found.with_values(settled.values)), deadline)
     took = perf_counter() - began
-    if settled.word == "valid" or not some.reads:
+    if settled.word == "valid":
         return msgspec.structs.replace(verdict, took_s=took)
     reason = f"whichever write of a repeated value each read saw; with the likeliest choice: {verdict.reason}"
     return msgspec.structs.replace(

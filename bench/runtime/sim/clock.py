@@ -25,7 +25,7 @@ class Clock:
         uncertainty: half the width of the TrueTime interval, ns; correct only while it exceeds the offset.
     """
 
-    __slots__ = ("_anchor_local", "_anchor_true", "offset", "rate", "stops", "uncertainty")
+    __slots__ = ("_anchor_local", "_anchor_true", "_shift", "offset", "rate", "stops", "uncertainty")
 
     def __init__(self, offset: int = 0, rate: float = 1.0) -> None:
         self.offset = offset
@@ -34,11 +34,12 @@ class Clock:
         self.uncertainty = abs(offset)
         self._anchor_true = 0
         self._anchor_local = 0
+        self._shift = 0  # the difference of the anchors
 
     def monotonic(self, now: int) -> int:
         """Local ns at true time ``now``; never falls, whatever the rate does."""
         if self.rate == 1.0:
-            return self._anchor_local + now - self._anchor_true
+            return now + self._shift
         return self._anchor_local + trunc((now - self._anchor_true) * self.rate)
 
     def reader(self, time: TrueTime) -> Callable[[], int]:
@@ -46,7 +47,7 @@ class Clock:
 
         def monotonic() -> int:
             if self.rate == 1.0:
-                return self._anchor_local + time.now - self._anchor_true
+                return time.now + self._shift if self._shift else time.now
             return self._anchor_local + trunc((time.now - self._anchor_true) * self.rate)
 
         return monotonic
@@ -64,12 +65,14 @@ class Clock:
         """Run at ``rate`` from ``now`` on, without a jump."""
         self._anchor_local = self.monotonic(now)
         self._anchor_true = now
+        self._shift = self._anchor_local - now
         self.rate = rate
 
     def resume_from(self, now: int, shown: int) -> int:
         """Go on from the monotonic time ``shown``, at which both clocks stood still; returns the ns that they lost."""
         lost = self.monotonic(now) - shown
         self._anchor_local -= lost
+        self._shift -= lost
         self.stops += ((shown, lost),)
         return lost
 
