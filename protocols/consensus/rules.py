@@ -97,7 +97,8 @@ def answered_with(*kinds: type) -> Judge:
 
 def holds(log: Any, index: int, term: int) -> bool:
     """Whether a log has an entry of that term at that index, or has compacted the index away."""
-    return bool(index < log.base or (index <= log.last and log.term(index) == term))
+    held: bool = index < log.base or (index <= log.last and log.term(index) == term)
+    return held
 
 
 def keeps_its_word(says: Mapping[type, Callable[[Any], Any]], has: Callable[[Any], Any]) -> Audit:

@@ -14,7 +14,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
-from itertools import accumulate
+from itertools import accumulate, count, repeat
 from operator import attrgetter
 from time import perf_counter
 from typing import NamedTuple
@@ -156,11 +156,11 @@ def _unexplained(begin: int, changes: Sequence[Change], reads: Sequence[_Read]) 
     highs = [*accumulate([each.most for each in by_start], initial=begin)]
     above_low = [*accumulate([each.final - each.least for each in by_end], initial=0)]
     above_high = [*accumulate([each.final - each.most for each in by_end], initial=0)]
-    for at, read in enumerate(reads):
-        begun, ended = bisect_right(invoked, read.completed), bisect_left(completed, read.invoked)
-        low, high = lows[begun] + above_low[ended], highs[begun] + above_high[ended]
-        if not low <= read.balance <= high:
-            yield at, low, high
+    begins = map(bisect_right, repeat(invoked), map(attrgetter("completed"), reads))
+    ends = map(bisect_left, repeat(completed), map(attrgetter("invoked"), reads))
+    for at, read, begun, ended in zip(count(), reads, begins, ends):
+        if not lows[begun] + above_low[ended] <= read.balance <= highs[begun] + above_high[ended]:
+            yield at, lows[begun] + above_low[ended], highs[begun] + above_high[ended]
 
 
 def _shown(wrong: int, changes: Sequence[Change], reads: Sequence[_Read]) -> tuple[int, ...]:

@@ -72,18 +72,24 @@ def state_of(node: Core) -> State:
 
 def renew_follower(state: State, node: Core) -> None:
     """Bring the copy up to date after entries of the leader of its term."""
-    state.changed_at, state.members = node.log.changes[-1]
-    state.last, state.commit = node.log.last, node.commit
-    state.voted_for, state.leader, state.heard_at = node.voted_for, node.leader, node.heard_at
+    changed_at, members = node.log.changes[-1]
+    state.last, state.commit, state.heard_at = node.log.last, node.commit, node.heard_at
+    # Setting a field of a Struct costs ten times as much as reading it.
+    if state.members is not members or state.changed_at != changed_at:
+        state.changed_at, state.members = changed_at, members
+    if state.leader != node.leader or state.voted_for != node.voted_for:
+        state.voted_for, state.leader = node.voted_for, node.leader
 
 
 def renew_leader(state: State, node: Core, source: str) -> None:
     """Bring the copy of a steady leader up to date after a request, or after a follower's answer in its term."""
     state.last, state.commit = node.log.last, node.commit
-    state.read = node.reads[0] if node.reads else None
+    if node.reads or state.read is not None:
+        state.read = node.reads[0] if node.reads else None
     if source in state.progress:
         state.progress[source] = replace(node.progress[source])  # type: ignore[index]  # a leader's is a dict
-        state.rounds = node.rounds.copy()
+        if state.rounds != node.rounds:
+            state.rounds = node.rounds.copy()
 
 
 def is_quorum(names: Container[str], members: Members) -> bool:

@@ -23,6 +23,7 @@ from .messages import ClientRequest, Deposed, Done, Opened, OpenSession, Refused
 
 WATCHED = 4
 _NONE: frozenset[int] = frozenset()
+_EMPTY: dict[str, Any] = {}
 
 
 class State(msgspec.Struct, gc=False):
@@ -46,8 +47,9 @@ def _state(node: Client) -> State:
     for operation in pending if complete else islice(pending, WATCHED):
         watched[operation] = replace(pending[operation])
     held = watched.keys() & node.held.keys() if node.held else _NONE
-    took = node.took.copy() if node.took else {}
-    return State(node.leader, node.scouting, node.silent.copy(), node.named.copy(), took, watched, held, complete)
+    took = node.took.copy() if node.took else _EMPTY
+    silent = node.silent.copy() if node.silent else _EMPTY
+    return State(node.leader, node.scouting, silent, node.named.copy(), took, watched, held, complete)
 
 
 def _concerns_others(ctx: Context, node: Client, before: State) -> bool:
