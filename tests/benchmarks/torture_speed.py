@@ -2,9 +2,10 @@
 
     python -m tests.benchmarks.torture_speed [--beside OTHER_CHECKOUT] [--rounds 5] [--seeds N] [PROTOCOLS]
 
-Each checkout gets one process, which runs a seed of a protocol before the clock starts. The two then take turns seed by
-seed, so that both meet the same load on the machine. The outcomes of all timed seeds are compared, and the trace hashes
-and verdicts of the first ``--hashes`` seeds, which are run once more for that: torture itself computes no hash.
+In each round each checkout gets a new process, because two processes of the same code differ by several per cent. It
+runs one seed before the clock starts. The two then take turns seed by seed, so that both meet the same load on the
+machine. The outcomes of all timed seeds are compared, and the trace hashes and verdicts of the first ``--hashes``
+seeds, which are run once more for that: torture itself computes no hash.
 The exit code is 1 if any differ. ``--rounds 0 all`` only compares, for every registered protocol.
 """
 
@@ -82,16 +83,25 @@ def in_turns(workers: list[Worker], verb: str, protocol: str, seeds: int, differ
     return totals
 
 
-def measure(workers: list[Worker], protocol: str, rounds: int, seeds: int, hashes: int) -> bool:
-    """Print the row of a protocol, and return whether the checkouts agree."""
+def timed_round(checkouts: list[Path], protocol: str, seeds: int, differences: set[str]) -> list[float]:
+    """The CPU seconds of a new process of each checkout."""
+    with ExitStack() as stack:
+        workers = [stack.enter_context(worker(each)) for each in checkouts]
+        for each in workers:
+            ask(each, "judge", protocol, WARM_UP)
+        return in_turns(workers, "judge", protocol, seeds, differences)
+
+
+def measure(checkouts: list[Path], workers: list[Worker], protocol: str, options: argparse.Namespace) -> bool:
+    """Print the row of a protocol, and return whether the checkouts agree. The ``workers`` compute the hashes."""
     differences: set[str] = set()
-    for each in workers if rounds else ():
-        ask(each, "judge", protocol, WARM_UP)
-    times = [in_turns(workers, "judge", protocol, seeds, differences) for _ in range(rounds)]
+    seeds, hashes = options.seeds, options.hashes
+    times = [timed_round(checkouts, protocol, seeds, differences) for _ in range(options.rounds)]
     row = f"{protocol:<24}" + "".join(f"{seeds / median(column):>9.2f}" for column in zip(*times, strict=True))
     if len(workers) > 1:
         in_turns(workers, "hash", protocol, hashes, differences)
-        row += f"{median(there / here for here, there in times):>9.2f}" if times else ""
+        if ratios := [there / here for here, there in times]:
+            row += f"{median(ratios):>9.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
         row += "  DIFFERENT: " + ", ".join(sorted(differences)) if differences else "  same"
     print(row, flush=True)
     return not differences
@@ -118,7 +128,7 @@ def main() -> None:
         print(f"{'seeds per CPU second':<24}{'here':>9}" + (f"{'beside':>9}{'ratio':>9}" if options.beside else ""))
     with ExitStack() as stack:
         workers = [stack.enter_context(worker(each)) for each in checkouts]
-        agreed = [measure(workers, each, options.rounds, options.seeds, options.hashes) for each in protocols]
+        agreed = [measure(checkouts, workers, each, options) for each in protocols]
     raise SystemExit(0 if all(agreed) else 1)
 
 

@@ -42,9 +42,12 @@ def whichever(
         return Verdict(name=name, verdict="unknown", reason=f"{error}", took_s=perf_counter() - began)
 
     unknown: list[Verdict] = []
+    last: tuple[Ints, Verdict] | None = None
 
     def attempt(values: Ints) -> tuple[Word, Sequence[int]]:
+        nonlocal last
         verdict = (quick or judge)(build(found.with_values(values)), deadline)
+        last = values, verdict
         if verdict.verdict == "unknown" and monotonic() < deadline:
             unknown.append(verdict)
         return verdict.verdict, verdict.rows
@@ -56,7 +59,10 @@ def whichever(
         why = unknown[0].reason if unknown else "time ran out before all ways had been tried."
         reason = f"{several} may have seen any of several writes of one value: {why}"
         return Verdict(name=name, verdict="unknown", reason=reason, took_s=perf_counter() - began)
-    verdict = judge(build(found.with_values(settled.values)), deadline)
+    if quick is None and last is not None and last[0] is settled.values:
+        verdict = last[1]
+    else:
+        verdict = judge(build(found.with_values(settled.values)), deadline)
     took = perf_counter() - began
     if settled.word == "valid":
         return msgspec.structs.replace(verdict, took_s=took)

@@ -19,7 +19,6 @@ from time import monotonic, perf_counter
 
 import msgspec
 import numpy as np
-from numpy.typing import NDArray
 
 from ...units import plural
 from ..register import linearizability
@@ -212,16 +211,13 @@ def _figures(found: Staleness) -> dict[str, float]:
     figures = {"reads": float(len(found.ns))}
     if len(found.ns):
         for name, values in (("s", found.ns / 1e9), ("versions", found.versions.astype(float))):
-            for label, share in (("p50", 50), ("p90", 90), ("p99", 99), ("max", 100)):
-                figures[f"staleness_{name}_{label}"] = float(_percentile(values, share))
+            # By this method each percentile is a value that was measured.
+            measured = np.percentile(values, (50, 90, 99, 100), method="inverted_cdf").tolist()
+            for label, value in zip(("p50", "p90", "p99", "max"), measured, strict=True):
+                figures[f"staleness_{name}_{label}"] = value
         figures["staleness_versions_at_most"] = float(found.versions_at_most.max())
         figures["stale_share"] = float((found.ns > 0).mean())
     return figures
-
-
-def _percentile(values: NDArray[np.float64], share: float) -> float:
-    """The least value that so many per cent do not exceed: a value that was measured."""
-    return float(np.percentile(values, share, method="inverted_cdf"))
 
 
 def _words(s: Sessions, found: Staleness, read: int) -> str:

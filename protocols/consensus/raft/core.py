@@ -211,7 +211,8 @@ class Core(Node):
 
     def _heard(self, ctx: Context, source: str, term: int) -> None:
         """A message from the leader of our term, or a higher one: it is alive, and we are its follower."""
-        self._observe(ctx, term)
+        if term != self.term:
+            self._observe(ctx, term)
         if self.role == FOLLOWER:
             self.leader = source
         else:

@@ -201,8 +201,8 @@ class Replication(Core):
         """Advance or back up one follower's progress (section 3.5; the hint: end of the paper's section 5.3)."""
         if self.role == AMNESIAC:
             return
-        self._observe(ctx, message.term)
         if self.role != LEADER or message.term != self.term:
+            self._observe(ctx, message.term)  # in a later term we do not lead
             return
         # A refusal without a hint answers a message of one of our earlier terms, whose rounds were counted separately.
         progress = self._alive(ctx, source, message.round if message.success or message.match else 0)

@@ -159,10 +159,14 @@ def _requested(ctx: Context, node: Core, turn: Turn, before: State) -> str | Non
 def _append(ctx: Context, node: Core, turn: Turn, before: State) -> str | None:
     message, log, answer = turn.message, node.log, turn.sends[-1][1]
     prev, end = message.prev_index, message.prev_index + len(message.entries)
-    if answer.success != (message.term >= before.term and holds(log, prev, message.prev_term)):
+    entries, base = log.entries, log.base + 1  # nearly always both ends are there, which saves the calls of holds()
+    inside, term = base <= prev and end <= log.last, message.prev_term
+    fits = entries[prev - base].term == term if inside else holds(log, prev, term)
+    if answer.success != (message.term >= before.term and fits):
         return f"{'accepts' if answer.success else 'refuses'} the entries of {turn.source} after index {prev}"
     if answer.success:
-        if message.entries and not holds(log, end, message.entries[-1].term):
+        term = message.entries[-1].term if message.entries else term
+        if message.entries and not (entries[end - base].term == term if inside else holds(log, end, term)):
             return f"acknowledges entry {end}, which it does not have"
         told = message.commit if message.commit < end else end
         learned = node.commit == (told if told > before.commit else before.commit)

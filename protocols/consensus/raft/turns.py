@@ -94,11 +94,15 @@ class _Turns:
         # Most turns replicate entries within a term, and only a few fields of the copy can change. If others do, a
         # later turn gets the blame.
         kind, last = type(message), -1 if before is None else before.last
-        if before is None or role != before.role or node.term != before.term or self.mute:
+        if message is None or before is None or role != before.role or node.term != before.term or self.mute:
             self._any_turn(ctx, turn)
         elif kind is AppendEntries and role == FOLLOWER and message.term == node.term and node.leader == turn.source:
             try:
-                if problem := _ON_ENTRIES(ctx, node, turn, before) or always(ctx, node, turn, before):
+                problem = _ON_ENTRIES(ctx, node, turn, before)
+                leading = node.progress or node.waiting or node.reads or node.target or node.transferee
+                if not problem and (leading or node.parked or node.commit < before.commit):
+                    problem = always(ctx, node, turn, before)
+                if problem:
                     findings.add("rules_are_followed", f"{ctx.id} {problem}")
             except IMPOSSIBLE as error:
                 findings.met("rules_are_followed", ctx, error)

@@ -82,7 +82,7 @@ def newest(item: Item | None) -> Version:
 
 def alive(item: Item | None) -> tuple[Sibling, ...]:
     """The siblings that are not tombstones."""
-    return () if item is None else tuple(sibling for sibling in item.siblings if not sibling.deleted)
+    return () if item is None else tuple([sibling for sibling in item.siblings if not sibling.deleted])
 
 
 def digest(item: Item | None) -> int:

@@ -62,6 +62,8 @@ class Tree:
     def children(self, level: int, index: int) -> Hashes:
         """Hashes of the nodes just below one."""
         known, first = self._inner[level + 1], index << BITS
+        if level + 1 == self.depth and self.leaves.keys().isdisjoint(range(first, first + FANOUT)):
+            return (0,) * FANOUT
         return tuple([known[at] if at in known else self.hash(level + 1, at) for at in range(first, first + FANOUT)])
 
     def differing(self, level: int, index: int, theirs: Hashes) -> list[int]:

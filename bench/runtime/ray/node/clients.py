@@ -93,7 +93,7 @@ class Clients:
     def turns(self, arrivals: list[Arrival]) -> None:
         """Handle the events of a tick, and the requests that follow the replies."""
         names, nodes, handlers = self._inbox.names, self._inbox.nodes, self._on_message
-        engine: Any
+        node: Any
         for source, target, message in arrivals:
             if (
                 (node := nodes.get(target)) is None
@@ -123,7 +123,6 @@ class Clients:
         """Record the replies, and give each of their clients its next request."""
         replies, handlers = self._replies[:], self._on_request
         self._replies.clear()
-        engine: Any
         for (_, _, node), (operation, request) in zip(replies, self._generator.follow(replies), strict=True):
             if (engine := node.engine) is None or not operation:
                 continue  # its death has ended the operation, or none follows
