@@ -17,7 +17,7 @@ from .existing.postgres import ExistingPostgres
 from .members.holders import LOCK_ALLOWS, Library, lock_promises
 from .pgtransactions import SCHEMA, Asking, transact
 from .programs.postgres import CONNECT_S, ERRORS, POSTGRES, connect
-from .short import ShortPath
+from .short import DONE, ShortPath
 from .short.postgres import READ, WRITE, Shared
 
 SERVER = "server"
@@ -115,6 +115,7 @@ class PostgresClient(ShortPath):
         self.short = settings.short_path
         self.pool = Pool(connected, Shared.close, Shared.usable, ERRORS, within_s)
         self._connections: WeakSet[Shared] = WeakSet()
+        self._free: Shared | None = None  # while an answer is reported, the next request takes its connection
         self._settings = settings
         self._server = cluster.one(SERVER)
         self._router = Router(cluster, number, SERVER, ERRORS)
@@ -122,8 +123,9 @@ class PostgresClient(ShortPath):
     def send(self, operation: int, request: Any) -> bool:
         """See :class:`.short.ShortPath`."""
         reads = type(request) is Read
-        if not (reads or type(request) is Write) or (connection := self.pool.idle(self._server)) is None:
+        if not (reads or type(request) is Write) or (connection := self._free or self.pool.idle(self._server)) is None:
             return False
+        self._free = None
         statement, number = (READ, b"") if reads else (WRITE, request.value[:8])
         return connection.run(statement, request.key.encode(), number, self._heard, (operation, connection, reads))
 
@@ -133,8 +135,11 @@ class PostgresClient(ShortPath):
             self.pool.give_back(self._server, connection, answer)
             self.failed(operation, answer, self._router, self._router.turn, reads=reads)
         else:
-            self.pool.give_back(self._server, connection, None)
-            self.caller.ended(operation, Ok(answer))
+            self._free = connection
+            self.caller.ended(operation, DONE if answer is None else Ok(answer))
+            if self._free is not None:
+                self._free = None
+                self.pool.give_back(self._server, connection, None)
 
     async def ask(self, request: Any) -> Any:
         """See :class:`.interface.Asked`."""

@@ -93,14 +93,13 @@ class Clients:
     def turns(self, arrivals: list[Arrival]) -> None:
         """Handle the events of a tick, and the requests that follow the replies."""
         names, nodes, handlers = self._inbox.names, self._inbox.nodes, self._on_message
-        node: Any
         for source, target, message in arrivals:
             if (
                 (node := nodes.get(target)) is None
-                or (engine := node.engine) is None
-                or (handler := handlers.get(type(message))) is None
-                or node.paused
+                or type(engine := node.engine) is not ClientEngine
                 or not engine.direct
+                or node.paused
+                or (handler := handlers.get(type(message))) is None
             ):
                 self._handle((source, target, message))
                 continue
