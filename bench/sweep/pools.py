@@ -31,7 +31,7 @@ CHECK_S = 2.0
 """How often a cluster that others started is asked whether it still counts this machine among the living."""
 FETCH_S = 30.0
 """A result that is ready is here by then, or whatever held it is dead."""
-GATHERED, GATHER_S = 10, 0.1
+GATHERED, GATHER_S = 10, 0.2
 """After the first result, a tenth of the tasks are awaited for at most so many seconds. Waiting and storing cost the
 driver milliseconds per batch, however small it is, and the workers have further tasks queued meanwhile."""
 

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
+from itertools import repeat
 from operator import itemgetter
 from struct import Struct
 from typing import Any
@@ -76,12 +77,14 @@ class ClosedLoad(Load):
     def follow_one(self, operation: int, outcome: Ok, now: int) -> tuple[int, Request] | None:
         """:meth:`finish` an operation and :meth:`start` its client's next one, with nothing left to :meth:`settle`.
 
-        Does nothing and returns None if the operation is not recorded as under way.
+        Does nothing and returns None if the operation is not under way.
         """
+        if self._followed:
+            self._record()
         if (row := self._open.pop(operation, None)) is None:
             return None
         if not self._ahead:
-            self._draw(MOST_AHEAD)
+            self._draw(MOST_AHEAD // 4)  # few enough to stay in the cache, and not to delay other answers
         request, code, key, argument = self._ahead.pop(0)
         process, function, target, value, _, intended, invoked, client = row
         self._ended[client] = completed = now if now > invoked else invoked
@@ -111,12 +114,19 @@ class ClosedLoad(Load):
 
     def _draw(self, count: int) -> None:
         codes, bounds, names, draw_key, add = self._codes, self._bounds, self._names, self._draw_key, self._ahead.append
-        pack = self._pack_value
+        pack, step = self._pack_value, self._step
+        if codes == [WRITE] and count > 0:  # as below, without a step of Python for each
+            keys = list(map(draw_key, repeat(WRITE, count)))
+            values = list(range(self._value + step, self._value + (count + 1) * step, step))
+            writes = map(Write, map(names.__getitem__, keys), map(pack, values))
+            self._ahead += zip(writes, repeat(WRITE), keys, values)
+            self._value = values[-1]
+            return
         for _ in range(count):
             code = codes[bisect_right(bounds, self._rng.random())] if bounds else codes[0]
             key = draw_key(code)
             if code == WRITE:
-                self._value = value = self._value + self._step
+                self._value = value = self._value + step
                 add((Write(names[key], pack(value)), WRITE, key, value))
             elif code == READ:
                 add((Read(names[key]), READ, key, NOTHING))

@@ -222,10 +222,10 @@ class RedisClient(ScriptedLocking, ShortPath):
         return kind is Cas and connection.send(connection.pack(_swap(request)), self._found, operation)
 
     def _written(self, operation: int, answer: Any) -> None:
-        if isinstance(answer, Exception):
-            self._found(operation, answer)
-        else:
+        if type(answer) is bytes or not isinstance(answer, Exception):  # a failing isinstance() is slow
             self.caller.ended(operation, DONE)
+        else:
+            self._found(operation, answer)
 
     def _read(self, operation: int, answer: Any) -> None:
         self._found(operation, answer, reads=True)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from random import Random
+from typing import Any
 
 import pytest
 
@@ -15,13 +16,14 @@ MIX = (("read", 0.4), ("write", 0.5), ("delete", 0.1))
 OUTCOMES: tuple[Outcome, ...] = (*3 * (Ok(None), Ok(bytes(7) + b"\x05")), Fail("no"), Info("perhaps"))
 
 
+@pytest.mark.parametrize("mix", [MIX, PRESETS["write-only"]])
 @pytest.mark.parametrize("distribution", ["uniform", "latest"])
 @pytest.mark.parametrize("part", [None, Part(1, 2, 3, 3)])
-def test_requests_and_rows_are_those_of_the_plain_load(distribution: str, part: Part | None) -> None:
-    workload = Workload(clients=6, threads=2, mix=MIX, distribution=distribution)
+def test_requests_and_rows_are_those_of_the_plain_load(mix: Any, distribution: str, part: Part | None) -> None:
+    workload = Workload(clients=6, threads=2, mix=mix, distribution=distribution)
     plain, closed = (made(workload, 7, 10**9, FUNCTIONS, part=part) for made in (Load, ClosedLoad))
     assert isinstance(closed, ClosedLoad)
-    rng, now, followed = Random(1), 0, 0
+    rng, now, followed, singly = Random(1), 0, 0, 0
     clients = {}
     for client in 2 * (3, 4, 5):
         begun = plain.start(client, now, now)
@@ -31,7 +33,12 @@ def test_requests_and_rows_are_those_of_the_plain_load(distribution: str, part: 
         now += rng.choice((0, 0, 1, 50))  # a clock may show the same time twice
         ending = rng.sample(list(clients), rng.randint(1, 3))
         replies = [(operation, rng.choice(OUTCOMES), clients.pop(operation)) for operation in ending]
-        at_once = list(closed.follow(replies, now) or ())
+        operation, outcome, _ = replies[0]
+        if len(replies) == 1 and type(outcome) is Ok and (one := closed.follow_one(operation, outcome, now)):
+            assert closed.follow_one(operation, outcome, now) is None, "it has ended"
+            at_once, singly = [one], singly + 1
+        else:
+            at_once = list(closed.follow(replies, now) or ())
         followed += bool(at_once)
         for place, (operation, outcome, client) in enumerate(replies):
             assert plain.finish(operation, outcome, now) == client
@@ -45,7 +52,7 @@ def test_requests_and_rows_are_those_of_the_plain_load(distribution: str, part: 
             closed.settle()
             assert closed.builder.columns == plain.builder.columns
             assert closed.opened(0)[0].columns == plain.opened(0)[0].columns
-    assert 100 < followed < 500
+    assert 20 < singly < followed - 20 < 480
 
 
 def test_requests_that_depend_on_answers_or_on_times_are_not_drawn_ahead() -> None:

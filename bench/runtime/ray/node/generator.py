@@ -259,7 +259,7 @@ class Generator:
         if first != self._saved or len(opened):
             for name, column in columns.items():
                 note[name] = (column[first : self._saved] + opened.columns[name]).tobytes()
-            if told := self.load.told((*columns["argument"][first : self._saved], *opened.columns["argument"])):
+            if told := self.load.told(columns["argument"][first : self._saved] + opened.columns["argument"]):
                 note[DETAILS] = told
         return _encode(note)
 

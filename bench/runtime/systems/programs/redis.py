@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Mapping
 from contextlib import closing
 from typing import TYPE_CHECKING, Any, ClassVar
 
@@ -46,10 +46,13 @@ class Resp(Connection):
         self._reader: Reader = hiredis.Reader(notEnoughData=_INCOMPLETE)
         self.pack: Callable[[Any], bytes] = hiredis.pack_command
 
-    def answers(self, data: bytes) -> Iterable[Any]:
-        """See :class:`.members.connection.Connection`."""
-        self._reader.feed(data)
-        return iter(self._reader.gets, _INCOMPLETE)
+    def _take_in(self, data: bytes) -> None:
+        """As the base class does it, without an iterator: most reads hold one answer."""
+        reader = self._reader
+        reader.feed(data)
+        while (answer := reader.gets()) is not _INCOMPLETE:
+            _, hear, token = self._open.popleft()
+            hear(token, answer)
 
     async def command(self, *words: bytes | str | int) -> Any:
         """The answer of Redis.
