@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing
 from typing import TYPE_CHECKING, Any, ClassVar
 
@@ -45,6 +45,11 @@ class Resp(Connection):
         super().__init__(within_s)
         self._reader: Reader = hiredis.Reader(notEnoughData=_INCOMPLETE)
         self.pack: Callable[[Any], bytes] = hiredis.pack_command
+
+    def answers(self, data: bytes) -> Iterable[Any]:
+        """See :class:`.members.connection.Connection`."""
+        self._reader.feed(data)
+        return iter(self._reader.gets, _INCOMPLETE)
 
     def _take_in(self, data: bytes) -> None:
         """As the base class does it, without an iterator: most reads hold one answer."""
