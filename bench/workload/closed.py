@@ -27,8 +27,8 @@ MOST_AHEAD = 256
 
 Drawn = tuple[Request, int, int, int]
 """A request, and the function, key and argument of its row."""
-Reply = tuple[int, Any, Any]
-"""An operation, its outcome, and the caller's object for its client."""
+Reply = tuple[int, Any, Any, int]
+"""An operation, its outcome, and for the caller its client and the turn that ended it."""
 
 _request, _outcome = itemgetter(0), itemgetter(1)
 
@@ -104,7 +104,7 @@ class ClosedLoad(Load):
     def _record(self) -> None:
         rows, under_way, ended = self._rows, self._open, self._ended
         for replies, now, operation, drawn in self._followed:
-            for (done, outcome, _), (_, code, key, argument) in zip(replies, drawn, strict=True):
+            for (done, outcome, _, _), (_, code, key, argument) in zip(replies, drawn, strict=True):
                 process, function, _, _, _, _, invoked, client = row = under_way.pop(done)
                 ended[client] = completed = now if now > invoked else invoked
                 rows += pack_row(*row, NOTHING if function == WRITE else self._learn(row, outcome.value), completed, OK)

@@ -96,7 +96,7 @@ class Free:
         self.snapshot_due = self.snapshot_due or name == "snapshot"
 
     def reply(self, operation: int, outcome: Any) -> None:
-        self.replies.append((operation, outcome, self))
+        self.replies.append((operation, outcome, self, 0))
 
     def attempt(self, operation: int) -> None:
         pass
@@ -221,10 +221,11 @@ def load(links: dict[str, socket.socket], kept: Kept, elected: Event, rate: Any)
             rate.value = answered / now * 1e9
             os._exit(0)
         if kept.history:
-            for (_, _, ctx), (operation, request) in zip(replies, history.follow(replies[:], now) or (), strict=True):
+            following = history.follow(replies[:], now) or ()
+            for (_, _, ctx, _), (operation, request) in zip(replies, following, strict=True):
                 ctx.node.request(ctx, operation, request)
         else:
-            for operation, _, ctx in replies:
+            for operation, _, ctx, _ in replies:
                 ctx.node.request(ctx, operation + 1, REQUEST)
         replies.clear()
         host.flush()

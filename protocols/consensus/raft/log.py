@@ -119,6 +119,7 @@ class Log:
         return self.durable
 
     def _note_changes(self, first: int) -> None:
-        for index, entry in enumerate(self.entries[first - self.base - 1 :], first):
-            if entry.members is not None:
-                self.changes.append((index, entry.members))
+        for position in range(first - self.base - 1, len(self.entries)):
+            members = self.entries[position].members
+            if members is not None:
+                self.changes.append((self.base + position + 1, members))

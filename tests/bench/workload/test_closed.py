@@ -32,15 +32,15 @@ def test_requests_and_rows_are_those_of_the_plain_load(mix: Any, distribution: s
     for _ in range(600):
         now += rng.choice((0, 0, 1, 50))  # a clock may show the same time twice
         ending = rng.sample(list(clients), rng.randint(1, 3))
-        replies = [(operation, rng.choice(OUTCOMES), clients.pop(operation)) for operation in ending]
-        operation, outcome, _ = replies[0]
+        replies = [(operation, rng.choice(OUTCOMES), clients.pop(operation), 0) for operation in ending]
+        operation, outcome, _, _ = replies[0]
         if len(replies) == 1 and type(outcome) is Ok and (one := closed.follow_one(operation, outcome, now)):
             assert closed.follow_one(operation, outcome, now) is None, "it has ended"
             at_once, singly = [one], singly + 1
         else:
             at_once = list(closed.follow(replies, now) or ())
         followed += bool(at_once)
-        for place, (operation, outcome, client) in enumerate(replies):
+        for place, (operation, outcome, client, _) in enumerate(replies):
             assert plain.finish(operation, outcome, now) == client
             assert at_once or closed.finish(operation, outcome, now) == client
             begun = at_once[place] if at_once else closed.start(client, now, now)

@@ -53,7 +53,7 @@ class ClientEngine(Engine):
         elif (attempts := self.attempts.pop(operation, None)) is not None:
             if type(outcome) is Fail and attempts:
                 outcome = unaccounted(outcome)
-            self.replies.append((operation, outcome, self.host))
+            self.replies.append((operation, outcome, self.host, self.turn))
 
     def end(self) -> None:
         """See :meth:`Engine.end`."""
@@ -62,16 +62,19 @@ class ClientEngine(Engine):
         super().end()
 
     def take_back(self) -> None:
-        """Hold the direct effects that have not left, as if the turn under way had made them first."""
-        self.direct, node = False, self.host
-        self.sends[:0] = self.wires.take_back(node)
-        self.outs[:0] = [(REPLY, operation, outcome) for operation, outcome, client in self.replies if client is node]
-        self.replies[:] = [reply for reply in self.replies if reply[2] is not node]
+        """Make the direct replies of the turn under way its ordinary effects, and all messages that have not left.
+
+        Early messages and those of the tick's earlier turns then wait or are lost with it, as they may on any network.
+        """
+        self.direct, mine = False, (self.host, self.turn)
+        self.sends[:0] = self.wires.take_back(self.host)
+        self.outs[:0] = [(REPLY, *reply[:2]) for reply in self.replies if reply[2:] == mine]
+        self.replies[:] = [reply for reply in self.replies if reply[2:] != mine]
         self.mark_send = self.mark_out = 0
 
 
 class Clients:
-    """The turns of a generator's clients. Each has the effect that it would have on the stage's general path."""
+    """The turns of a generator's clients."""
 
     def __init__(
         self,
@@ -98,6 +101,7 @@ class Clients:
                 (node := nodes.get(target)) is None
                 or type(engine := node.engine) is not ClientEngine
                 or not engine.direct
+                or engine.sends
                 or node.paused
                 or (handler := handlers.get(type(message))) is None
             ):
@@ -122,10 +126,10 @@ class Clients:
         """Record the replies, and give each of their clients its next request."""
         replies, handlers = self._replies[:], self._on_request
         self._replies.clear()
-        for (_, _, node), (operation, request) in zip(replies, self._generator.follow(replies), strict=True):
+        for (_, _, node, _), (operation, request) in zip(replies, self._generator.follow(replies), strict=True):
             if (engine := node.engine) is None or not operation:
                 continue  # its death has ended the operation, or none follows
-            if not engine.direct or (handler := handlers.get(type(request))) is None:
+            if not engine.direct or engine.sends or (handler := handlers.get(type(request))) is None:
                 self._handle((-REQUEST, node, (operation, request)))
                 continue
             engine.turn += 1
@@ -140,9 +144,18 @@ class Clients:
             else:
                 self._finish(node)
 
+    def died(self, node: LocalNode, engine: Engine | None) -> None:
+        """Record the replies of a dead client's finished turns; a turn that raised has no effects."""
+        if isinstance(engine, ClientEngine):
+            engine.take_back()
+        for operation, outcome, client, _ in self._replies:
+            if client is node:
+                self._generator.reply(operation, outcome)
+        self._replies[:] = [reply for reply in self._replies if reply[2] is not node]
+
     def settle(self) -> None:
         """End the tick. Replies that are left are recorded, and the requests that follow them wait for the next one."""
-        for operation, outcome, node in self._replies:
+        for operation, outcome, node, _ in self._replies:
             if (following := self._generator.reply(operation, outcome)) is not None:
                 self._inbox.put(node, REQUEST, *following)
         self._replies.clear()

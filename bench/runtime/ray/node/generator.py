@@ -157,7 +157,7 @@ class Generator:
             now = monotonic_ns() - self._started
             if now < self._duration and (following := self._ahead.follow(replies, now)) is not None:
                 return following
-        return (self.reply(operation, outcome) or (0, None) for operation, outcome, _ in replies)
+        return (self.reply(operation, outcome) or (0, None) for operation, outcome, _, _ in replies)
 
     def follow_one(self, operation: int, outcome: Outcome) -> tuple[int, Any] | None:
         """As :meth:`reply`, but faster, for a client that is up."""

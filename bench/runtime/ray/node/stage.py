@@ -384,9 +384,10 @@ class Stage:
 
     def down(self, node: LocalNode) -> None:
         """End the node's life; its peers learn that as they would from the broken streams of a dead process."""
-        if isinstance(node.engine, ClientEngine):
-            node.engine.take_back()
+        engine = node.engine
         node.stop()
+        if self._clients is not None:
+            self._clients.died(node, engine)
         self.wires.gone(node)
         if self.generator is not None:
             self.generator.client_died(node)

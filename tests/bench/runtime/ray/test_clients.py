@@ -22,7 +22,7 @@ from bench.runtime.ray.node.stage import Stage
 from bench.runtime.ray.orders import Address, Conditions, LinkTrouble, NodeTrouble, Peers, Plan
 from bench.trial import Trial
 from bench.workload.spec import PRESETS, Workload
-from protocols.node import Context, Durable, Fail, Node, Ok, on, on_batch_end, on_request
+from protocols.node import Context, Durable, Fail, Node, Ok, on, on_batch_end, on_request, on_storage_full
 from protocols.null import family as null
 from protocols.requests import Write
 
@@ -62,6 +62,9 @@ class Obedient(Node):
         if message.what == "later":
             ctx.at_batch_end()
             return
+        if message.what in ("send", "early"):
+            ctx.send("n1", len(message.what), early=message.what == "early")
+            return
         if message.what == "doubt":
             ctx.attempt(self.operation)
         ctx.reply(self.operation, Fail("no") if message.what in ("fail", "doubt") else Ok(None))
@@ -72,6 +75,10 @@ class Obedient(Node):
             ctx.child("diary", Diary(None))
         if message.what == "raise":
             raise RuntimeError("as told")
+
+    @on_storage_full
+    def full(self, ctx: Context) -> None:
+        """Go on."""
 
     @on_batch_end
     def ended(self, ctx: Context) -> None:
@@ -104,9 +111,10 @@ class Rig:
         return True
 
     async def tell(self, **told: str) -> list[list[tuple[int, int]]]:
-        """The frames of the one tick in which these messages arrive."""
+        """The frames of the one tick in which these messages arrive; a client may be told several words."""
         self.frames.clear()
-        self.stage._inbox.put_all([(0, self.stage.nodes[name].number, Told(what)) for name, what in told.items()])
+        for name, words in told.items():
+            self.stage._inbox.put_all([(0, self.stage.nodes[name].number, Told(word)) for word in words.split()])
         await asyncio.sleep(0)
         return self.frames[:]
 
@@ -171,6 +179,25 @@ def test_a_turn_that_raises_has_no_effects_and_the_other_clients_go_on(tmp_path:
         assert await rig.tell(c1="ok", c2="raise", c3="ok") == [[(1, 4), (3, 5)]]
         assert rig.outcomes() == [INFO, OK, OK] and rig.stage.nodes["c2"].engine is None
         assert "as told" in rig.stage.nodes["c2"].report().crashes[0]
+
+    run(scenario, tmp_path)
+
+
+@pytest.mark.parametrize("later", ["raise", "write"])
+def test_a_reply_outlasts_a_later_turn_that_is_undone(tmp_path: Path, later: str) -> None:
+    async def scenario(rig: Rig) -> None:
+        rig.stage.wires.gone = lambda node: None
+        rig.stage.apply_conditions(Conditions(version=1, nodes={"c1": NodeTrouble(disk_full=True)}))
+        assert await rig.tell(c1=f"ok {later}") == ([] if later == "raise" else [[(1, 4)]])
+        assert rig.outcomes() == [OK] and rig.stage.generator.load.duplicates == 0
+
+    run(scenario, tmp_path)
+
+
+def test_an_early_message_of_a_parent_does_not_overtake_those_of_earlier_turns(tmp_path: Path) -> None:
+    async def scenario(rig: Rig) -> None:
+        rig.stage.nodes["c1"].engine.child("child", Node(None))
+        assert await rig.tell(c1="send early") == [[(1, len("send")), (1, len("early"))]]
 
     run(scenario, tmp_path)
 
