@@ -68,15 +68,25 @@ class Nats(Multiplexed):
         return at
 
 
+class _Told(msgspec.Struct):
+    """What is read of JetStream's answer to a published message."""
+
+    seq: int | None = None
+    error: dict[str, Any] | None = None
+
+
+_decode = msgspec.json.Decoder(_Told).decode
+
+
 def acknowledged(answer: bytes) -> int | Exception:
     """The sequence number that JetStream has given a message, or its error."""
     try:
-        told = msgspec.json.decode(answer)
-        if error := told.get("error"):
-            return ApiError(error.get("err_code", 0), error.get("description", "an error of JetStream"))
-        return int(told["seq"])
-    except (msgspec.DecodeError, KeyError):
-        return Unsure("the answer is not an acknowledgement")
+        told = _decode(answer)
+    except msgspec.DecodeError:
+        told = _Told()
+    if error := told.error:
+        return ApiError(error.get("err_code", 0), error.get("description", "an error of JetStream"))
+    return Unsure("the answer is not an acknowledgement") if told.seq is None else told.seq
 
 
 class Publisher(ShortPath):
