@@ -72,6 +72,9 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         notes: what went wrong on the way, for people.
         took_s: wall time of the latest sitting.
         finished: whether the latest sitting ended by itself.
+        stated: sentences that the first screen and the published answer always show.
+        shown: further columns of the frame that the first screen shows for each cell.
+        command: the command line of a sweep without a script; empty for all others.
     """
 
     name: str
@@ -92,6 +95,9 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     notes: tuple[str, ...] = ()
     took_s: float = 0.0
     finished: bool = False
+    stated: tuple[str, ...] = ()
+    shown: tuple[str, ...] = ()
+    command: str = ""
 
 
 def flat(result: Result) -> dict[str, Any]:
