@@ -120,6 +120,11 @@ def conclude(result: SweepResult) -> Conclusion:
         answer = f"To keep every acknowledged write through a power loss, choose {', or '.join(_quoted(safe))}."
     else:
         answer = "Each of these settings lost acknowledged writes in a power loss."
+    if any(name.startswith("Redis") for name in safe):
+        answer += (
+            " Turn Redis's append-only file on with CONFIG SET while it runs: editing redis.conf and restarting erases"
+            " the data."
+        )
     if hidden:
         answer += f" A test that only kills the server misses the loss of {listed(_quoted(hidden))}."
     columns = ("writes lost, SIGKILL", "writes lost, power loss", "write p50")
