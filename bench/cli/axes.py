@@ -1,0 +1,204 @@
+"""What a sweep or a study without a script can vary, and the trial at each point."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from typing import Any
+
+import click
+
+from protocols.family import Family
+
+from ..errors import UsageError, unknown_name
+from ..report.results.grid import UNUSED
+from ..trial import Trial
+from ..trial.mutation import load_family
+from ..trial.params import Parameter, check_units, describe, format_value, parse_param
+from ..units import seconds
+from .build import RunOptions, build_trial, duration_of
+from .systems import DURATION, for_system, is_system, random_faults
+from .trial_options import OPTIONS
+
+PROTOCOL = "protocol"
+"""The axis that compares several protocols or systems."""
+TIMES = ("latency", "client_latency", "duration", "warmup", "clock_offset", "nemesis_interval", "nemesis_length")
+"""As axes, these hold the text that was typed. With ``_s`` appended, they hold seconds."""
+VARIED = (
+    "nodes", "clients", "threads", "rate", "arrival", "workload", "keys", "distribution", "skew", "zipf", "value_bytes",
+    "network", "loss", "duplication", "fifo", "bandwidth", "clock_drift_ppm", "link", "actor_nodes", "restart",
+    "generators", *TIMES,
+)  # fmt: skip
+"""The options of ``bench run`` that can be axes."""
+LOAD = "load."
+"""Goes before an option whose name is also that of a parameter, as in ``load.keys``."""
+RATIO = 2.0
+"""The upper end of a range over its lower end, where the default does not give one."""
+
+
+def assignments(texts: Sequence[str]) -> dict[str, str]:
+    """Several ``NAME=VALUES``, by name.
+
+    Raises:
+        UsageError: one is malformed, or a name occurs twice.
+    """
+    found: dict[str, str] = {}
+    for text in texts:
+        name, _, values = (part.strip() for part in text.partition("="))
+        name = name.replace("-", "_")
+        if not name or not values:
+            raise UsageError(f"{text!r} is malformed: write NAME=VALUE,VALUE, as in nodes=3,5")
+        if name in found:
+            raise UsageError(f"{name} is given twice: write {name}={found[name]},{values}")
+        found[name] = values
+    return found
+
+
+def split(text: str) -> list[str]:
+    """The values between commas. A comma in brackets, as in ``lognormal(2ms, 0.5)``, is part of a value."""
+    values, depth = [""], 0
+    for piece in re.split(r"([(),])", text):
+        depth += (piece == "(") - (piece == ")")
+        if piece == "," and depth == 0:
+            values.append("")
+        else:
+            values[-1] += piece
+    return [value.strip() for value in values]
+
+
+@dataclass(frozen=True)
+class Subject:
+    """Protocols or real systems, and what all of their trials have in common.
+
+    Attributes:
+        protocols: their names.
+        options: those of ``bench run`` that were given, as in :class:`.build.RunOptions`.
+        runtime: ``ray`` or ``sim``.
+    """
+
+    protocols: tuple[str, ...]
+    options: Mapping[str, Any] = field(default_factory=dict)
+    runtime: str = "ray"
+
+    @cached_property
+    def _families(self) -> dict[str, Family]:
+        return {name: load_family(name, None) for name in self.protocols}
+
+    @cached_property
+    def parameters(self) -> dict[str, dict[str, Parameter]]:
+        """The name of each parameter -> the protocols that have it -> its description there."""
+        found: dict[str, dict[str, Parameter]] = {}
+        for protocol, family in self._families.items():
+            for each in describe(family):
+                found.setdefault(each.name, {})[protocol] = each
+        return found
+
+    @cached_property
+    def varied(self) -> dict[str, str]:
+        """The name of each axis that is no parameter -> the option that it sets."""
+        names = {name: name for name in VARIED} | {f"{name}_s": name for name in TIMES}
+        return {LOAD + name if name in self.parameters else name: option for name, option in names.items()}
+
+    def applies(self, name: str, protocol: str) -> bool:
+        """Whether an axis means something to one of the protocols."""
+        return name not in self.parameters or protocol in self.parameters[name]
+
+    def value(self, name: str, text: str) -> Any:
+        """One value of an axis. A single number for a parameter that is a range stands for its lower end.
+
+        Raises:
+            UsageError: there is no such axis, or this is not one of its values.
+        """
+        if name in self.parameters:
+            protocol = next(iter(self.parameters[name]))
+            family = self._families[protocol]
+            check_units(family, [f"{name}={text}"])
+            if self.ratio(name, protocol) is not None and re.fullmatch(r"\d*\.?\d[\w-]*", text):
+                return parse_param(family, f"{name}={text}..{text}")[1][0]
+            value = parse_param(family, f"{name}={text}")[1]
+            return "none" if value is None else value  # pandas would take None for a missing value
+        option = self._option(name)
+        if name.endswith("_s"):
+            return seconds(duration_of(text, name))
+        try:
+            return OPTIONS[option].type.convert(text, None, None)
+        except click.BadParameter as error:
+            raise UsageError(f"{name}={text} is invalid: {error.message.rstrip('.')}") from None
+
+    def _option(self, name: str) -> str:
+        if name in self.varied:
+            return self.varied[name]
+        if name == PROTOCOL:
+            raise UsageError("to compare protocols, name them one after the other, as in: raft paxos nodes=3,5")
+        if name in (*OPTIONS, "runtime", "seed", "seeds"):
+            flag = "seeds" if name == "seed" else name.replace("_", "-")
+            raise UsageError(f"{name} cannot be varied: give it as the option --{flag}")
+        if len(name) == 1:  # the error says which parameter has this letter in the paper
+            parse_param(self._families[self.protocols[0]], f"{name}=")
+        options = [each for each in self.varied if not each.endswith("_s")]
+        raise unknown_name(f"parameter or option of {', '.join(self.protocols)}", name, [*self.parameters, *options])
+
+    def ratio(self, name: str, protocol: str) -> float | None:
+        """The upper end over the lower end in the default of a parameter that is a range; None for any other name."""
+        parameter = self.parameters.get(name, {}).get(protocol)
+        if parameter is None or not parameter.type.startswith("a range"):
+            return None
+        low, dots, high = parameter.default.partition("..")
+        return float(high) / float(low) if dots and float(low) > 0 else RATIO
+
+    def lower_end(self, name: str) -> list[str]:
+        """Sentences that say what a single number means for this axis; none unless it is a range."""
+        return [
+            f"For {protocol}, {name} is the lower end of a range that ends at {ratio:.3g} times that value, as its "
+            "default does."
+            for protocol in self.protocols
+            if (ratio := self.ratio(name, protocol)) is not None
+        ]
+
+    def trial(self, /, **point: Any) -> Trial:
+        """The trial that ``bench run`` would run with these values. ``protocol`` and ``seed`` may be among them.
+
+        Raises:
+            UsageError: it is invalid.
+        """
+        protocol = point.pop(PROTOCOL, self.protocols[0])
+        given = {**self.options, "seed": point.pop("seed", None), "runtime": self.runtime}
+        params = [text for text in given.pop("param", ()) if self.applies(text.partition("=")[0].strip(), protocol)]
+        for name, value in point.items():
+            if value == UNUSED or not self.applies(name, protocol):
+                continue
+            if name in self.parameters:
+                params.append(f"{name}={_typed(name, self._widened(name, protocol, value))}")
+            elif (option := self._option(name)) in given:
+                raise UsageError(f"{option} is given twice: leave out {name}= or {OPTIONS[option].opts[0]}")
+            else:
+                given[option] = _typed(name, value) if name.endswith("_s") else value
+        return self._build(vars(RunOptions(protocol=protocol, param=tuple(params), **given)))
+
+    def _widened(self, name: str, protocol: str, value: Any) -> Any:
+        ratio = self.ratio(name, protocol)
+        if ratio is None or not isinstance(value, int | float):
+            return value
+        return value, type(value)(value * ratio)
+
+    def _build(self, given: dict[str, Any]) -> Trial:
+        real = [name for name in self.protocols if is_system(name)]
+        if real and self.runtime != "ray":
+            raise UsageError(f"{real[0]} is a real server, which cannot be simulated: use --runtime ray")
+        if real:  # protocols beside them get the same random faults and the same length of load
+            given = given | {"nemesis": random_faults(given["nemesis"], real)}
+            if given["protocol"] in real:
+                given = for_system(given)
+            given["duration"] = given["duration"] or DURATION
+        return build_trial(RunOptions(**given))
+
+
+def _typed(name: str, value: Any) -> str:
+    """A value as text. Seconds get their unit, without which a large number would be questioned."""
+    if isinstance(value, tuple):
+        return "..".join(_typed(name, each) for each in value)
+    if name.endswith("_s") and isinstance(value, float) and value > 0:
+        return f"{value:.9f}s"
+    return format_value(value)

@@ -1,0 +1,49 @@
+"""The options of ``bench run`` that shape a trial, for the verbs that run many trials."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import click
+from click.core import ParameterSource
+
+from ..options import SectionedOption
+from . import run
+
+SECTIONS = (run.TRIAL, run.LOAD, run.NETWORK, run.FAULTS, "Cluster")
+CHECKS = ("check_budget", "invariants", "codec")
+OF_THE_VERB = ("runtime", "seed", "service", "address")
+"""A sweep or a study decides these for all of its trials."""
+OPTIONS: dict[str, click.Option] = {
+    str(each.name): each
+    for each in run.command.params
+    if isinstance(each, SectionedOption)
+    and (each.section in SECTIONS or each.name in CHECKS)
+    and each.name not in OF_THE_VERB
+}
+
+
+def trial_options(command: click.Command) -> click.Command:
+    """Add the options to a verb. This decorator stands above ``@verb``."""
+    command.params.extend(OPTIONS.values())
+    return command
+
+
+def take(given: dict[str, Any]) -> dict[str, Any]:
+    """Remove these options from the arguments of the running verb, and return those that were typed."""
+    source = click.get_current_context().get_parameter_source
+    values = {name: given.pop(name) for name in OPTIONS}
+    return {name: value for name, value in values.items() if source(name) is ParameterSource.COMMANDLINE}
+
+
+def arguments(options: dict[str, Any]) -> list[str]:
+    """The options as the words of a command line, in the order of the help."""
+    words: list[str] = []
+    for name, option in OPTIONS.items():
+        value = options.get(name)
+        if isinstance(value, bool):
+            words += option.opts if value else option.secondary_opts
+        elif value is not None:
+            for each in value if option.multiple else [value]:
+                words += [option.opts[0], str(each).removesuffix(".0") if isinstance(each, float) else str(each)]
+    return words
