@@ -7,7 +7,6 @@ from contextlib import suppress
 
 from .embedded import job_config, own_token, short_folder, unbroken
 from .head import start_head
-from .lean import lean_start, shut_down
 from .ray.driver.watch import ray_processes
 from .ray.workers.cluster import Janitor
 
@@ -21,7 +20,7 @@ def start() -> None:
     folder = tempfile.mkdtemp(prefix="qbr", dir=short_folder())
     _janitors.append(janitor := Janitor())
     janitor.tell(f"folder {folder}")
-    with unbroken(), lean_start():
+    with unbroken():
         try:
             start_head(folder, job_config())
         finally:
@@ -31,7 +30,9 @@ def start() -> None:
 
 def stop() -> None:
     """Disconnect from Ray, and remove what is left of one that :func:`start` started, also if that has died."""
+    import ray
+
     with suppress(Exception):  # a Ray that has died may fail to shut down
-        shut_down()
+        ray.shutdown()
     while _janitors:
         _janitors.pop().clean_up()

@@ -78,7 +78,7 @@ class Mock:
 
     def assert_silent(self) -> None:
         assert self.recorded("request") == []
-        of_ray = {"agent.py", "default_worker.py", "forkserver.py"}
+        of_ray = {"agent.py", "default_worker.py"}
         assert of_ray & self.programs(), "the mock did not reach Ray's own processes"
         assert "dashboard.py" not in self.programs(), "it would make its requests sooner or later"
         assert [file.name for file in self.home.iterdir()] == [BOOTSTRAP]

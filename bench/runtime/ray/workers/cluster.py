@@ -19,11 +19,9 @@ from typing import Any
 
 from ....errors import HarnessError, UsageError
 from ...address import probe
-from ...embedded import installed, job_config, own_token, short_folder, unbroken
-from ...forkserver import ForkServer
+from ...embedded import job_config, own_token, short_folder, unbroken
 from ...head import OBJECT_STORE as OBJECT_STORE  # also a public name of this module
 from ...head import start_head, without_automatic_start
-from ...lean import known_release, lean_start, shut_down
 from ..machine import janitor
 from ..machine.bootstrap import disk_folder
 from . import access
@@ -33,9 +31,10 @@ ENVIRONMENT = {
     "RAY_worker_niceness": "0",  # the default of 15 makes timers late as soon as anything else runs
     "RAY_DEDUP_LOGS": "0",
     "RAY_ACCEL_ENV_VAR_OVERRIDE_ON_ZERO": "0",
+    # A raylet that is up before its object store waits for a second by default. The total of 10 s is Ray's.
+    "RAY_raylet_client_connect_timeout_milliseconds": "20",
+    "RAY_raylet_client_num_connect_attempts": "500",
 }
-HOSTS = "bench.runtime.ray.node.host"
-"""The module of the actors that run nodes."""
 
 
 class QuietStderr:
@@ -122,7 +121,6 @@ class Cluster:
         self.folder = Path(tempfile.mkdtemp(prefix="qb-", dir=_disk_folder()))
         self.janitor.tell(f"folder {self.folder}")
         self._ray_folder: Path | None = None
-        self._forks: ForkServer | None = None
         self._stderr: QuietStderr | None = None
         self._environment: dict[str, str | None] = {}
         self._unsilenced: Any = None
@@ -142,8 +140,6 @@ class Cluster:
         self._set_environment(ENVIRONMENT)
         if address is None:
             own_token()
-            if "ray" not in sys.modules or not sys.modules["ray"].is_initialized():
-                self._prepare_head()
         if quiet:
             self._stderr = QuietStderr(self.folder / "stderr")
         import ray
@@ -155,6 +151,8 @@ class Cluster:
         if address is None:
             self.embedded = True
             self.ip = "127.0.0.1"
+            self._ray_folder = Path(tempfile.mkdtemp(prefix="qbr", dir=short_folder()))
+            self.janitor.tell(f"folder {self._ray_folder}")
         else:
             address = access.find(address)
             access.check(address)
@@ -162,8 +160,7 @@ class Cluster:
         try:
             with unbroken():
                 if address is None:
-                    with lean_start(None if self._forks is None else self._forks.address):
-                        start_head(str(self._ray_folder), job_config())
+                    start_head(str(self._ray_folder), job_config())
                 else:
                     ray.init(address, log_to_driver=False, logging_level=logging.ERROR)
         except ConnectionError as error:
@@ -175,13 +172,6 @@ class Cluster:
                 raise UsageError(f"{what}: use the same Ray and Python as the cluster") from error
             what = lines[0].rstrip(".") if lines else type(error).__name__
             raise HarnessError(f"Ray did not start: {what}. If the machine is busy, try again") from error
-
-    def _prepare_head(self) -> None:
-        """Before this process imports Ray, so that the fork server does its imports meanwhile."""
-        self._ray_folder = Path(tempfile.mkdtemp(prefix="qbr", dir=short_folder()))
-        self.janitor.tell(f"folder {self._ray_folder}")
-        if known_release():
-            self._forks = ForkServer(str(self._ray_folder), installed(sys.path), [HOSTS])
 
     def alive(self) -> bool:
         """Whether the connection stands and, of a Ray that this process started, the processes run."""
@@ -230,7 +220,7 @@ class Cluster:
                 os.kill(pid, signal.SIGKILL)
         ray = sys.modules.get("ray")
         if self._owned and ray is not None and ray.is_initialized():
-            shut_down()
+            ray.shutdown()
         self._owned = False
         for pid, when in self.ray_pids.items():
             if when and janitor.started(pid) == when:
@@ -241,9 +231,6 @@ class Cluster:
         while any(_alive(pid) for pid in self.pids) and time.monotonic() < deadline:
             time.sleep(0.01)
         self.pids.clear()
-        if self._forks is not None:
-            self._forks.close()
-            self._forks = None
         if self._unsilenced is not None and ray is not None:
             ray._private.worker.print_to_stdstream = self._unsilenced
         if self._stderr is not None:
