@@ -97,7 +97,13 @@ _TUNING = (
     ),
     option("Search", "--sampler", metavar="tpe|nsga2|random", help="Search algorithm.  [default: the study's]"),
     option("Search", "--seed", type=int, help="Seed of the search.  [default: the study's]"),
-    option("Where", "--jobs", type=int, help="Trials that run in parallel.  [default: every core]"),
+    option(
+        "Where",
+        "--runtime",
+        metavar="sim|ray",
+        help="Search in the simulator or on Ray actors.  [default: the study's; ray for a protocol]",
+    ),
+    option("Where", "--jobs", type=int, help="Simulated trials that run in parallel.  [default: every core]"),
     option(
         "Where",
         "--address",
@@ -112,6 +118,14 @@ _TUNING = (
     ),
     option("Output", "--publish", is_flag=True, help="Write the table and the plots to results/SECTION/STUDY/."),
     option("Output", "--publish-as", metavar="LABEL", help="Publish a variant as STUDY-LABEL.  [default: none]"),
+    option(
+        "Output",
+        "--note",
+        "notes",
+        multiple=True,
+        metavar="SENTENCE",
+        help="Show this on the first screen and in the published answer. Repeatable.  [default: none]",
+    ),
     option("Output", "--dry-run", is_flag=True, help="Print what would be tried, run nothing."),
     option("Output", "--plain", is_flag=True, help="Print plain lines instead of a live status line."),
 )

@@ -24,7 +24,7 @@ from .asking import TuneOptions as TuneOptions
 from .asking import begun, echo_files, files_read, unused
 from .asking import check as check
 from .asking import resolve as resolve
-from .estimate import told, warned
+from .estimate import confirming, told, warned
 from .live import LiveResult, again_live
 from .log import Log
 from .measuring import Measuring
@@ -66,6 +66,7 @@ class Tuning:
     def _run(self) -> StudyResult:
         self._open()
         log = Log(self.folder)
+        log.forget_failed()
         self.progress = self._progress or make_progress(self.study, plain=self.options.plain)
         if log.kept:
             self.progress.note(f"resuming {self.folder}: {plural(len(log.kept), 'trial')} are known")
@@ -76,6 +77,7 @@ class Tuning:
             address=self.options.address,
             finished=self.progress.finished,
             keep=self._keep,
+            sitting=len(self.header.sittings),
         )
         try:
             result = self._conclude(measuring)
@@ -120,6 +122,8 @@ class Tuning:
             want=study.want,
             stalls=study.stalls,
             computed=study.computed,
+            runtime=study.runtime,
+            stated=tuple(study.stated),
         )
         self._save(self.header)
 
@@ -132,10 +136,13 @@ class Tuning:
 
     def _conclude(self, measuring: Measuring) -> StudyResult:
         study, progress = self.study, self.progress
-        progress.phase(f"searching among {', '.join(study.parameters)}")
+        progress.phase(f"searching among {', '.join(study.parameters)}" + " with live trials" * (study.runtime == "ray"))
         found = search.run(study, measuring.measure, progress.told)
         text = f"measuring the best and the defaults again on {plural(study.confirm, 'fresh seed')}"
         more = [*reserves(found, study), *granted.runners_up(found, study)]
+        if study.frugal:
+            chosen = [each.point for each in search.finalists(found, study)]
+            more = [each for each in more if each.point not in chosen][:1]
         rows = again(
             study, found, measuring.measure, lambda wanted: progress.phase(text, measuring.unknown(wanted)), more
         )
@@ -166,9 +173,10 @@ class Tuning:
         return self._write(measuring, result)
 
     def _write(self, measuring: Measuring, result: StudyResult) -> StudyResult:
-        kept = measuring.log.kept.values()
+        kept = measuring.log.of_version(measuring.identity)
         result = msgspec.structs.replace(
             result,
+            version=measuring.identity,
             trials=len(kept),
             violations=sum(each.unsafe for each in kept),
             stuck=sum(each.stuck for each in kept),
@@ -223,7 +231,11 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     for default in study.defaults:
         outside = "" if study.inside(default.point) else " (outside of the ranges: compared, not searched from)"
         print(f"default {default.name}: {study.described(default.point)}{outside}")
-    again = study.confirm * (len(study.defaults) + study.finalists)
+    for line in study.stated:
+        print(line)
+    if study.runtime == "ray":
+        print(f"live trials, one at a time, on {'the Ray cluster' if options.address else 'this machine'}")
+    again = confirming(study)
     how = "all there are" if points is not None else study.sampler
     seeds = f"{study.looks[0]} to " * (len(study.looks) > 1) + plural(study.looks[-1], "seed")
     most = f"{'at most ' * (len(study.looks) > 1)}{plural(total * study.looks[-1], 'trial')}"
@@ -254,7 +266,7 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
         print(f"stopped: {result.trials} trials are kept; to resume, run the same command with --out {folder}")
         return EXIT_INTERRUPTED
     live = None
-    if options.live:
+    if options.live and not result.real:
         try:
             live = _live(resolve(study, replace(options, out=folder, settings=())), result, folder, options)
         except KeyboardInterrupt:
@@ -279,6 +291,8 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
             f"{result.stuck} trials violated liveness (no wrong answer, but no service in time): their candidates are "
             "ruled out"
         )
+    if result.failed:
+        print(f"{plural(result.failed, 'trial')} failed; to repeat them, run the same command with --out {folder}")
     if result.violations:
         print(f"{result.violations} trials violated a safety property: bench replay {folder}/violations/FILE")
     if result.paste:
@@ -306,6 +320,8 @@ def _finished(study: Study, options: TuneOptions) -> tuple[StudyResult, Path] | 
     if options.out is None or (before := begun(study, options)) is None or not before.finished:
         return None
     asked = resolve(study, options)
+    if before.failed or tuple(asked.stated) != before.stated or (options.runtime == "ray" and not before.real):
+        return None
     if (asked.candidates, asked.confirm) != (before.candidates, before.confirm):
         return None
     if options.seeds is not None and before.looks != (options.seeds,):

@@ -17,6 +17,7 @@ from ..runtime.measure.files import of_one_machine
 from ..stats.rare import KEPT, Lengths
 from .accepts import study_for
 from .outcome import FILE, StudyResult
+from .runtimes import corners, on_runtime
 from .starts import starts
 from .study import Sampler, Study
 from .wish import wished
@@ -46,6 +47,8 @@ class TuneOptions:
         plain: plain lines even on a terminal.
         seeds: trials of each candidate in the search, exactly; a worse one is not given up early.
         publish: write the result to ``results/``: empty for the script's own name, or a label to append to that name.
+        runtime: ``ray`` to search on actors, or ``sim``.
+        notes: sentences for the first screen and the published answer.
     """
 
     settings: Sequence[str] = ()
@@ -63,6 +66,8 @@ class TuneOptions:
     want: str | None = None
     seeds: int | None = None
     publish: str | None = None
+    runtime: str | None = None
+    notes: Sequence[str] = ()
 
 
 def resolve(study: Study, options: TuneOptions) -> Study:
@@ -83,19 +88,25 @@ def resolve(study: Study, options: TuneOptions) -> Study:
         study = study_for(study, before.system, before.current)
     else:
         study = study_for(study, options.system, current)
-    changed: dict[str, Any] = {"settings": settings}
+    if before is not None:
+        told = {name: _as(value, study.settings.get(name)) for name, value in before.settings.items()}
+        began = {**study.settings, **told}  # the study may have more settings now
+        if began != settings and any(not text.startswith(CURRENT) for text in options.settings):
+            raise UsageError(f"{options.out} began with other settings: give another folder with --out")
+        settings = began
+    study.validate()
+    study = on_runtime(replace(study, settings=settings), _runtime(options, before))
+    stated = before.stated if before is not None and not options.notes else (*study.stated, *options.notes)
+    changed: dict[str, Any] = {"stated": stated}
     for name in ("candidates", "confirm", "sampler", "seed"):
         value = getattr(options, name)
         if value is None:
             value = getattr(before, name) if before is not None else getattr(study, name)
         changed[name] = value
     changed["looks"] = _looks(study, options, before)
+    if study.runtime == "ray":  # its fresh seeds are the live trials that --live asks for
+        changed["confirm"] = max(changed["confirm"], options.live)
     if before is not None:
-        told = {name: _as(value, study.settings.get(name)) for name, value in before.settings.items()}
-        began = {**study.settings, **told}  # the study may have more settings now
-        if began != settings and any(not text.startswith(CURRENT) for text in options.settings):
-            raise UsageError(f"{options.out} began with other settings: give another folder with --out")
-        changed["settings"] = began
         for name in ("sampler", "seed"):
             if changed[name] != getattr(before, name):
                 raise UsageError(
@@ -112,6 +123,15 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     if options.live and found.trial is None:
         raise UsageError(f"the study {study.name} has a function, no trial: there is nothing to run live")
     return found
+
+
+def _runtime(options: TuneOptions, before: StudyResult | None) -> str | None:
+    """The runtime that is asked for, now or when the folder began."""
+    if before is None or not before.runtime:
+        return options.runtime
+    if options.runtime not in (None, before.runtime):
+        raise UsageError(f"{options.out} began with --runtime {before.runtime}: give another folder with --out")
+    return before.runtime
 
 
 def _files(study: Study) -> dict[str, FromFile]:
@@ -234,13 +254,8 @@ def check(study: Study, *, call: bool = True) -> None:
         return
     from ..run import prepare
     from ..sweep.worker import ENTRY
-    from .study import Choice
 
-    def corner(side: int) -> dict[str, Any]:
-        ends = {name: r.values if isinstance(r, Choice) else (r.low, r.high) for name, r in study.parameters.items()}
-        return {name: values[side] for name, values in ends.items()}
-
-    for point in [*(dict(each.point) for each in study.defaults), corner(0), corner(-1)]:
+    for point in corners(study):
         trial = study.build(point, 1)
         if study.entry == ENTRY:
             try:

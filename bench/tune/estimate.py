@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import os
 import time
+from statistics import fmean
 
 import msgspec
 
+from ..run import real_system
 from ..sweep.preparing import estimate_live_s
 from ..sweep.worker import run_one
 from ..trial import Trial
+from .runtimes import corners
 from .study import Choice, Point, Study
 
 LONG_S = 1800.0
@@ -43,11 +46,17 @@ def told(study: Study, candidates: int, again: int, jobs: int | None = None) -> 
 
 
 def warned(study: Study, jobs: int | None = None) -> str:
-    """What to say of a long study before it begins; nothing of a short one."""
+    """What to say of a long or live study before it begins; nothing of any other."""
     points = study.points
-    again = study.confirm * (len(study.defaults) + study.finalists)
-    text = told(study, study.candidates if points is None else len(points), again, jobs)
-    return f"this takes {text}" if ";" in text else ""
+    text = told(study, study.candidates if points is None else len(points), confirming(study), jobs)
+    return f"this takes {text}" if ";" in text or study.runtime == "ray" else ""
+
+
+def confirming(study: Study) -> int:
+    """The number of trials on fresh seeds. A frugal study may add one safer candidate or runner-up to its finalists."""
+    finalists = study.finalists + (study.frugal and bool(study.constraints))
+    points = study.points
+    return study.confirm * (len(study.defaults) + (finalists if points is None else min(finalists, len(points))))
 
 
 def less(study: Study, candidates: int, one_s: float) -> str:
@@ -66,7 +75,7 @@ def less(study: Study, candidates: int, one_s: float) -> str:
         if takes_s <= SHORT_S:
             break
     if (few, fresh, study.looks[0]) == (candidates, study.confirm, study.looks[-1]):
-        return "it is small already, and more cores (--address) shorten it"
+        return "it is small already" + ", and more cores (--address) shorten it" * (study.runtime != "ray")
     return text
 
 
@@ -75,7 +84,8 @@ def trial_s(study: Study) -> tuple[float, bool]:
     point = study.defaults[0].point if study.defaults else _some(study)
     trial = None if study.function is not None else study.build(point, 1)
     if trial is not None and trial.runtime == "ray":
-        return estimate_live_s(trial) + REAL_S, True
+        trials = [study.build(each, 1) for each in corners(study)]  # their lengths may depend on the parameters
+        return fmean(estimate_live_s(each) + REAL_S * bool(real_system(each.protocol)) for each in trials), True
     if trial is not None:
         return _simulated_s(trial, study.runs), False
     took = 0.0

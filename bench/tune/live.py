@@ -1,6 +1,6 @@
 """The finalists and the defaults once more, live: what simulation says of them, and what real processes say.
 
-A study is simulated, as only then hundreds of trials a candidate can be paid for. Its answer rests on the simulator's
+The answer of a simulated study rests on the simulator's
 network, disks and processors being like real ones; a few live trials show whether they are, for this study's figures.
 """
 
@@ -122,6 +122,7 @@ def again_live(
     chosen = [each for each in result.finalists if each.front or each.default]
     (folder / FOLDER).mkdir(exist_ok=True)
     log = Log(folder / FOLDER)
+    log.forget_failed()
     found = _measure(study, chosen, folder, log, trials, progress, address)
     live = compared(study, result, chosen, Log(folder), found)
     beside = folder / (FILE + ".tmp")

@@ -55,6 +55,7 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
         took_s: seconds it took.
         harm: what its clients lost; a harm that was not measured is absent.
         unchecked: it is valid although no safety property was checked.
+        version: of the code and the script that measured it.
     """
 
     key: str
@@ -69,6 +70,7 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
     took_s: float = 0.0
     harm: dict[str, harms.Harm] = {}
     unchecked: bool = False
+    version: str = ""
 
     @property
     def harmful(self) -> bool:
@@ -120,6 +122,14 @@ class Log:
             except msgspec.MsgspecError as error:
                 raise UsageError(f"line {number} of {self.path} is not a measurement of a study: {error}") from None
             self.kept[found.key] = found
+
+    def forget_failed(self) -> None:
+        """Treat the trials that the harness could not finish as not run, so that they are repeated."""
+        self.kept = {key: each for key, each in self.kept.items() if each.error is None}
+
+    def of_version(self, version: str) -> list[Measurement]:
+        """The measurements that one version of the code made."""
+        return [each for each in self.kept.values() if each.version == version]
 
     def add(self, found: Iterable[Measurement]) -> None:
         """Keep measurements, in one write: what a kill leaves of it is cut off when the log is read."""

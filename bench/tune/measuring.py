@@ -1,10 +1,12 @@
-"""Measures candidates: looks up what was measured before, and runs the rest on every core or as Ray tasks."""
+"""Measures candidates: looks up what was measured before, and runs the rest on every core, as Ray tasks or live."""
 
 from __future__ import annotations
 
 import ast
 import inspect
+import time
 from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +17,9 @@ from ..errors import unknown_name
 from ..provenance import code_version
 from ..report.results.figure import figure_of
 from ..report.results.harmed import unchecked
+from ..report.results.store import Row, RunFolder
 from ..stats.assess import failed
+from ..sweep.live import RunLive, live_session, needs_ray
 from ..sweep.pools import Here, Pool, Processes, choose
 from ..sweep.runner import stop_on_sigterm
 from ..sweep.worker import run_one
@@ -58,6 +62,7 @@ class Measuring:
         address: of a running Ray cluster.
         finished: called with each trial that was run.
         keep: called with each result in which a safety property was violated.
+        sitting: which start of the study this is, from 1.
     """
 
     def __init__(
@@ -69,6 +74,7 @@ class Measuring:
         address: str | None = None,
         finished: Callable[[Measurement], None] = lambda _: None,
         keep: Callable[[Result], None] = lambda _: None,
+        sitting: int = 1,
     ) -> None:
         self.study = study
         self.log = log
@@ -76,6 +82,11 @@ class Measuring:
         self.finished, self.keep = finished, keep
         self.identity = f"{code_version()} {script_hash(study)}"
         self.pool: Pool | None = None
+        self.sitting = sitting
+        self.results = RunFolder(log.path.parent)
+        self._rows: list[Row] = []
+        self._session = ExitStack()
+        self._run_live: RunLive | None = None
         self.ran = 0
         self.looked_up = 0
 
@@ -84,6 +95,9 @@ class Measuring:
         if self.pool is not None:
             self.pool.close()
             self.pool = None
+        self._session.close()
+        self._run_live = None
+        self.results.compact()
 
     # --- identity ----------------------------------------------------------------------------------------------------
 
@@ -134,8 +148,14 @@ class Measuring:
         return self.pool
 
     def _live(self, trial: bytes, entry: str) -> bytes:
-        """Run a trial of a real system."""
-        return msgspec.json.encode(run_one(msgspec.json.decode(trial, type=Trial), entry, address=self.address))
+        """Run a live trial. The actors are started for the first that needs them, and kept for all others."""
+        decoded = msgspec.json.decode(trial, type=Trial)
+        if not needs_ray(self.address, [decoded]):
+            return msgspec.json.encode(run_one(decoded, entry))
+        if self._run_live is None:
+            self._run_live = self._session.enter_context(live_session(self.address, entry=entry))
+            stop_on_sigterm()  # Ray installs its own handler
+        return msgspec.json.encode(self._run_live(decoded))
 
     def _run(self, todo: dict[str, tuple[Wanted, Trial | Call]]) -> None:
         pool = self._start(len(todo), next(iter(todo.values()))[1])
@@ -148,11 +168,19 @@ class Measuring:
                 key = str(tag)
                 left.discard(key)
                 (point, seed), task = todo[key]
-                batch.append(self._measurement(key, point, seed, task, answer))
+                measured = self._measurement(key, point, seed, task, answer)
+                batch.append(msgspec.structs.replace(measured, version=self.identity))
+            self._store_rows()  # first, so that after a kill every trial in the log has its result
             self.log.add(batch)
             self.ran += len(batch)
             for found in batch:
                 self.finished(found)
+
+    def _store_rows(self) -> None:
+        if self._rows:
+            self.results.create()
+            self.results.append(self._rows)
+            self._rows = []
 
     def _measurement(self, key: str, point: Point, seed: int, task: Trial | Call, answer: bytes | str) -> Measurement:
         if isinstance(task, Call):
@@ -163,6 +191,10 @@ class Measuring:
             )
         result = msgspec.json.decode(answer, type=Result) if isinstance(answer, bytes) else failed(task, answer, {})
         found = measurement(key, point, seed, result, self.study)
+        version = self.identity.split()[0]
+        self._rows.append(
+            Row(key=key, point=point, code_version=version, sitting=self.sitting, finished=time.time(), result=result)
+        )
         if found.unsafe:
             self.keep(result)
         return found

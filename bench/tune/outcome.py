@@ -97,6 +97,7 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
         alike: names of feasible others that the trials cannot tell from it in any objective.
         harm, harmful: the sum of each harm that was measured on fresh seeds, and the trials that did any.
         passed_over: it is feasible, but an interval crosses a bound and another finalist is safer.
+        keys: of its fresh trials, if they ran live.
     """
 
     name: str
@@ -116,6 +117,7 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
     harm: dict[str, Harm] = {}
     harmful: int = 0
     passed_over: bool = False
+    keys: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:
@@ -199,8 +201,11 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         read: what was read from the user's files of measurements, one line per file.
         steps: the front of two objectives in words.
         harmful, unchecked: trials that did harm, and valid ones in which no safety property was checked.
-        real: the trials ran on real servers, not in the simulator.
+        real: the trials ran on actors or real servers, not in the simulator.
         computed: its metrics were computed, not simulated.
+        runtime: ``sim`` or ``ray``; empty for a function.
+        version: of the code and the script. Trials of another version in its folder do not count.
+        stated: sentences that the first screen and the published answer always show.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -248,6 +253,9 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     unchecked: int = 0
     real: bool = False
     computed: bool = False
+    runtime: str = ""
+    version: str = ""
+    stated: tuple[str, ...] = ()
 
     def title_of(self, metric: str) -> str:
         """What readers see of an objective or a constraint with this name."""
@@ -388,6 +396,7 @@ def summarise(rows: Sequence[Again], study: Study) -> list[Finalist]:
                 "feasible": feasible,
                 "harm": harmed.total,
                 "harmful": harmed.harmful,
+                "keys": tuple(each.key for each in row.found) if study.runtime == "ray" else (),
             }
         )
     good = [i for i, each in enumerate(fields) if each["feasible"]]

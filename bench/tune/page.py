@@ -105,7 +105,7 @@ def opening(result: StudyResult) -> Opening:
     doubts = [line for line in lines[1:] if line.startswith(UNSETTLED)]
     said = [line for line in lines if line not in doubts]
     end = next((at for at, line in enumerate(said) if line.startswith(EXTREME)), len(said))  # the table has those
-    found = Opening.of(said[:end], Comparison(columns, tuple(rows)), "", doubts)
+    found = Opening.of(said[:end], Comparison(columns, tuple(rows)), "", [*doubts, *result.stated])
     return replace(found, rest=(*found.rest, *said[end:]))
 
 

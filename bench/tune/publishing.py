@@ -26,7 +26,7 @@ from .panels import panels
 from .study import Study
 
 REFERENCE = "reference.json"
-"""The first fresh trial of some finalists. A study of real servers has none."""
+"""The first fresh trial of some finalists. A live study has none."""
 COMPARED = 3
 
 
@@ -36,14 +36,15 @@ def target_of(study: Study, options: TuneOptions, script: Path | None) -> Target
     Raises:
         UsageError: the result would have no name of its own, or the folder of the run began with other settings.
     """
-    if not options.publish and (options.settings or options.system or options.want):
+    if not options.publish and (options.settings or options.system or options.want or options.runtime):
         raise UsageError(
-            "--publish is for the study's own settings: with other values, --for or --want, give --publish-as LABEL"
+            "--publish is for the study's own settings: with other values, --for, --want or --runtime, "
+            "give --publish-as LABEL"
         )
     if options.live:
         raise UsageError("--publish does not include --live trials: run those without it")
     typed, begun = resolve(study, replace(options, out=None)), resolve(study, options)
-    if any(getattr(typed, name) != getattr(begun, name) for name in ("settings", "system", "current", "want")):
+    if any(getattr(typed, name) != getattr(begun, name) for name in ("settings", "system", "current", "want", "runtime")):
         raise UsageError(f"the study in {options.out} has other settings: give those that it ran with")
     return sweep_target(script, Options(overrides=tuple(options.settings), out=options.out, publish=options.publish))
 
@@ -52,13 +53,16 @@ def _command(study: Study, options: TuneOptions, result: StudyResult, target: Ta
     given = {
         "--for": options.system,
         "--want": options.want,
+        "--runtime": options.runtime,
+        "--address": options.address and "auto",
         "--candidates": result.candidates,
-        "--seeds": result.looks[0] if result.looks != tuple(study.looks) else None,
+        "--seeds": result.looks[0] if len(result.looks) == 1 and result.looks != tuple(study.looks) else None,
         "--confirm": result.confirm,
         "--sampler": result.sampler if result.sampler != study.sampler else None,
         "--seed": result.seed if result.seed != study.seed else None,
     }
     flags = [str(word) for flag, value in given.items() if value is not None for word in (flag, value)]
+    flags += [word for note in result.stated if note not in study.stated for word in ("--note", note)]
     label = ["--publish-as", options.publish] if options.publish else ["--publish"]
     return shlex.join(["bench", "tune", target.typed, *options.settings, *flags, *label])
 
@@ -70,7 +74,7 @@ def _reference(study: Study, result: StudyResult, folder: Path) -> list[Measurem
         return []
     first = [each for each in reversed(Log(folder).kept.values()) if each.seed == seed]
     found = [next(each for each in first if same_point(each.point, point)) for point in points]
-    return [msgspec.structs.replace(each, key="", took_s=0.0) for each in found]
+    return [msgspec.structs.replace(each, key="", version="", took_s=0.0) for each in found]
 
 
 def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Path, target: Target) -> None:

@@ -20,7 +20,7 @@ from ..stats.intervals import share
 from .log import Measurement, same_point, sample
 from .measuring import Wanted
 from .rates import beyond_doubt, over, rate_of
-from .starts import starts
+from .starts import rounded, starts
 from .study import Choice, Constraint, Point, Study, Whole
 
 if TYPE_CHECKING:
@@ -36,6 +36,8 @@ ALWAYS = (VIOLATIONS, STUCK, "void trials")
 """Names of the first excesses of a candidate."""
 SURE = 0.95
 """Level of the interval that has to lie beyond what is tolerated before a candidate is given up early."""
+NOISE = 0.1
+"""Trials of a candidate that differ by more than this share of an objective make it noisy."""
 
 Fate = Literal["measured", "broken", "beaten"]
 
@@ -50,7 +52,7 @@ class Candidate:
         found: its measurements, on the seeds of the search.
         values: of each objective, over its seeds; infinite or NaN where it was not observed.
         excess: of each constraint, the share of trials that broke it less what is tolerated; positive: it is broken.
-        fate: ``measured`` on every seed; ``broken``: given up for a constraint; ``beaten``: given up because another
+        fate: ``measured`` to the end; ``broken``: given up for a constraint; ``beaten``: given up because another
             candidate is better in every objective than the best single trial of this one.
         default: name of the default it is, if it is one.
     """
@@ -153,6 +155,15 @@ def beaten(found: Sequence[Measurement], study: Study, rivals: Sequence[Candidat
     )
 
 
+def noisy(found: Sequence[Measurement], study: Study) -> bool:
+    """Whether the trials of a candidate disagree about an objective or a constraint, or are too few to agree."""
+    for objective in study.objectives:
+        values = sample(found, objective.name)
+        if len(values) < 2 or not math.isclose(min(values), max(values), rel_tol=NOISE):
+            return True
+    return any(len({each.broken(one) for one in sample(found, each.name)}) > 1 for each in study.constraints)
+
+
 # --- Optuna ---------------------------------------------------------------------------------------------------------
 
 
@@ -182,7 +193,7 @@ def make_sampler(study: Study, generation: int) -> Any:
         return optuna.samplers.NSGAIISampler(seed=seed, population_size=max(2, study.generation))
     # All parameters at once (multivariate): they work together, and it is half the work. Candidates of one generation
     # are told apart from each other as if those proposed so far had failed (constant_liar).
-    startup = max(10, study.generation)
+    startup = study.candidates // 2 if study.frugal else max(10, study.generation)
     return optuna.samplers.TPESampler(seed=seed, n_startup_trials=startup, multivariate=True, constant_liar=True)
 
 
@@ -217,7 +228,8 @@ def run(
     optimiser = optuna.create_study(directions=directions, sampler=make_sampler(study, 0))
     ranges = distributions(study)
     points = study.points
-    for point in starts(study) if points is None else points:
+    first = starts(study) if points is None else points
+    for point in first:
         optimiser.enqueue_trial(point)
     total = study.candidates if points is None else len(points)
     generation = 0
@@ -226,7 +238,10 @@ def run(
         optimiser.sampler = make_sampler(study, generation)
         asked = [optimiser.ask(ranges) for _ in range(min(study.generation, total - len(search.candidates)))]
         search.optuna_s += time.thread_time() - began
-        measured = _looks(study, [dict(each.params) for each in asked], measure, search.candidates)
+        proposed = [dict(each.params) for each in asked]
+        if study.frugal:
+            proposed = [point if point in first else rounded(study, point) for point in proposed]
+        measured = _looks(study, proposed, measure, search.candidates)
         began = time.thread_time()
         for trial, candidate in zip(asked, measured, strict=True):
             _tell(optimiser, trial, candidate, study)
@@ -270,7 +285,7 @@ def _looks(
                 fates[i] = "broken"
             elif beaten(found[i], study, before):
                 fates[i] = "beaten"
-            else:
+            elif not study.frugal or noisy(found[i], study):
                 continue
             alive.remove(i)
     return [

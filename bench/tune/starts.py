@@ -6,8 +6,11 @@ The best of a wish often lies there: the shortest timeout that still rides out t
 from __future__ import annotations
 
 import math
+import random
 from functools import partial
 from itertools import product
+
+import numpy as np
 
 from .study import Choice, Constraint, Point, Real, Study
 from .wish import rides_out
@@ -26,7 +29,31 @@ def starts(study: Study) -> list[Point]:
             for rate in study.rates.values()
             if rate.rides_out is not None
         ]
-    return known + [point for each in computed for point in _edge(study, each)]
+    edges = [point for each in computed for point in _edge(study, each)]
+    return known + edges + ([point for point in _even(study) if point not in known] if study.frugal else [])
+
+
+def _even(study: Study) -> list[Point]:
+    """Half of the candidates, as a Latin hypercube that includes the ends: a few random points leave wide gaps."""
+    count = max(2, study.candidates // 2)
+    rng = random.Random(study.seed)
+    columns = []
+    for each in study.parameters.values():
+        if isinstance(each, Choice):
+            values = [each.values[at % len(each.values)] for at in range(count)]
+        else:
+            spaced = (np.geomspace if each.log else np.linspace)(each.low, each.high, count).tolist()
+            values = spaced if isinstance(each, Real) else [round(value) for value in spaced]
+        columns.append(rng.sample(values, count))
+    return [rounded(study, dict(zip(study.parameters, row, strict=True))) for row in zip(*columns, strict=True)]
+
+
+def rounded(study: Study, point: Point) -> Point:
+    """The point with the three digits that answers show, so that what is recommended is what was measured."""
+    return {
+        name: min(each.high, max(each.low, float(f"{point[name]:.3g}"))) if isinstance(each, Real) else point[name]
+        for name, each in study.parameters.items()
+    }
 
 
 def _edge(study: Study, constraint: Constraint) -> list[Point]:

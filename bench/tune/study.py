@@ -182,8 +182,7 @@ class Study:
         parameters: name -> range; names ending in ``_s`` hold seconds.
         objectives: one or more; with several the answer is a front of compromises.
         trial: called with the settings and one value of each parameter by name, returns the trial of that candidate;
-            its runtime (the simulator; of a real system, this machine) and seed are filled in. Either this or
-            ``function``.
+            its seed is filled in. Either this or ``function``.
         function: called with the settings, the parameters and ``seed`` by name, returns figures by name: a formula or a
             Monte Carlo estimate, without a trial. Defined at the top level of its module or script.
         settings: name -> value, fixed in a study and changed on the command line: the network, the cluster's size.
@@ -216,6 +215,9 @@ class Study:
         risk: called as ``trial``, returns a number that is lower for a candidate that is safer by design. It decides
             where the trials are too few to show that any candidate is within the bounds.
         computed: the function simulates nothing, so tables call its metrics computed.
+        runtime: ``sim`` or ``ray``, for all trials. Empty: live if a trial says ``ray`` or is of a real system.
+        frugal: trials are expensive, so the search starts evenly over the ranges and repeats only noisy candidates.
+        stated: sentences that the first screen and the published answer always show.
     """
 
     name: str
@@ -252,6 +254,9 @@ class Study:
     paste: Callable[..., str] | None = None
     risk: Callable[..., float] | None = None
     computed: bool = False
+    runtime: str = ""
+    frugal: bool = False
+    stated: Sequence[str] = ()
 
     @property
     def runs(self) -> str:
@@ -314,7 +319,7 @@ class Study:
         return ", ".join(f"{axis_title(name)} {_told(name, value)}" for name, value in shown.items())
 
     def is_real(self, point: Mapping[str, Any]) -> bool:
-        """Whether the trials of a candidate run on real servers."""
+        """Whether the trials of a candidate run live: on actors or on real servers."""
         return self.trial is not None and self.build(point, 1).runtime == "ray"
 
     def build(self, point: Mapping[str, Any], seed: int, *, live: bool = False) -> Trial:
@@ -332,7 +337,11 @@ class Study:
         try:
             real = self.systems[self.system].trial if live and self.system else None
             built = (real or self.trial)(**self.settings, **point)
-            runtime = "sim" if real_system(built.protocol) is None else "ray"
+            needs_live = built.runtime == "ray" or real_system(built.protocol) is not None
+            if needs_live and self.runtime == "sim" and not live:
+                why = "says runtime='ray'" if real_system(built.protocol) is None else "runs a real system"
+                raise UsageError(f"its trial {why}, so it cannot be simulated: use --runtime ray")
+            runtime = "ray" if needs_live or self.runtime == "ray" else "sim"
             trial = msgspec.structs.replace(built, runtime=runtime, seed=seed)
             trial.validate()
         except UsageError as error:

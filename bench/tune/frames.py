@@ -1,0 +1,57 @@
+"""The trials of a study as a data frame."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from ..report.results.store import RunFolder, extra, flat
+from .log import Log
+from .outcome import StudyResult, point_of
+from .study import FRESH
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+
+@dataclass(frozen=True)
+class StudyRun:
+    """A study that was run. Printing it gives its answer.
+
+    Attributes:
+        result: the answer, the finalists and all candidates.
+        folder: where it is stored.
+    """
+
+    result: StudyResult = field(repr=False)
+    folder: Path
+
+    @property
+    def best(self) -> dict[str, Any] | None:
+        """The recommended value of each parameter; None if no candidate meets the constraints."""
+        name = self.result.recommended
+        return None if name is None else dict(point_of(self.result, name))
+
+    def frame(self) -> pd.DataFrame:
+        """One row per trial: the parameters, ``phase``, the columns of a sweep, and each objective and constraint.
+
+        ``phase`` is ``search``, or ``confirm`` for the fresh seeds on which the recommendation rests.
+        """
+        import pandas as pd
+
+        results = {row.key: row.result for row in RunFolder(self.folder).rows()}
+        rows = []
+        for each in Log(self.folder).of_version(self.result.version):
+            row = {**each.point, "phase": "confirm" if each.seed > FRESH else "search", "seed": each.seed}
+            row |= {"trial": each.trial, "verdict": each.verdict, "error": each.error}
+            if (result := results.get(each.key)) is not None:
+                row |= flat(result) | extra(result)
+            row |= {name: each.figure(name) for name in each.figures if name not in row}
+            rows.append(row | each.point)  # a parameter keeps its name if a metric has the same
+        return pd.DataFrame(rows)
+
+    def __str__(self) -> str:
+        from .page import opening
+
+        return replace(opening(self.result), rest=()).text()

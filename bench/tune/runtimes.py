@@ -1,0 +1,64 @@
+"""Whether a study runs in the simulator or live. All its trials run in one of the two, so that they can be compared."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+
+from ..errors import UsageError, unknown_name
+from .study import Choice, Point, Study
+
+RUNTIMES = ("sim", "ray")
+MOST_COMBINATIONS = 30
+"""A live study with no more combinations than this tries them all."""
+
+
+def on_runtime(study: Study, asked: str | None) -> Study:
+    """The study with its runtime decided. One that was sized for the simulator gets smaller sizes on actors.
+
+    Raises:
+        UsageError: it cannot run there.
+    """
+    asked = asked or study.runtime
+    if asked and asked not in RUNTIMES:
+        raise unknown_name("runtime", asked, RUNTIMES)
+    if study.trial is None:
+        if asked == "ray":
+            raise UsageError(
+                f"--runtime ray: the study {study.name} computes its metrics with a function, so it has no nodes to "
+                "run on actors. To tune a protocol on actors, use bench tune PROTOCOL NAME=LOW..HIGH"
+            )
+        return study
+    if _declares_live(study):
+        return replace(study, runtime=asked or "ray")
+    return replace(sized_for_live(study), runtime="ray") if asked == "ray" else replace(study, runtime="sim")
+
+
+def sized_for_live(study: Study) -> Study:
+    """The study with tens of trials instead of thousands, because live trials run one at a time in real time."""
+    points = study.points
+    few = len(points) if points is not None and len(points) <= MOST_COMBINATIONS else 4 + 4 * len(study.parameters)
+    return replace(
+        study,
+        candidates=min(study.candidates, few),
+        looks=(2, 3, 4),
+        generation=2,
+        confirm=min(study.confirm, 5),
+        finalists=min(study.finalists, 3),
+        frugal=True,
+    )
+
+
+def corners(study: Study) -> list[Point]:
+    """The defaults, and the lowest and the highest corner of the ranges."""
+    ends = {name: r.values if isinstance(r, Choice) else (r.low, r.high) for name, r in study.parameters.items()}
+    low, high = ({name: values[side] for name, values in ends.items()} for side in (0, -1))
+    return [*(dict(each.point) for each in study.defaults), low, high]
+
+
+def _declares_live(study: Study) -> bool:
+    for point in [*corners(study), *(study.points or ())]:
+        with suppress(UsageError):  # an invalid candidate is reported when the study is checked
+            if study.is_real(point):
+                return True
+    return False

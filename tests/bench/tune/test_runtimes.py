@@ -1,0 +1,73 @@
+"""A study runs in one runtime, the one that was asked for, and repeats what was noisy or lost."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from bench.errors import UsageError
+from bench.trial import Trial
+from bench.tune import Choice, TuneOptions, search, tune
+from bench.tune.api import check, exit_code, resolve
+from bench.tune.frames import StudyRun
+from bench.tune.log import Log, Measurement
+from bench.tune.measuring import Wanted
+from bench.tune.starts import starts
+
+from . import studies
+
+ACTORS = TuneOptions(runtime="ray")
+
+
+def live_if_fast(nodes: int, speed: float) -> Trial:
+    return Trial(protocol="raft", nodes=nodes, runtime="ray" if speed > 0.5 else "sim")
+
+
+def test_a_trial_that_says_ray_takes_the_whole_study_to_actors() -> None:
+    study = studies.trials(trial=live_if_fast)
+    assert {resolve(study, TuneOptions()).build({"speed": speed}, 1).runtime for speed in (0, 1)} == {"ray"}
+    with pytest.raises(UsageError, match="says runtime='ray', so it cannot be simulated"):
+        check(resolve(study, TuneOptions(runtime="sim")))
+
+
+def test_a_function_cannot_run_on_actors() -> None:
+    with pytest.raises(UsageError, match="computes its metrics with a function"):
+        resolve(studies.study(), ACTORS)
+
+
+def test_on_actors_a_study_is_smaller_unless_sizes_are_given() -> None:
+    study = studies.trials(candidates=96, confirm=60)
+    small, given = resolve(study, ACTORS), resolve(study, replace(ACTORS, candidates=50, live=9))
+    assert (small.candidates, small.confirm, given.candidates, given.confirm) == (8, 5, 50, 9)
+    assert sorted(point["speed"] for point in starts(small)) == [0, 0.333, 0.667, 1]
+
+
+def test_only_noisy_candidates_are_repeated() -> None:
+    def measure(wanted: Sequence[Wanted]) -> list[Measurement]:
+        return [
+            Measurement(key="", point=point, seed=seed, figures={"outage": 1 + point["speed"] * seed})
+            for point, seed in wanted
+        ]
+
+    study = resolve(studies.trials(parameters={"speed": Choice((0.01, 0.5))}), ACTORS)
+    assert [len(each.found) for each in search.run(study, measure).candidates] == [2, 4]
+
+
+def test_resuming_repeats_a_lost_trial_and_keeps_the_runtime(tmp_path: Path) -> None:
+    study = studies.trials(parameters={"speed": Choice((0.3, 0.5))})
+    options = TuneOptions(out=tmp_path, jobs=1, plain=True)
+    first, _ = tune(study, options)
+    log = Log(tmp_path)
+    one = next(iter(log.kept.values()))
+    lost = msgspec.structs.replace(one, trial="void", error="a host died")
+    outdated = msgspec.structs.replace(one, key="old", version="old", verdict="invalid", checks=("linearizable",))
+    log.add([lost, outdated])
+    second, _ = tune(study, options)
+    assert (second.ran, second.trials, exit_code(second)) == (1, first.trials, 0)
+    assert len(StudyRun(second, tmp_path).frame()) == first.trials
+    with pytest.raises(UsageError, match="began with --runtime sim"):
+        tune(study, replace(options, runtime="ray"))
