@@ -10,6 +10,7 @@ import msgspec
 
 from ..errors import UsageError
 from ..report.results.grid import frozen
+from ..stats import tradeoffs
 from ..sweep import scripts
 from ..sweep.command import parse
 from ..sweep.digests import grid_digest, script_digest
@@ -104,8 +105,8 @@ def _examine_study(folder: Path, record: Published, commit: str) -> Finding:
 
 
 def differences(stored: dict[str, str], now: dict[str, str]) -> list[str]:
-    """The columns in which two rows differ, the verdict first."""
-    names = dict.fromkeys(["verdict", *stored, *now])
+    """The columns in which two rows differ, the verdict first. A stored row may lack the optional metrics."""
+    names = dict.fromkeys(["verdict", *stored, *(name for name in now if name not in tradeoffs.NAMES)])
     return [name for name in names if not _equal(stored.get(name, ""), now.get(name, ""))]
 
 

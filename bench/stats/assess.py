@@ -26,7 +26,7 @@ from ..trial.record import RunRecord, events_of
 from ..units import seconds, were
 from ..workload.loads import answered, beyond, figures, kind_of
 from ..workload.spec import Workload
-from . import recovery, summary
+from . import recovery, summary, tradeoffs
 from .bias import project
 from .judgement import harm_of, timed, verdicts_of
 from .steady import steady_from
@@ -131,6 +131,7 @@ def assess(
         figures=_figures([*verdicts, *(each for found in measured.values() for each in found)], record)
         | skew_figures(trial, record, family)
         | figures(history, kind_of(trial.workload, family)),
+        metrics=tradeoffs.measure(trial, record),
         faults=faults,
         costs=record.costs,
         projection=project(record.costs),

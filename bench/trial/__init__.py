@@ -248,6 +248,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         measured: model -> verdict, of those that ``Trial.measure`` names.
         figures: metrics that checks and runtime measured beside verdicts: staleness, time and messages to converge; by
             the name of the check and of the metric, ``bounded-staleness.stale_share``.
+        metrics: those of :data:`bench.stats.tradeoffs.NAMES` that apply, such as ``needless_elections``.
         clock: (ray) None if all processes shared the driver's clock.
         time_series: (second, ok operations, p99 s) from the start of the load.
         history: path of the Parquet file, relative to the run's folder; empty if not stored.
@@ -291,6 +292,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     coverage: dict[str, int] = {}
     measured: dict[str, str] = {}
     figures: dict[str, float] = {}
+    metrics: dict[str, float] = {}
     faults: tuple[FaultRecord, ...] = ()
     costs: dict[str, NodeCost] = {}
     clock: ClockReport | None = None

@@ -6,6 +6,7 @@ import math
 from collections.abc import Callable
 
 from ...errors import unknown_name
+from ...stats import tradeoffs
 from ...trial import Result
 from .result import LATENCIES
 from .store import extra, flat
@@ -26,7 +27,7 @@ def figure_of(result: Result, figure: Figure) -> float:
         value = figure(result)
         return math.nan if value is None else float(value)
     columns = {**extra(result), **flat(result)}
-    if figure not in columns and "." not in figure:
+    if figure not in columns and figure not in tradeoffs.NAMES and "." not in figure:
         raise unknown_name("figure", figure, columns)
     value = columns.get(figure)
     if figure == "unavailable_s" and result.unavailable_censored:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ...stats import tradeoffs
 from ...stats.assess import SHORT
 from ...errors import EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
 from ...trial import Result
@@ -174,8 +175,9 @@ def check_metric(metric: str) -> None:
 
     Figures of checks, as ``convergence.after_s``, are columns of the trials that have them: any such name will do.
     """
-    if metric not in metrics() and "." not in metric:
-        raise unknown_name("metric", metric, metrics())
+    known = (*metrics(), *tradeoffs.NAMES)
+    if metric not in known and "." not in metric:
+        raise unknown_name("metric", metric, known)
 
 
 @dataclass(frozen=True)

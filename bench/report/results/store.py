@@ -148,7 +148,8 @@ def flat(result: Result) -> dict[str, Any]:
 
 def extra(result: Result) -> dict[str, Any]:
     """What not every trial has: figures of its checks and its runtime, and ``holds.MODEL`` of the models measured."""
-    return {**result.figures, **{f"holds.{model}": word for model, word in result.measured.items()}}
+    holds = {f"holds.{model}": word for model, word in result.measured.items()}
+    return {**result.metrics, **result.figures, **holds}
 
 
 def _detection(found: Detection | None) -> dict[str, Any]:
