@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+import os
 import signal
 from collections.abc import Iterator
 from typing import Any
@@ -31,6 +32,19 @@ def ray_session() -> Iterator[Any]:
     # not quiet: pytest captures descriptor 2 itself, and two cannot own it
     with RaySession(quiet=False) as session:
         yield session
+
+
+@pytest.fixture(scope="module")
+def hosts(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
+    """A cluster of three hosts (:class:`tests.hosts.Hosts`). Only its head sees ``tmp_path`` and this checkout."""
+    from tests.hosts import three_hosts, why_not
+
+    if reason := why_not():
+        if os.environ.get("QUORUMBENCH_REQUIRE_HOSTS"):
+            pytest.fail(reason)
+        pytest.skip(reason)
+    with three_hosts(tmp_path_factory.getbasetemp()) as cluster:
+        yield cluster
 
 
 @pytest.hookimpl(tryfirst=True)  # xdist has to find the groups

@@ -153,4 +153,9 @@ def test_no_other_code_starts_a_head() -> None:
         for file in (ROOT / folder).rglob("*.py")
         if starts.search(file.read_text())
     }
-    assert found == {"bench/runtime/head.py", "tests/bench/runtime/ray/raylets.py", "tests/bench/runtime/test_head.py"}
+    assert found == {
+        "bench/runtime/head.py",
+        "tests/bench/runtime/ray/raylets.py",
+        "tests/bench/runtime/test_head.py",
+        "tests/hosts/cluster.py",
+    }

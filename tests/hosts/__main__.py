@@ -1,0 +1,29 @@
+"""Runs a command on the head of a new cluster of three hosts, in the current folder, and exits with its code."""
+
+from __future__ import annotations
+
+import argparse
+import sys
+from pathlib import Path
+
+from .cluster import three_hosts, why_not
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(prog="python -m tests.hosts", description=__doc__)
+    parser.add_argument("--cpus", type=int, default=1, help="CPUs that each host offers to Ray (default: 1)")
+    parser.add_argument("command", nargs=argparse.REMAINDER, help="finds the cluster with --address auto")
+    arguments = parser.parse_args()
+    if not arguments.command:
+        parser.error("give a command, such as: bench run raft --runtime ray --address auto")
+    if reason := why_not():
+        parser.error(reason)
+    try:
+        with three_hosts(Path.cwd(), cpus=arguments.cpus) as hosts:
+            return hosts.head.start(*arguments.command).wait()
+    except KeyboardInterrupt:
+        return 130
+
+
+if __name__ == "__main__":
+    sys.exit(main())

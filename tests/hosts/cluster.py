@@ -1,0 +1,169 @@
+"""Builds the cluster from Linux namespaces.
+
+Each host has its own network, temporary folders, HOME, pids, name, boot id and monotonic clock. A bridge inside the
+head connects them, and none has a route out. The workers have the dependencies, but they see neither this checkout nor
+the head's working folder. The hosts share the cores, the wall clock and the installed programs.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import secrets
+import shutil
+import subprocess
+import sys
+import tempfile
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import psutil
+
+from tests.bench.runtime.ray.raylets import bare_environment
+
+ROOT = Path(__file__).resolve().parents[2]
+ADDRESSES = {f"host{number}": f"203.0.113.{number}" for number in (1, 2, 3)}  # reserved by RFC 5737
+HEAD = "host1"
+PORT = 6379
+AHEAD_S = {"host1": 1000, "host2": 0, "host3": 2000}
+"""How far each monotonic clock is ahead of this machine's. One worker is behind the head, and one is ahead of it."""
+HOME = Path("/tmp/home")
+NAMESPACES = ("--net", "--mount", "--uts", "--ipc", "--pid", "--time")
+UNSHARE = ("unshare", *NAMESPACES, "--kill-child", "--mount-proc")
+TOOLS = {"ip": "iproute2", "unshare": "util-linux", "nsenter": "util-linux", "mount": "mount"}
+VARIABLES = {
+    "HOME": str(HOME),
+    "RAY_AUTH_MODE": "token",
+    "RAY_USAGE_STATS_ENABLED": "0",
+    "RAY_USAGE_STATS_REPORT_URL": "",
+    "RAY_worker_niceness": "0",
+    "RAY_raylet_start_wait_time_s": "120",  # The default is too short on a busy machine.
+}
+
+
+def why_not() -> str:
+    """Why this machine cannot run the cluster; empty if it can."""
+    for tool, package in TOOLS.items():
+        if shutil.which(tool) is None:
+            return f"three hosts need the program {tool}, from the package {package}"
+    script = "ip link add switch type bridge && ip link add cable type veth"
+    done = subprocess.run([*UNSHARE, "sh", "-c", script], capture_output=True, text=True, check=False)
+    return f"three hosts need root's right to create namespaces: {done.stderr.strip()}" if done.returncode else ""
+
+
+@dataclass(frozen=True)
+class Host:
+    """One host. ``pid`` is that of its first process, as seen from outside. Commands start in ``folder``."""
+
+    name: str
+    pid: int
+    folder: Path
+    environment: dict[str, str]
+
+    @property
+    def ip(self) -> str:
+        return ADDRESSES[self.name]
+
+    def _inside(self, cwd: Path | None) -> list[str]:
+        return ["nsenter", f"--target={self.pid}", *NAMESPACES, "env", f"--chdir={cwd or self.folder}"]
+
+    def start(self, *command: str | Path, cwd: Path | None = None, **options: Any) -> subprocess.Popen[Any]:
+        """Start a command on this host. As in a shell, it may begin with ``NAME=VALUE``."""
+        return subprocess.Popen([*self._inside(cwd), *command], env=self.environment, **options)
+
+    def run(self, *command: str | Path, cwd: Path | None = None) -> subprocess.CompletedProcess[str]:
+        """Run a command on this host, and capture its output."""
+        words = [*self._inside(cwd), *command]
+        return subprocess.run(
+            words, env=self.environment, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False
+        )
+
+    def output(self, *command: str | Path, cwd: Path | None = None) -> str:
+        """The output of a command that must succeed."""
+        done = self.run(*command, cwd=cwd)
+        assert done.returncode == 0, f"{self.name}: exit code {done.returncode}\n{done.stdout}\n{done.stderr}"
+        return done.stdout
+
+
+@dataclass(frozen=True)
+class Hosts:
+    """The running cluster. Commands on the head find it at the address ``auto``."""
+
+    head: Host
+    workers: tuple[Host, ...]
+
+
+@contextmanager
+def three_hosts(folder: Path, *, cpus: int = 1) -> Iterator[Hosts]:
+    """A running cluster whose head works in ``folder``. Each host offers ``cpus`` to Ray."""
+    with ExitStack() as stack:
+        state = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="hosts-"))).resolve()
+        token = secrets.token_hex(32)
+        head, *workers = (stack.enter_context(_booted(name, state, folder.resolve(), token)) for name in ADDRESSES)
+        _connect(head, workers)
+        _start_ray(head, cpus, "--head", f"--port={PORT}", "--include-dashboard=false")
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(lambda worker: _start_ray(worker, cpus, f"--address={head.ip}:{PORT}"), workers))
+        yield Hosts(head, tuple(workers))
+
+
+@contextmanager
+def _booted(name: str, state: Path, folder: Path, token: str) -> Iterator[Host]:
+    disk = state / name
+    disk.mkdir()
+    ignored = ("RAY_", "PYTHON", "TMPDIR", "XDG_", "QUORUMBENCH_DISK")
+    environment = {key: value for key, value in os.environ.items() if not key.startswith(ignored)}
+    environment |= VARIABLES | {"RAY_AUTH_TOKEN": token}
+    private = {"/tmp", "/var/tmp"}
+    if str(folder) in ("/", *private):
+        raise ValueError(f"each host has its own {folder}: work in a folder below it")
+    visible = {sys.prefix, sys.base_prefix}
+    if name == HEAD:
+        python = Path(sys.executable)
+        visible |= {str(ROOT), str(folder)}
+        environment["PYTHONPATH"] = str(ROOT)
+    else:
+        python = bare_environment(disk / "python")
+        visible.add(str(disk / "python"))
+        private |= {str(ROOT), str(folder)}
+    environment["PATH"] = f"{python.parent}{os.pathsep}{os.environ['PATH']}"
+
+    plan = {"name": name, "disk": str(disk), "addresses": ADDRESSES, "private": [*private], "visible": [*visible]}
+    script = Path(__file__).with_name("boot.py")
+    command = [*UNSHARE, f"--monotonic={AHEAD_S[name]}", sys.executable, "-I", str(script), json.dumps(plan)]
+    with subprocess.Popen(
+        command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True
+    ) as process:
+        assert process.stdout is not None and process.stdout.readline(), f"{name} did not boot"
+        (first,) = psutil.Process(process.pid).children()
+        yield Host(name, first.pid, folder if name == HEAD else HOME, environment)
+
+
+def _connect(head: Host, workers: list[Host]) -> None:
+    def ip(host: Host, order: str) -> None:
+        # Only the network is entered, because the orders name other hosts by their pids outside.
+        subprocess.run(["nsenter", f"--target={host.pid}", "--net", "ip", *order.split()], check=True)
+
+    ip(head, "link add eth0 type bridge")
+    for worker in workers:
+        ip(head, f"link add {worker.name} type veth peer name eth0 netns {worker.pid}")
+        ip(head, f"link set {worker.name} master eth0 up")
+    for host in (head, *workers):
+        ip(host, f"address add {host.ip}/24 dev eth0")
+        ip(host, "link set eth0 up")
+        ip(host, "link set lo up")
+
+
+def _start_ray(host: Host, cpus: int, *role: str) -> None:
+    command = ["python", "-m", "ray.scripts.scripts", "start", *role, f"--node-ip-address={host.ip}"]
+    command += [f"--num-cpus={cpus}", "--object-store-memory=100000000", '--resources={"TPU": 0}']
+    command += ["--include-log-monitor=false"]
+    with tempfile.TemporaryFile("w+") as log:  # Ray's daemons would keep a pipe open.
+        ray = host.start(*command, cwd=HOME, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
+        code = ray.wait()
+        log.seek(0)
+        assert code == 0, f"ray start failed on {host.name}:\n{log.read()}"
