@@ -26,6 +26,7 @@ import pkgutil
 from collections.abc import Callable, Iterable
 from functools import cache
 from importlib.metadata import EntryPoint, entry_points
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
 
 from protocols.family import Family
@@ -106,6 +107,36 @@ def register_protocol(name: str) -> bool:
         raise UsageError(f"{where}: the module {point.module} must hold it as 'family'")
     MODULES[name] = point.module
     return True
+
+
+def owner_of(name: str) -> str | None:
+    """The distribution that has a protocol or a real system of this name, if any does."""
+    if not register_protocol(name) and name not in real_names():
+        return None
+    return origin("protocols", name) if name in names("protocols") else "quorumbench"
+
+
+def protocol_of(name_or_path: str | Path | Family) -> str:
+    """The name of a protocol, which is registered first if it is given as a ``.py`` file or as a ``Family``.
+
+    A relative path is looked for beside the calling script, and then in the current folder.
+
+    Raises:
+        UsageError: the file is missing, fails or declares no protocol, or its protocol has the name of another.
+    """
+    from .bundle import families
+
+    if isinstance(name_or_path, Family):
+        return families.of_object(name_or_path, owner_of)
+    text = str(name_or_path)
+    return families.of_file(Path(text), owner_of) if text.endswith(".py") else text
+
+
+def declares_family(path: str | Path) -> bool:
+    """Whether this is a file that declares a protocol, and no sweep, study, question or scenario. It is not run."""
+    from .bundle import families
+
+    return families.declares(Path(path))
 
 
 AKIN = {

@@ -21,6 +21,8 @@ from .units import plural
 if TYPE_CHECKING:
     import pandas as pd
 
+    from protocols.family import Family
+
     from .checkers.verdict import Verdict
     from .report.results.answer import Answer
     from .runtime.ray.driver.session import RaySession
@@ -68,19 +70,20 @@ class Run:
         return f"{who}: {result.throughput_ops_s:,.0f} operations/s, p99 {p99}, {how}"
 
 
-def make_trial(protocol: str, **options: Any) -> Trial:
+def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
     """The trial that ``bench run PROTOCOL`` with these options would run; in the simulator unless ``runtime="ray"``.
 
     Args:
-        protocol: its name; see ``bench list``.
+        protocol: its name (see ``bench list``), a ``.py`` file that declares a ``Family``, or an imported ``Family``.
         options: those of ``bench run``. ``param`` may be a dictionary, ``fault`` one text or several.
 
     Raises:
         UsageError: an option or its value does not exist; the nearest is named.
     """
     from .cli.build import RunOptions, build_trial
-    from .plugins import protocol_names
+    from .plugins import protocol_names, protocol_of
 
+    protocol = protocol_of(protocol)
     known = {field.name for field in fields(RunOptions)}
     written: dict[str, Any] = {}
     for name, value in options.items():
@@ -116,7 +119,7 @@ def _param(value: Any) -> str:
 
 
 def run_trial(
-    protocol: str | Trial,
+    protocol: str | Path | Family | Trial,
     *,
     keep: bool = False,
     address: str | None = None,
@@ -130,7 +133,7 @@ def run_trial(
     """Run one trial and judge it.
 
     Args:
-        protocol: its name, with options as in :func:`make_trial`; or a trial, without options.
+        protocol: a protocol with options, as in :func:`make_trial`; or a trial, without options.
         keep: store it under ``runs/`` here, where ``bench report`` and ``bench replay`` find it.
         address: (live) address of a running Ray cluster; None starts an embedded local one.
         session: (live) of :func:`bench.run.open_session`: keeps processes between trials.
@@ -143,8 +146,12 @@ def run_trial(
         UsageError: the trial is invalid.
         HarnessError: the harness failed.
     """
+    from .plugins import protocol_of
     from .run import run_trial as run
+    from .trial import Trial
 
+    if not isinstance(protocol, Trial):
+        protocol = protocol_of(protocol)
     visit = None
     if connect is not None:
         from .cli.connect import Connecting

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from protocols.family import Family
 
+from .bundle import families
 from .errors import UsageError
 from .faults.lying import check_lie
 from .faults.notation import format_fault
@@ -182,7 +183,8 @@ def run_trial(
 
     def judge(record: RunRecord) -> Result:
         record.figures |= {f"derived.{name}": value for name, value in timing_of(trial, family).derived(trial).items()}
-        where = {"workers": record.workers} if record.workers else {}
+        where: dict[str, Any] = {"workers": record.workers} if record.workers else {}
+        where |= families.paths(trial.protocol)
         return assess(trial, record, family, provenance(None if visit is None else visit.command) | where)
 
     if (real := real_system(trial.protocol)) is not None:

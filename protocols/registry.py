@@ -63,6 +63,8 @@ MODULES: dict[str, str] = {
     "etag": "protocols.delivery.etag",
     "jobs": "protocols.delivery.jobs",
 }
+ATTRIBUTES: dict[str, str] = {}
+"""The name under which a user's module holds its protocol, which otherwise is ``family``."""
 
 
 def load(name: str) -> Family:
@@ -71,6 +73,6 @@ def load(name: str) -> Family:
     Raises:
         KeyError: there is none.
     """
-    family = importlib.import_module(MODULES[name]).family
+    family = getattr(importlib.import_module(MODULES[name]), ATTRIBUTES.get(name, "family"))
     assert isinstance(family, Family)
     return family

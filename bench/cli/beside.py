@@ -41,19 +41,25 @@ def trials(names: Sequence[str], given: dict[str, Any]) -> list[Trial]:
     return found
 
 
-def run_beside(names: Sequence[str], given: dict[str, Any], output: Output) -> int:
+def run_beside(names: Sequence[str], given: dict[str, Any], output: Output, address: str | None = None) -> int:
     """Run one after the other, and print the table; the exit code is the worst of all."""
     if len(set(names)) < len(names):
         raise UsageError(f"{', '.join(names)}: one of them is named twice")
     if output.json_to is not None or output.baseline is not None or output.shrink:
         raise UsageError("--json, --baseline and --shrink apply only to a run of one protocol or system")
     wanted = trials(names, given)
+    if address is not None and wanted[0].runtime != "ray":
+        raise UsageError("--address applies only to a live cluster: give --runtime ray too")
     if output.store:
         check_runs()
     results: list[tuple[Result, float | None]] = []
     for trial in wanted:
         with progress(output.quiet) as say:
-            result, record = run_trial(trial, progress=lambda text, trial=trial: say(f"{trial.protocol}: {text}"))  # type: ignore[misc]
+            result, record = run_trial(
+                trial,
+                address=address,
+                progress=lambda text, trial=trial: say(f"{trial.protocol}: {text}"),  # type: ignore[misc]
+            )
         if output.store:
             result, _ = keep(result, record.history, None, record)
         results.append((result, writes_again(record.history, (fault.start for fault in result.faults))))

@@ -9,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from ..bundle import families
 from ..faults.notation import exact_duration, format_fault, format_latency
 from ..faults.spec import Nemesis
 from ..hunt.extremes import NONE
@@ -161,8 +162,9 @@ def command_of(trial: Trial, typed: RunOptions | None = None) -> str:
     the trial was made from, name their files): such a trial is run again by ``bench replay``, and the command here is
     only close to it.
     """
+    protocol = families.typed(trial.protocol)
     mutant = () if trial.mutant is None else ("--mutant", trial.mutant)
     for extremes, said in ((None, ()), ((), ("--extremes", NONE))) if trial.runtime == "sim" else ():
         if same_trial(trial, torture(trial.protocol, trial.seed, trial.mutant, extremes=extremes)):
-            return shlex.join(("bench", "run", trial.protocol, "--torture", *said, *mutant, "--seed", str(trial.seed)))
-    return shlex.join(("bench", "run", trial.protocol, *_arguments(trial, typed)))
+            return shlex.join(("bench", "run", protocol, "--torture", *said, *mutant, "--seed", str(trial.seed)))
+    return shlex.join(("bench", "run", protocol, *_arguments(trial, typed)))

@@ -64,6 +64,7 @@ def command(
     if live and (page is not None or not rerun):
         hint = "" if rerun else " (--rerun runs it again with the same settings)"
         raise UsageError(f"{recorded.path} is a live run: only simulated ones can be replayed{hint}")
+    recorded.load_protocol()
     try:
         with progress(quiet) as say:
             if page is None:
@@ -117,7 +118,7 @@ def trial_of_sweep(run: str, key: str) -> Recorded:
 
     folder = find(run)
     files = RunFolder(folder)
-    if not folder.is_dir() or files.description() is None:
+    if not folder.is_dir() or (description := files.description()) is None:
         raise UsageError(f"--trial names a trial of a sweep, but {folder} has no sweep.json: leave out --trial")
     rows = [row for row in files.rows() if row.key.startswith(key)]
     if len(rows) != 1:
@@ -128,7 +129,8 @@ def trial_of_sweep(run: str, key: str) -> Recorded:
     (row,) = rows
     if not row.result.protocol:
         raise UsageError(f"{folder} holds values of a function, not trials: there is nothing to replay")
-    result = msgspec.structs.replace(row.result, provenance={"code_version": row.code_version})
+    sitting = dict(enumerate(description.sittings, 1)).get(row.sitting, {})
+    result = msgspec.structs.replace(row.result, provenance=sitting | {"code_version": row.code_version})
     return Recorded(result.spec, result, folder)
 
 

@@ -30,10 +30,10 @@ A mutant without --seed is tried with one seed after the other (for some seconds
 full nemesis (--torture) unless other options shape the trial. Some mutants set parameters, which the run names and
 --param overrides. A mutant without --fault gets the nemesis, unless --nemesis none is given.
 
-PROTOCOL may also be the script of a scenario, as written by 'bench shrink' and 'bench explore', or a real system
-(etcd, see 'bench list systems'), which runs as processes of this machine; latency and faults of links reach its clients
-as they reach a protocol's. Several names run one after the other, under the same load and faults, and end in one table:
-bench run etcd pysyncobj raft.
+PROTOCOL may also be a .py file that declares a Family, the script of a scenario, as written by 'bench shrink' and
+'bench explore', or a real system (etcd, see 'bench list systems'), which runs as processes of this machine; latency and
+faults of links reach its clients as they reach a protocol's. Several names run one after the other, under the same load
+and faults, and end in one table: bench run etcd pysyncobj raft.
 
 With --connect, an etcd, PostgreSQL or Redis that you already run is loaded instead, by default with 50 operations per
 second. The run writes only to a fresh prefix or schema, which it prints and removes. It injects no fault into the
@@ -252,7 +252,9 @@ def command(
         given = connecting.defaults(given)
     elif allow_remote or credentials is not None:
         raise click.UsageError("--allow-remote and --credentials belong to --connect: give that too")
-    if given["protocol"].endswith(".py"):
+    from ..plugins import declares_family, protocol_of
+
+    if given["protocol"].endswith(".py") and not others and not declares_family(given["protocol"]):
         if fail_on_harm:
             raise click.UsageError("a scenario defines what it expects: leave --fail-on-harm out")
         return _script(given, json_to, quiet)
@@ -260,12 +262,13 @@ def command(
 
     if stray := next((each for each in others if "=" in each), None):  # no name, but a parameter without its option
         raise click.UsageError(f"Got unexpected extra argument ({stray})", click.get_current_context())
+    given["protocol"], others = protocol_of(given["protocol"]), tuple(map(protocol_of, others))
     if others:
         from .beside import run_beside
         from .execute import Output
 
         shown = Output(json_to=json_to, store=not no_store, quiet=quiet, shrink=shrink, fail_on_harm=fail_on_harm)
-        return run_beside((given["protocol"], *others), given, shown)
+        return run_beside((given["protocol"], *others), given, shown, address)
     if is_system(given["protocol"]):
         given = for_system(given)
     from ..errors import UsageError

@@ -10,11 +10,13 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from ..bundle import families
 from ..checkers.verdict import Verdict, merge
 from ..errors import UsageError, unknown_name
 from ..history import History
 from ..history.readers.text import json_text
 from ..limits import LimitExceeded
+from ..plugins import owner_of
 from ..trial import SCHEMA_VERSION, Result, Trial
 
 if TYPE_CHECKING:
@@ -222,6 +224,11 @@ class Recorded:
     trial: Trial
     result: Result | None
     path: Path
+
+    def load_protocol(self) -> None:
+        """Run the protocol's file, if it came from one, so that the trial can run again."""
+        if self.result is not None:
+            families.restore(self.trial.protocol, self.result.provenance, self.path, owner_of)
 
 
 LATEST = "latest"

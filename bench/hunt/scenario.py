@@ -17,9 +17,11 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
+from ..bundle import families
 from ..errors import UsageError
 from ..faults.notation import format_fault, format_latency, parse_fault
 from ..network.latency import Constant, Empirical, parse_latency
+from ..plugins import protocol_of
 from ..trial import Trial
 from ..trial.mutation import load_family
 from ..trial.params import format_value, parse_params
@@ -66,7 +68,8 @@ class Scenario:
         Raises:
             UsageError: a field of the scenario is invalid.
         """
-        family = load_family(self.protocol, self.mutant)
+        protocol = protocol_of(self.protocol)
+        family = load_family(protocol, self.mutant)
         params = parse_params(family, [f"{name}={value}" for name, value in self.params.items()])
         fields = dict(self.more)
         workload = {**fields.pop("workload", {}), "clients": self.clients}
@@ -78,7 +81,7 @@ class Scenario:
             trial = msgspec.convert(
                 {
                     **fields,
-                    "protocol": self.protocol,
+                    "protocol": protocol,
                     "mutant": self.mutant,
                     "nodes": self.nodes,
                     "seed": 1 if self.seed is None else self.seed,
@@ -109,7 +112,7 @@ class Scenario:
         from ..checkers.verdict import Verdict
         from .shrink.untimed import Schedule
 
-        family = load_family(self.protocol, self.mutant)
+        family = load_family(protocol_of(self.protocol), self.mutant)
         steps = parse_steps(self.steps.splitlines(), family)
         return Schedule(self.trial(), steps, Verdict(name=self.fails, verdict="invalid"), self.seed is not None)
 
@@ -140,7 +143,9 @@ def load_script(path: str) -> Scenario:
     except Exception as error:
         raise UsageError(f"{path} is not a scenario: {type(error).__name__}: {error}") from None
     if not isinstance(found, Scenario):
-        raise UsageError(f"{path} is not a scenario: it defines no 'scenario = Scenario(...)'")
+        raise UsageError(
+            f"{path} is not a scenario: it defines no 'scenario = Scenario(...)', and no 'family = Family(...)'"
+        )
     return found
 
 
@@ -197,7 +202,7 @@ def _exact(ns: int) -> str:
 
 def _common(trial: Trial, fails: str) -> dict[str, Any]:
     return {
-        "protocol": trial.protocol,
+        "protocol": families.typed(trial.protocol),
         "mutant": trial.mutant,
         "fails": fails,
         "nodes": trial.nodes,

@@ -14,6 +14,7 @@ from ..checkers.register.linearizability import describe as operation_text
 from ..errors import UsageError
 from ..history.emitted import Events
 from ..history.history import INFO, NEVER, OUTCOMES, History
+from ..plugins import protocol_names
 from ..trial import Result, Trial
 from .downloads import Download, trial_json
 from .model import Cell, Column, Table, figure_cell, world
@@ -233,6 +234,9 @@ def _drawn(page: Shown, trial: Result) -> None:
     from .evidence import space_time_svg
     from .timeline import operations_svg
 
+    if trial.protocol not in protocol_names():
+        page.missing = f"No diagram: the protocol {trial.protocol} is not installed. The command above shows the run."
+        return
     try:
         replayed, record = run.run_trial(msgspec.structs.replace(trial.spec, trace=True))
     except Exception as error:

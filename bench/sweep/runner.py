@@ -10,6 +10,7 @@ from dataclasses import replace
 
 import msgspec
 
+from ..bundle import families
 from ..errors import UsageError
 from ..provenance import code_version, provenance
 from ..report.results.grid import Cell, Point, same
@@ -140,7 +141,7 @@ class Runner:
             self.description,
             points=self._points(before),
             code_version=self.code,
-            sittings=(*sittings, provenance()),
+            sittings=(*sittings, provenance() | families.paths(*(cell.template.protocol for cell in self.cells))),
         )
         self._describe(finished=False)
 

@@ -6,15 +6,14 @@ They lie beside the packages, in a checkout as well as where quorumbench is inst
 from __future__ import annotations
 
 import ast
-import importlib.util
 import shlex
 import sys
-import traceback
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from types import ModuleType
 
+from ..bundle import loading
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
 from ..report.results.result import Options
@@ -142,29 +141,11 @@ def module_of(path: Path, what: str) -> ModuleType:
     Raises:
         UsageError: the script fails.
     """
-    name = f"{what}_script_" + path.stem.replace("-", "_")
-    spec = importlib.util.spec_from_file_location(name, path)
-    if spec is None or spec.loader is None:
+    if path.suffix != ".py":
         raise UsageError(f"{path} is not a Python file")
-    module = importlib.util.module_from_spec(spec)
-    sys.modules[name] = module  # its dataclasses look themselves up there
-    try:
-        spec.loader.exec_module(module)
-    except UsageError as error:
-        raise UsageError(f"the script {path}: {error}") from None
-    except SyntaxError as error:
-        raise UsageError(f"the script {path} is not Python: {error.msg} (line {error.lineno})") from None
-    except (Exception, SystemExit) as error:
-        line = _line(error, path)
-        said = f"{type(error).__name__}: {error}".splitlines()[0]
-        raise UsageError(f"the script {path} fails when it is loaded{line}: {said}") from None
-    return module
-
-
-def _line(error: BaseException, path: Path) -> str:
-    """Where in the script an error came from."""
-    lines = [frame.lineno for frame in traceback.extract_tb(error.__traceback__) if frame.filename == str(path)]
-    return f" (line {lines[-1]})" if lines else ""
+    source = loading.script_source(path, what)
+    sys.modules.pop(source.module, None)
+    return loading.load(source, f"the script {path}")
 
 
 def cli_run(path: str | Path, overrides: Sequence[str] = (), options: Options | None = None) -> int:

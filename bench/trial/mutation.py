@@ -19,12 +19,11 @@ from types import CodeType, ModuleType
 from typing import Any
 
 from protocols.family import Family, Mutant
-from protocols.registry import MODULES, load
+from protocols.registry import ATTRIBUTES, MODULES, load
 
+from ..bundle.loading import MUTANT
 from ..errors import UsageError, unknown_name
 from ..plugins import protocol_names, real_family, real_names, register_protocol, unknown_product
-
-_SUFFIX = "__mutant_"
 
 
 class MutationError(Exception):
@@ -150,9 +149,9 @@ def load_family(protocol: str, mutant: str | None = None) -> Family:
         return family
     found = find_mutant(family, mutant)
     package = MODULES[protocol]
-    if importlib.util.find_spec(f"{package}.{found.file}") is None:
+    if not hasattr(sys.modules[package], "__path__") or importlib.util.find_spec(f"{package}.{found.file}") is None:
         raise UsageError(f"mutant {mutant!r} edits {found.file}, and {package} has no such module")
-    alias = package + _SUFFIX + mutant.replace("-", "_")
+    alias = package + MUTANT + mutant.replace("-", "_")
     module = sys.modules.get(alias)
     if module is None:
         finder = _Finder(alias, package, found)
@@ -163,7 +162,7 @@ def load_family(protocol: str, mutant: str | None = None) -> Family:
             raise UsageError(f"mutant {mutant!r} does not fit the source: {error}") from error
         finally:
             sys.meta_path.remove(finder)
-    mutated = module.family
+    mutated = getattr(module, ATTRIBUTES.get(protocol, "family"))
     assert isinstance(mutated, Family)
     return mutated
 

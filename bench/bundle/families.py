@@ -1,0 +1,180 @@
+"""Protocols that are not installed: a file that declares a ``Family``, or such an object of an imported module."""
+
+from __future__ import annotations
+
+import ast
+import importlib.util
+import os
+import re
+import sys
+import traceback
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from types import ModuleType
+
+from protocols.family import Family
+from protocols.registry import ATTRIBUTES, MODULES
+
+from ..errors import UsageError, unknown_name
+from ..provenance import ROOT, SOURCES
+from . import loading
+from .sources import Source, closure, named
+
+FILES: dict[str, Source] = {}
+"""The file of each such protocol that this process knows."""
+STORED = "protocol_files"
+"""The key in a run's provenance under which :func:`paths` is stored."""
+Owner = Callable[[str], str | None]
+"""Gives the distribution that has a protocol or system of a name, and enters such a protocol into the registry."""
+OTHER_SCRIPTS = {"sweep", "study", "scenario", "question"}
+
+
+def declares(path: Path) -> bool:
+    """See :func:`bench.plugins.declares_family`."""
+    try:
+        tree = ast.parse(path.read_bytes()) if path.suffix == ".py" and path.is_file() else ast.parse("")
+    except (OSError, SyntaxError, ValueError):
+        return False
+    bound, called = set(), set()
+    for statement in tree.body:
+        for node in () if isinstance(statement, ast.FunctionDef | ast.ClassDef) else ast.walk(statement):
+            if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
+                bound.add(node.id)
+            elif isinstance(node, ast.alias):
+                bound.add(node.asname or node.name)
+            elif isinstance(node, ast.Call):
+                called.add(getattr(node.func, "attr", None) or getattr(node.func, "id", None))
+    return not bound & OTHER_SCRIPTS and ("family" in bound or "Family" in called)
+
+
+def of_file(given: Path, owner: Owner, name: str | None = None) -> str:
+    """Load and register the protocol of a file, or the one with this name among several; returns its name."""
+    source = _source(_find(given))
+    module = loading.load(source, f"the protocol file {given}")
+    found = {key: value for key, value in vars(module).items() if isinstance(value, Family)}
+    if name is not None:
+        found = {key: value for key, value in found.items() if value.name == name}
+    if len(found) > 1:  # a variant imports the protocol that it changes
+        found = {key: value for key, value in found.items() if not _is_installed(value, owner)}
+    if not found:
+        what = "protocol" if name is None else f"protocol {name!r}"
+        raise UsageError(f"{given} declares no {what}: assign a protocols.family.Family to the name family")
+    if "family" not in found and len(found) > 1:
+        raise UsageError(f"{given} declares several protocols ({', '.join(found)}): assign one to the name family")
+    attribute = "family" if "family" in found else next(iter(found))
+    return _register(found[attribute], owner, source, attribute)
+
+
+def of_object(family: Family, owner: Owner) -> str:
+    """Register a protocol that a module has at its top level; returns its name."""
+    if _is_installed(family, owner) or _registered(family.name) is family:
+        return family.name
+    holders = [
+        (source, attribute)
+        for module in list(sys.modules.values())
+        if isinstance(module, ModuleType)
+        for attribute, value in list(vars(module).items())
+        if value is family and (source := Source.of(vars(module))) is not None and loading.can_import(source)
+    ]
+    if not holders:
+        raise UsageError(
+            f"workers cannot import the protocol {family.name!r}: declare it at the top level of a file of its own, "
+            "and give the path of that file"
+        )
+    # Whoever merely imports it needs more files than the module that declares it.
+    return _register(family, owner, *min(holders, key=lambda each: (len(closure([each[0]])), each)))
+
+
+def _registered(name: str) -> object:
+    return getattr(sys.modules.get(MODULES.get(name, "")), ATTRIBUTES.get(name, "family"), None)
+
+
+def _is_installed(family: Family, owner: Owner) -> bool:
+    return family.name not in FILES and owner(family.name) is not None and _registered(family.name) is family
+
+
+def _register(family: Family, owner: Owner, source: Source, attribute: str) -> str:
+    name, before = family.name, FILES.get(family.name)
+    start = f"{_shown(source)} calls its protocol {name!r}"
+    if not re.fullmatch(r"\w[\w.+-]*", name) or name.endswith(".py"):
+        raise UsageError(f"{start}: Family.name may have letters, digits, - and _")
+    if before is None or name not in MODULES:
+        if _is_installed(family, owner) and MODULES[name] == source.module:
+            return name
+        if (other := owner(name)) is not None:
+            raise UsageError(f"{start}, a name that {other} already uses: change Family.name, as to 'my-{name}'")
+    elif _registered(name) is not family and before.path.is_file():
+        same = before.path.read_bytes() == source.path.read_bytes() and ATTRIBUTES[name] == attribute
+        if not same and (before.path != source.path or isinstance(_registered(name), Family)):
+            raise UsageError(f"{start}, as does another in {_shown(before)}: give each its own Family.name")
+    FILES[name], MODULES[name], ATTRIBUTES[name] = source, source.module, attribute
+    return name
+
+
+def _find(given: Path) -> Path:
+    """The file beside the script that names it, or else in the current folder."""
+    frames = (frame.f_globals for frame, _ in traceback.walk_stack(None))
+    caller = Source.of(next((each for each in frames if not each.get("__name__", "").startswith("bench.")), {}))
+    beside = [] if caller is None or caller.is_library else [caller.path.parent]
+    for folder in (*beside, Path(), *loading.folders):
+        if os.path.isfile(folder / given):
+            return (folder / given).resolve()
+    others = [str(each) for each in sorted(given.parent.glob("*.py")) if declares(each)]
+    raise unknown_name("protocol file", str(given), others) if others else UsageError(f"there is no file {given}")
+
+
+def _source(path: Path) -> Source:
+    """The file under the name that a script beside it would import it by, unless another module has that name."""
+    folder = next(each for each in path.parents if not (each / "__init__.py").is_file())
+    source = Source.at(folder, path)
+    if source.loaded() is not None:
+        return source
+    if all(map(str.isidentifier, source.module.split("."))):
+        if source.top in SOURCES:
+            free = folder == ROOT
+        else:
+            rivals = [each for each in FILES.values() if each.top == source.top and each.folder != folder]
+            unused = source.top not in sys.modules and importlib.util.find_spec(source.top) is None
+            free = not rivals and (unused or bool(named(source.top)))
+        if free:
+            return source
+    source, number = loading.script_source(path, "protocol"), 1
+    while any(each.module == source.module and each != source for each in FILES.values()):
+        number += 1
+        source = loading.script_source(path, f"protocol{number}")
+    return source
+
+
+def _shown(source: Source) -> str:
+    return os.path.relpath(source.path)
+
+
+def typed(name: str) -> str:
+    """What names a protocol in a command: its file if it has one."""
+    return _shown(FILES[name]) if name in FILES else name
+
+
+def paths(*names: str) -> dict[str, dict[str, str]]:
+    """What a run's provenance keeps of those of these protocols that came from files."""
+    found = {name: typed(name) for name in names if name in FILES}
+    return {STORED: found} if found else {}
+
+
+def restore(name: str, provenance: Mapping[str, object], run: Path, owner: Owner) -> None:
+    """Load the file that a stored run took its protocol from. Only commands that run the trial again may do so.
+
+    Raises:
+        UsageError: the file is gone.
+    """
+    files = provenance.get(STORED)
+    if not isinstance(files, dict) or name not in files or name in FILES:
+        return
+    file = str(files[name])
+    started_in = [each.parent for each in run.resolve().parents if each.name == "runs"]
+    found = next((each / file for each in (*started_in, Path.cwd()) if os.path.isfile(each / file)), None)
+    if found is None:
+        raise UsageError(
+            f"the protocol {name!r} of this run came from {file}, which is not here: "
+            "change to the folder in which the run was started"
+        )
+    of_file(found, owner, name)

@@ -1,0 +1,103 @@
+"""A file that declares a Family is a protocol."""
+
+from __future__ import annotations
+
+import importlib
+import queue
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+import bench
+from bench import cli
+from bench.bundle import families
+from bench.cli.command import command_of
+from bench.errors import UsageError
+from bench.hunt.scenario import of_trial
+from bench.plugins import declares_family, protocol_of
+from bench.sweep import load as load_sweep
+from protocols.registry import MODULES, load
+
+from .project import FILES, edit, write
+
+
+def main(arguments: list[str]) -> object:
+    with pytest.raises(SystemExit) as ended:
+        cli.main(arguments)
+    return ended.value.code
+
+
+def forget() -> None:
+    del MODULES["mine"], families.FILES["mine"], sys.modules["mine"]
+
+
+def test_a_run_of_a_file_is_reported_without_it_and_replayed_with_it(project: Path) -> None:
+    assert main(["run", "project/mine.py", "--duration", "0.3", "--rate", "100"]) == 0
+    forget()
+    assert main(["report", "latest"]) == 0
+    assert "mine" not in sys.modules
+    assert main(["replay", "mine"]) == 0
+    forget()
+    (project / "mine.py").unlink()
+    assert main(["replay", "mine"]) == 2
+
+
+def test_a_file_runs_beside_other_protocols(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert main(["run", "project/mine.py", "abd", "--duration", "0.3", "--rate", "100", "--no-store"]) == 0
+    assert [line.split()[0] for line in capsys.readouterr().out.splitlines()[1:]] == ["mine", "abd"]
+
+
+def test_commands_and_scenarios_name_the_file(project: Path) -> None:
+    trial = bench.make_trial(project / "mine.py")
+    assert command_of(trial).startswith("bench run project/mine.py")
+    scenario = of_trial(trial, "linearizable")
+    forget()
+    assert scenario.trial().protocol == "mine"
+
+
+def test_a_script_finds_its_modules_and_its_protocol_from_another_folder(project: Path) -> None:
+    assert [cell.template.protocol for cell in load_sweep(project / "script.py").cells()] == ["mine", "mine"]
+    assert [name for name in (*FILES, "absent.py") if declares_family(project / name)] == ["mine.py"]
+
+
+def test_an_edit_of_an_import_takes_effect_in_the_same_process(project: Path) -> None:
+    assert load(protocol_of(project / "mine.py")).server is load("abd").server
+    edit(project / "settings.py", "abd", "zab")
+    assert load(protocol_of(project / "mine.py")).server is load("zab").server
+
+
+def test_an_imported_family_is_a_protocol(project: Path) -> None:
+    edit(project / "mine.py", "family =", "variant =")
+    sys.path.insert(0, str(project))
+    variant = importlib.import_module("mine").variant
+    assert load(bench.make_trial(variant).protocol) is variant
+    assert protocol_of(load("raft")) == "raft"
+    with pytest.raises(UsageError, match="workers cannot import the protocol 'raft'"):
+        protocol_of(replace(variant, name="raft"))
+
+
+@pytest.mark.parametrize("name", ["queue.py", "my-protocol.py", "bench.py", "package/__init__.py"])
+def test_the_file_may_have_any_name(project: Path, name: str) -> None:
+    write(project, {name: FILES["mine.py"]})
+    assert load(protocol_of(project / name)).name == "mine"
+    assert (sys.modules["queue"], sys.modules["bench"]) == (queue, bench)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "message"),
+    [
+        ('"mine"', '"raft"', "'raft', a name that quorumbench already uses"),
+        ('"mine"', '"etcd"', "'etcd', a name that quorumbench already uses"),
+        ('"mine"', '"../x"', "Family.name may have letters"),
+        ("family = ", "", "declares no protocol"),
+        ("from settings", "from absent", r"\(line 6\): ModuleNotFoundError"),
+        ("load(BASE)", "load('raft')", "as does another in project/mine.py"),
+    ],
+)
+def test_a_bad_file_is_refused(project: Path, old: str, new: str, message: str) -> None:
+    protocol_of(project / "mine.py")
+    write(project, {"other.py": FILES["mine.py"].replace(old, new)})
+    with pytest.raises(UsageError, match=message):
+        protocol_of(project / "other.py")
