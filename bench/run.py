@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
@@ -12,8 +12,9 @@ from protocols.family import Family
 from .bundle import families
 from .errors import UsageError
 from .faults.lying import check_lie
-from .faults.notation import format_fault
-from .faults.spec import Action, Membership
+from .faults.notation import check_runtime, exact_duration, format_fault, validate_target
+from .faults.spec import Action, AnyFault, Membership
+from .faults.targets import zones_of
 from .plugins import protocol_names
 from .provenance import provenance
 from .stats.assess import all_verdicts, assess, with_floor
@@ -56,6 +57,29 @@ def prepare(trial: Trial) -> tuple[Family, Any, Any]:
             f"nemesis kind 'membership': servers of {family.name} cannot be added or removed while it runs"
         )
     return family, server_config, client_config
+
+
+def check_schedule(trial: Trial, faults: Sequence[AnyFault], remedy: str) -> None:
+    """Raise :class:`UsageError` for the first of these faults that could not happen in the trial.
+
+    ``remedy`` says what to do about one that comes after the load.
+    """
+    family = load_family(trial.protocol, trial.mutant)
+    servers = [f"n{index + 1}" for index in range(trial.nodes)]
+    zones = zones_of(trial.network, servers, [f"c{index + 1}" for index in range(trial.workload.clients)])
+    roles: tuple[str, ...] = ()
+    if faults and trial.protocol not in protocol_names():  # roles and shards of a real system are targets too
+        from .runtime.systems import description_of
+
+        settings = build_configs(family, trial.params, trial.nodes)[0]
+        roles = description_of(trial.protocol).layout(settings, trial.nodes).targets
+    for fault in faults:
+        check_lie(fault, family, trial.runtime)
+        validate_target(fault, servers, trial.workload.clients, zones, roles)
+        check_runtime(fault, trial.runtime)
+        if fault.at >= trial.duration:
+            end = exact_duration(trial.duration)
+            raise UsageError(f"fault '{format_fault(fault)}' is later than the load, which ends at {end}: {remedy}")
 
 
 def real_system(name: str) -> System | None:

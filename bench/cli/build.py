@@ -14,18 +14,17 @@ from protocols.family import Family
 
 from .. import plugins
 from ..errors import UsageError, unknown_name
-from ..faults.lying import check_lie
 from ..faults.nemesis import check_kinds
-from ..faults.notation import check_runtime, exact_duration, format_fault, parse_fault, validate_target
+from ..faults.notation import exact_duration, parse_fault
 from ..faults.presets import schedule
 from ..faults.spec import AnyFault, Nemesis
-from ..faults.targets import zones_of
 from ..hunt.extremes import parse_extremes
 from ..hunt.torture import torture
 from ..network.latency import Latency, parse_latency
 from ..network.measured import is_file, network_of, read_latency
 from ..network.spec import Network
 from ..network.telling import shortest_round_trip
+from ..run import check_schedule
 from ..runtime.calibration import check_service, kept
 from ..trial import ServiceTimes, Trial, check_duration, check_nodes
 from ..trial.clockbound import sparing_clocks
@@ -253,36 +252,12 @@ def _network(options: RunOptions) -> Network:
     return network
 
 
-def _faults(
-    options: RunOptions, family: Family, duration: int, workload: Workload, network: Network
-) -> tuple[AnyFault, ...]:
+def _faults(options: RunOptions, family: Family, duration: int) -> tuple[AnyFault, ...]:
     servers = [f"n{index + 1}" for index in range(_nodes(options))]
-    clients = [f"c{index + 1}" for index in range(workload.clients)]
-    zones = zones_of(network, servers, clients)
     faults = [parse_fault(text) for text in options.fault]
     for name in options.faults:
         faults += schedule(name, duration, servers, family, options.runtime)
-    roles = _roles(options, family) if faults else ()
-    for fault in faults:
-        check_lie(fault, family, options.runtime)
-        validate_target(fault, servers, workload.clients, zones, roles)
-        check_runtime(fault, options.runtime)
-        if fault.at >= duration:
-            raise UsageError(
-                f"fault '{format_fault(fault)}' is later than the load, which ends at {exact_duration(duration)}: "
-                f"raise --duration"
-            )
     return tuple(faults)
-
-
-def _roles(options: RunOptions, family: Family) -> tuple[str, ...]:
-    """The targets that the roles and shards of a real system add."""
-    if options.protocol in plugins.protocol_names():
-        return ()
-    from ..runtime.systems import description_of
-
-    settings = build_configs(family, parse_params(family, options.param), _nodes(options))[0]
-    return description_of(options.protocol).layout(settings, _nodes(options)).targets
 
 
 def _nemesis(options: RunOptions, default: Nemesis | None) -> Nemesis | None:
@@ -334,7 +309,7 @@ def build_trial(options: RunOptions) -> Trial:
     duration = usual if options.duration is None else duration_of(options.duration, "--duration")
     check_duration(duration)  # before faults are drawn for all of it
     workload, network = _workload(options, family), _network(options)
-    faults = _faults(options, family, duration, workload, network)
+    faults = _faults(options, family, duration)
     bare_mutant = options.mutant is not None and not faults
     params = parse_params(family, options.param)
     trial = Trial(
@@ -365,6 +340,8 @@ def build_trial(options: RunOptions) -> Trial:
             check_budget_s=options.check_budget,
         ),
     )
+    if faults:
+        check_schedule(trial, faults, remedy="raise --duration")
     if options.liveness and trial.derives_liveness:
         trial = msgspec.structs.replace(trial, default_liveness=None)
     trial.validate()

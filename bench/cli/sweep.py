@@ -1,35 +1,57 @@
-"""``bench sweep``: the experiments."""
+"""``bench sweep``: a protocol over a grid of parameters, or one of the experiments."""
 
 from __future__ import annotations
 
+import os
+from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import click
 
-from ..options import NUMBER, option, verb
+from ..errors import UsageError
+from ..options import NUMBER, SectionedCommand, option, verb
+from .trial_options import OPTIONS, take, trial_options
 
-HELP = """Run the sweep SCRIPT over its grid, or list the scripts.
+if TYPE_CHECKING:
+    from ..sweep import Options
 
-SCRIPT is a file, or a name from the list. KEY=V1,V2 replaces the values of an axis of its grid. A sweep that was
-interrupted resumes when --out names its folder.
+HELP = """Sweep the parameters of a protocol on Ray actors, run a sweep script, or list the scripts.
+
+PROTOCOL is a protocol, a real system, or a file that declares a Family. Name several to compare them. Each KEY=V1,V2 is
+an axis: a parameter, nodes, or an option of the load or the network. 'bench sweep PROTOCOL --help' lists them. The
+options of 'bench run' apply to every trial. By default each cell gets 3 trials on actors. --seeds changes that number,
+--runtime sim simulates instead, and --seeds together with --live does both.
+
+SCRIPT is a file, or a name from the list. KEY=V1,V2 replaces the values of an axis of its grid. Of the options of
+'bench run' it takes --fault.
+
+A sweep that was interrupted resumes when --out names its folder.
 
 \b
 Examples:
+  bench sweep raft nodes=3,5 rate=100,400 --latency 2ms --duration 3
+  bench sweep raft paxos --rate 200 --fault "crash leader at 2s for 2s"
+  bench sweep ring vnodes=1,16 --runtime sim --seeds 50
   bench sweep
-  bench sweep election_timeout
   bench sweep election_timeout --help
   bench sweep election_timeout nodes=3 --seeds 200 --no-live
-  bench sweep election_timeout --precision 0.05 --no-live
   bench sweep election_timeout --baseline runs/before
-  bench sweep election_timeout --dry-run
 """
 
 
+@trial_options
 @verb("sweep", HELP)
-@click.argument("script", required=False)
+@click.argument("script", required=False, metavar="[PROTOCOL...|SCRIPT]")
 @click.argument("overrides", nargs=-1, metavar="[KEY=V1,V2]...")
-@option("Size", "--seeds", type=int, help="Exact number of simulated trials per cell.  [default: the script's]")
+@option("What", "--protocol", multiple=True, metavar="NAME", help="A protocol, even if a sweep has its name; repeatable.")
+@option(
+    "Size",
+    "--seeds",
+    type=int,
+    help="Exact number of simulated trials per cell, or of live ones if none is simulated.  "
+    "[default: the script's; 3 live or 20 simulated]",
+)
 @option(
     "Size",
     "--precision",
@@ -37,7 +59,7 @@ Examples:
     metavar="SHARE",
     help="Add seeds until intervals are within +- this share.  [default: the script's]",
 )
-@option("Size", "--live", type=int, help="Live trials per cell.  [default: the script's]")
+@option("Size", "--live", type=int, help="Live trials per cell.  [default: the script's; 3]")
 @option("Size", "--no-live", is_flag=True, help="Simulation only.")
 @option("Size", "--cells", type=int, help="Run only this many cells, from the first.  [default: all]")
 @option(
@@ -47,7 +69,12 @@ Examples:
     metavar="SECONDS",
     help="Total time. Without --seeds, seeds are added until it is spent.  [default: the script's]",
 )
-@option("Size", "--runtime", type=click.Choice(["sim", "ray"]), help="Use only this runtime.  [default: both]")
+@option(
+    "Size",
+    "--runtime",
+    type=click.Choice(["sim", "ray"]),
+    help="Use only this runtime.  [default: ray for a protocol, both for a script]",
+)
 @option("Where", "--jobs", type=int, help="Simulated trials that run in parallel.  [default: every core]")
 @option(
     "Size",
@@ -67,6 +94,8 @@ Examples:
     type=click.Path(path_type=Path),
     help="Output folder. If it holds trials, they are resumed.  [default: a new one in runs/]",
 )
+@option("Output", "--show", multiple=True, metavar="METRIC,...", help="More columns for the table.  [default: none]")
+@option("Output", "--note", multiple=True, metavar="TEXT", help="A sentence for the report's first screen; repeatable.")
 @option("Output", "--baseline", metavar="RUN", help="Compare with an earlier run; exit code 4 for a regression.")
 @option("Output", "--fail-on-harm", is_flag=True, help="Exit with code 4 if a trial did harm, such as a lost write.")
 @option("Output", "--force", is_flag=True, help="Compare even if the baseline comes from another machine.")
@@ -77,20 +106,47 @@ Examples:
     help="Print the cells and an estimate of the time; store nothing.",
 )
 @option("Output", "--publish", is_flag=True, help="Write the table, plots and provenance to results/SECTION/SWEEP/.")
-@option("Output", "--publish-as", metavar="LABEL", help="Publish a variant as SWEEP-LABEL.  [default: none]")
+@option(
+    "Output",
+    "--publish-as",
+    metavar="LABEL",
+    help="Publish a variant as SWEEP-LABEL. For a protocol, give SECTION/NAME.  [default: none]",
+)
 @option("Output", "--plain", is_flag=True, help="Print plain lines instead of a live table.")
-@option("Other", "-h", "--help", "explain", is_flag=True, help="Show this message, or the axes of SCRIPT.")
+@option("Other", "-h", "--help", "explain", is_flag=True, help="Show this message, or the axes of what is swept.")
 def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int:
     """List, or hand over to the sweep."""
-    from ..errors import UsageError
     from . import listing
 
+    of_trials = take(given)
+    words = [] if script is None else [script, *overrides]
+    axes = [word for word in words if "=" in word and not os.path.isfile(word)]
+    names = [*given["protocol"], *(word for word in words if word not in axes)]
+    if not names:
+        if given["explain"]:
+            click.echo(click.get_current_context().get_help())
+        elif axes or of_trials:
+            raise UsageError("name a protocol or a script to sweep, as in: bench sweep raft nodes=3,5")
+        else:
+            listing.sweeps()
+        return 0
+
+    from ..sweep import cli_run, execute
+    from .axes import assignments
+    from .scriptless import protocol_sweep, script_faults, script_of
+
+    path = None if given["protocol"] else script_of(names[0])
     if given["explain"]:
-        click.echo(_help(script))
+        click.echo(_protocol_help(names) if path is None else _script_help(names[0], path))
         return 0
-    if script is None:
-        listing.sweeps()
-        return 0
+    options = _options(given)
+    if path is None:
+        return execute(*protocol_sweep(names, assignments(axes), of_trials, options))
+    words.remove(names[0])
+    return cli_run(names[0], tuple(words), replace(options, faults=script_faults(names[0], of_trials)))
+
+
+def _options(given: dict[str, Any]) -> Options:
     if given["no_live"] and given["live"]:
         raise UsageError("give --live or --no-live, not both")
     for name in ("seeds", "live", "jobs", "budget"):
@@ -102,10 +158,10 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
 
         probe(given["address"])
 
-    from ..sweep import Options, cli_run
+    from ..sweep import Options
     from .compare import find
 
-    options = Options(
+    return Options(
         seeds=given["seeds"],
         live=0 if given["no_live"] else given["live"],
         budget_s=given["budget"],
@@ -122,20 +178,36 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
         cells=given["cells"],
         publish="" if given["publish"] and given["publish_as"] is None else given["publish_as"],
         fail_on_harm=given["fail_on_harm"],
+        show=given["show"],
+        notes=given["note"],
     )
-    return cli_run(script, overrides, options)
 
 
-def _help(script: str | None) -> str:
-    """The help of the verb, or that of one script with its axes."""
-    context = click.get_current_context()
-    if script is None:
-        return context.get_help()
+def _script_help(script: str, path: Path) -> str:
+    """The help of one script: its axes, and the options that apply to it."""
     from ..sweep.explain import axes_help
-    from ..sweep.scripts import find, load
+    from ..sweep.scripts import load
 
-    path, options = find(script), context.make_formatter()
-    sweep = load(path)
-    context.command.format_options(context, options)
+    context, sweep = click.get_current_context(), load(path)
+    taken = [each for each in context.command.params if each.name == "fault" or each.name not in OPTIONS]
+    options = context.make_formatter()
+    SectionedCommand("sweep", params=taken).format_options(context, options)
     usage = f"Usage: bench sweep {script} [OPTIONS] [AXIS=VALUE,VALUE]..."
     return "\n\n".join([usage, sweep.question, axes_help(sweep, path), options.getvalue().strip("\n")])
+
+
+def _protocol_help(names: list[str]) -> str:
+    """The help of a sweep without a script: what can be an axis."""
+    from ..plugins import protocol_of
+    from .axes import Subject
+
+    subject, text = Subject(tuple(map(protocol_of, names))), click.get_current_context().make_formatter()
+    text.write_usage(f"bench sweep {' '.join(names)}", "[OPTIONS] [AXIS=VALUE,VALUE]...")
+    for protocol in subject.protocols:
+        parameters = [each[protocol] for each in subject.parameters.values() if protocol in each]
+        if parameters:
+            with text.section(f"Axes of {protocol}, with their defaults"):
+                text.write_dl([(f"{each.name}={each.default}", each.doc.replace("``", "")) for each in parameters])
+    with text.section("Axes that are also options (see 'bench sweep --help')"):
+        text.write_text(", ".join(name for name in subject.varied if not name.endswith("_s")))
+    return text.getvalue().rstrip()

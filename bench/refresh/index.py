@@ -29,7 +29,9 @@ def index(results: Path, link: Callable[[Path], str]) -> str:
             record = Published.read(folder)
             script = scripts / f"{Path(record.words[2]).stem}.py"
             question = ""
-            if script.is_file():
+            if not record.script_digest:
+                question = f"`{record.command.partition(' --')[0]}`"
+            elif script.is_file():
                 summary = (ast.get_docstring(ast.parse(script.read_bytes())) or "").partition("\n\n")[0]
                 question = f"[{' '.join(summary.split())}]({link(scripts / 'README.md')}#{script.stem})"
             lines.append(markdown_row([f"[{folder.name}]({link(folder)})", question, _size(record)]))

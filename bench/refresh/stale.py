@@ -42,6 +42,8 @@ def examine(folder: Path) -> Finding:
     """
     record = Published.read(folder)
     commit = f"commit {record.commit[:10]}" if record.commit else "an unknown commit"
+    if not record.script_digest:
+        return Finding("unchecked", f"run without a script, at {commit}")
     if record.words[1] == "tune":
         return _examine_study(folder, record, commit)
     if not any(cell.seeds for cell in record.cells):
@@ -54,6 +56,7 @@ def examine(folder: Path) -> Finding:
         options = parse(sweep, record.words[3:])
     except SystemExit:
         raise UsageError(f"the recorded command is invalid: {record.command}") from None
+    sweep = sweep.under(options)
     cells = sweep.cells(options.overrides)[: options.cells]
     if grid_digest(cells) != record.grid_digest:
         return Finding("stale", "the grid or the trial of a cell has changed")

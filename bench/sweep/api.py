@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 import os
+import shlex
 import sys
 import time
 from collections.abc import Callable, Mapping, Sequence
@@ -32,13 +33,11 @@ from ..report.results.grid import (
     Build,
     Cell,
     Point,
-    axis_title,
     calibrated,
     check_names,
     expand,
     override,
     resolve,
-    show,
 )
 from ..report.results.result import Conclusion, Options, SweepResult, Threshold, check_metric
 from ..report.results.store import Description, RunFolder
@@ -49,10 +48,13 @@ from ..trial import Result
 from ..units import plural
 from . import publishing
 from .computed import trial_of
+from .dryrun import dry_run
 from .explain import refusal
+from .faults import with_faults
 from .functions import name_of
-from .preparing import check_cells, check_installed, check_rights, estimate_s, script_name
+from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name
 from .runner import Runner, stop_on_sigterm
+from .runtimes import as_asked, check_live
 from .worker import COMPUTED, ENTRY, THEN
 
 if TYPE_CHECKING:
@@ -74,7 +76,7 @@ class Sweep:
             ``_s`` hold seconds, ranges are tuples. The last axis varies fastest.
         trial: called with one value of each axis by name, returns the trial of that cell. Its runtime and seed are
             filled in by the sweep. A parameter ``seed`` without a default gets that, for trials that differ by it in
-            more than chance.
+            more than chance. A trial that says ``runtime="ray"`` is never simulated: its seeds run live.
         seeds: simulated trials per cell. With a budget, more follow round-robin until it is spent.
         precision: instead of a number of seeds, how narrow the interval of each cell must become.
         saturation: after the grid, search for the highest load each setting carries, by bisection.
@@ -102,6 +104,10 @@ class Sweep:
         axes: axis -> what it means, in full sentences, for ``--help``.
         waits: which cells' trials of a real system mostly wait for its timeouts, called like ``where``. Several of
             them run at once on one machine, so their response times mean little. The other cells follow, one at a time.
+        faults: faults to add to every trial, written as for ``bench run --fault``, which replaces them.
+        stated: sentences that the report's first screen shows.
+        live_instead: of a sweep with ``compute``, a command that measures the same thing on actors.
+        command, fixed: of a sweep without a script, its command line and the part of it that all trials share.
     """
 
     name: str
@@ -130,6 +136,11 @@ class Sweep:
     files: Mapping[str, FromFile] = field(default_factory=dict)
     axes: Mapping[str, str] = field(default_factory=dict)
     waits: Callable[..., bool] | None = None
+    faults: Sequence[str] = ()
+    stated: Sequence[str] = ()
+    live_instead: str = ""
+    command: str = ""
+    fixed: str = ""
 
     @property
     def runs(self) -> str:
@@ -140,12 +151,19 @@ class Sweep:
 
     @property
     def _build(self) -> Build:
-        return self.trial or trial_of
+        build = self.trial or trial_of
+        return with_faults(build, self.faults) if self.faults else build
+
+    def under(self, options: Options) -> Sweep:
+        """This sweep with the faults that the options give."""
+        return replace(self, faults=options.faults) if options.faults else self
 
     def check(self) -> None:
         """Raise :class:`UsageError` for the first part of the declaration that is invalid."""
         if (self.compute is None) == (self.trial is None):
             raise UsageError("a sweep has a trial, or compute: one of them, and not both")
+        if self.faults and self.compute is not None:
+            raise self._computed("--fault does not apply to this sweep")
         for function in (self.measure, self.compute):
             if function is not None and function.__qualname__ != function.__name__:
                 raise UsageError(f"{function.__qualname__} must be at the top of its script, for workers to find it")
@@ -153,6 +171,10 @@ class Sweep:
             if name not in self.grid:
                 raise unknown_name("axis", name, self.grid)
         self._check_metrics()
+
+    def _computed(self, refused: str) -> UsageError:
+        instead = self.live_instead or "bench sweep PROTOCOL NAME=VALUE,VALUE"
+        return UsageError(f"{refused}: a function computes its metrics; to measure on actors, run {instead}")
 
     def _check_metrics(self) -> None:
         if self.measure is not None or self.compute is not None:
@@ -198,13 +220,24 @@ class Sweep:
         Raises:
             UsageError: there are none, or they are invalid.
         """
-        cells = self.cells(options.overrides)[: options.cells]
+        return self.planned(options)[0]
+
+    def planned(self, options: Options) -> tuple[list[Cell], Options]:
+        """The cells of a run, and its options with the numbers of trials that these cells get.
+
+        Raises:
+            UsageError: there are no cells, or they or the options are invalid.
+        """
+        options = self.resolve(options)
+        cells, options = as_asked(self.under(options).cells(options.overrides)[: options.cells], options)
         if not options.seeds:
             cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
             if not cells:
                 raise UsageError("none of these cells has live trials: leave out --runtime ray")
         self._check_trials(cells, options)
-        return calibrated(cells, self.calibration(options))
+        if options.live:
+            check_live(cells)
+        return calibrated(cells, self.calibration(options)), options
 
     def _check_trials(self, cells: Sequence[Cell], options: Options) -> None:
         """Refuse more trials than the limit allows, unless a budget ends them."""
@@ -258,7 +291,7 @@ class Sweep:
             if value < 0:
                 raise UsageError(f"{name} {value} is out of range: at least 0")
         if live and self.compute is not None:
-            raise UsageError("nothing of this sweep runs live: a function computes its metrics")
+            raise self._computed("nothing of this sweep runs live")
         if seeds + live == 0:
             raise UsageError("nothing to run: neither seeds nor live trials are asked for")
         if budget is not None and not 0 < budget < math.inf:
@@ -272,9 +305,8 @@ class Sweep:
                 raise UsageError(f"{name} {number} is out of range: at least 1")
         limits.PROCESSES.check(options.jobs or 0, "jobs")
         exact = options.seeds is not None and options.budget_s is None
-        return replace(
-            options, seeds=seeds, live=live, budget_s=budget, seeds_asked=options.seeds, exact=exact, resolved=True
-        )
+        options = replace(options, seeds_asked=options.seeds, live_asked=options.live)
+        return replace(options, seeds=seeds, live=live, budget_s=budget, exact=exact, resolved=True)
 
     def run(self, options: Options | None = None, script: str = "") -> SweepResult:
         """Run what is not done yet.
@@ -282,15 +314,18 @@ class Sweep:
         Raises:
             UsageError: nothing was started or written.
         """
-        options = self.resolve(options or Options())
-        cells, calibration = self.chosen(options), self.calibration(options)
+        cells, options = self.planned(options or Options())
+        calibration, faulty = self.calibration(options), self.under(options)
+        fixed = self.fixed or shlex.join(word for fault in options.faults for word in ("--fault", fault))
+        check_resumed(options.out, self.name, fixed)
+        added = [f"Every trial also has the fault '{fault}'." for fault in faulty.faults]
         if not options.seeds:
             check_installed(cells)
             check_rights(cells)
 
         def at(point: Point) -> Cell:
             grid = {name: [value] for name, value in point.items()}
-            (found,) = calibrated(expand(grid, self._build, parts=self.parts), calibration)
+            (found,) = calibrated(expand(grid, faulty._build, parts=self.parts), calibration)
             return found
 
         description = Description(
@@ -306,6 +341,10 @@ class Sweep:
             calibration=calibration,
             precision=self._precision(options),
             saturation=self.saturation,
+            stated=(*self.stated, *added, *options.notes),
+            shown=tuple(name.strip() for names in options.show for name in names.split(",")),
+            command=self.command,
+            fixed=fixed,
         )
         if options.address is not None:
             from ..run import find_cluster
@@ -337,45 +376,6 @@ def process_start() -> float:
     return time.monotonic() - (time.time() - created)
 
 
-def dry_run(sweep: Sweep, options: Options) -> None:
-    """Print the cells, their number and about how long they will take."""
-    options = sweep.resolve(options)
-    cells = sweep.chosen(options)
-    seeds, live = options.seeds or 0, options.live or 0
-    precision = sweep._precision(options)
-    if precision is not None and seeds:
-        seeds = precision.first
-    titles = [axis_title(name) for name in cells[0].point]
-    rows = [[show(name, value) for name, value in cell.point.items()] for cell in cells]
-    widths = [max(len(row[i]) for row in [titles, *rows]) for i in range(len(titles))]
-    for row in [titles, *rows]:
-        print("  ".join(text.rjust(width) for text, width in zip(row, widths, strict=True)).rstrip())
-    workers = options.jobs or len(os.sched_getaffinity(0))
-    simulated_s, live_s = estimate_s(cells, seeds, live, workers, sweep.runs)
-    simulated, lives = sum(cell.of(seeds) for cell in cells), live * sum(cell.lives for cell in cells)
-    print(
-        f"{plural(len(cells), 'cell')}, {plural(simulated, 'simulated trial')} (about {simulated_s:.0f} s on "
-        f"{plural(workers, 'core')}) and {plural(lives, 'live trial')} (about {live_s:.0f} s)"
-    )
-    if precision is not None and seeds:
-        print(
-            f"precision: after {precision.first} seeds per cell, {precision.step} more up to {precision.most} where "
-            f"the interval of {axis_title(precision.metric)} is wider than +-{precision.width:.1%}"
-        )
-    if sweep.saturation is not None:
-        asked = sweep.saturation
-        print(
-            f"then a search for the highest {asked.axis} with {axis_title(asked.metric)} at most "
-            f"{show(asked.metric, asked.at_most)}, {plural(asked.seeds, 'trial')} per step, to {asked.resolution:.0%}"
-        )
-    if options.budget_s is not None and not (options.exact and not live):
-        if options.exact:
-            what = "it limits live trials, but not the requested seeds"
-        else:
-            what = "fewer seeds if that is short" + ", more if time is left" * (options.seeds_asked is None)
-        print(f"budget {options.budget_s:g} s: {what}")
-
-
 @escaped_output()
 def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None = None) -> int:
     """Run, report, and print the answer; returns the exit code, 130 after Ctrl-C."""
@@ -384,7 +384,7 @@ def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None 
         if options.dry_run:
             dry_run(sweep, options)
             return EXIT_VALID
-        return _execute(sweep, options, script, path)
+        return _execute(sweep.under(options), options, script, path)
     except UsageError as error:
         print(f"bench: {refusal(error, script)}", file=sys.stderr)
         return 2
@@ -401,7 +401,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     from ..report.opening import opening
 
     stop_on_sigterm()
-    target = None if options.publish is None else publishing.target_of(path, options)
+    target = None if options.publish is None else publishing.target_for(sweep, path, options)
     done = None if target is None else publishing.finished(sweep, options)
     options = sweep.resolve(options)
     before = None if options.baseline is None else baseline(options.baseline, force=options.force)

@@ -30,7 +30,9 @@ def as_overrides(sweep: Sweep, argv: Sequence[str]) -> list[str]:
             found.append(word)
             continue
         value = value if equals else next(words, "")
-        found.append(f"{name}={value}" if name in sweep.grid else f"--{name}={value}")
+        # Some scripts have an axis called fault. Its values are names, while a scheduled fault has a time.
+        is_axis = name in sweep.grid and not (name == "fault" and " at " in value)
+        found.append(f"{name}={value}" if is_axis else f"--{name}={value}")
     return found
 
 
@@ -90,6 +92,9 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     )
     @click.option("--publish", is_flag=True, help="Write the table, plots and provenance to results/SECTION/SWEEP/.")
     @click.option("--publish-as", metavar="LABEL", help="Publish a variant as SWEEP-LABEL. [default: none]")
+    @click.option("--fault", multiple=True, help='A fault to add to every trial, as in "crash n1 at 1s"; repeatable.')
+    @click.option("--show", multiple=True, metavar="METRIC,...", help="More columns for live trials. [default: none]")
+    @click.option("--note", multiple=True, help="A sentence for the report's first screen; repeatable.")
     @click.option("--plain", is_flag=True, help="Print plain lines instead of a live table.")
     def command(
         overrides: tuple[str, ...],
@@ -110,6 +115,9 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         dry_run: bool,
         publish: bool,
         publish_as: str | None,
+        fault: tuple[str, ...],
+        show: tuple[str, ...],
+        note: tuple[str, ...],
         plain: bool,
     ) -> None:
         if no_live and live:
@@ -133,6 +141,9 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
                 cells=cells,
                 publish="" if publish and publish_as is None else publish_as,
                 fail_on_harm=fail_on_harm,
+                faults=fault,
+                show=show,
+                notes=note,
             )
         )
 

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from ..errors import UsageError
+from ..plugins import protocol_names
 from ..provenance import ROOT
 from ..report.results.grid import in_seconds, listed, resolve
 from ..units import format_duration, parse_duration, seconds
@@ -83,8 +84,11 @@ def _ask(script: Path) -> str:
 
 
 def refusal(error: UsageError, script: str) -> str:
-    """The message of an error. One about an unknown axis also points to ``bench ask``."""
-    if not str(error).startswith("unknown axis '"):
-        return str(error)
-    path = ROOT / script if (ROOT / script).is_file() else Path(script)
-    return f"{error}; for an answer from your own numbers, {_ask(path)}"
+    """The message of an error. It points to a protocol of the script's name, and for an unknown axis to a question."""
+    message, name = str(error), Path(script).stem
+    if message.startswith("unknown axis '"):
+        path = ROOT / script if (ROOT / script).is_file() else Path(script)
+        message += f"; for an answer from your own numbers, {_ask(path)}"
+    if name in protocol_names():
+        message += f"; this is the sweep {name}, and --protocol {name} sweeps the protocol"
+    return message

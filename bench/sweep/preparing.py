@@ -11,6 +11,7 @@ from ..errors import HarnessError, UsageError
 from ..faults.notation import tag_of
 from ..provenance import ROOT
 from ..report.results.grid import Cell
+from ..report.results.store import RunFolder
 from ..trial import Trial
 from .worker import ENTRY, THEN, run_one
 
@@ -59,6 +60,16 @@ def check_cells(cells: Sequence[Cell], entry: str) -> None:
             raise UsageError(f"cell {cell.label}: {error}") from None
         except HarnessError:
             continue
+
+
+def check_resumed(folder: Path | None, name: str, fixed: str) -> None:
+    """Raise :class:`UsageError` if the folder holds this sweep with other options, whose trials would share cells."""
+    before = None if folder is None else RunFolder(folder).description()
+    if before is not None and before.name == name and before.fixed != fixed:
+        raise UsageError(
+            f"{folder} holds trials with {before.fixed or 'no options'}, not with {fixed or 'no options'}: "
+            "give the same to resume it, or another folder with --out"
+        )
 
 
 def check_installed(cells: Sequence[Cell]) -> None:

@@ -36,7 +36,7 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         command: reproduces the result, from the folder that contains ``results/``.
         commit, dirty, code_version, time, machine, versions: of the run; see :func:`bench.provenance.provenance`.
         calibrated: the simulated service times were those of that machine.
-        script_digest, grid_digest: see :mod:`bench.sweep.digests`.
+        script_digest, grid_digest: see :mod:`bench.sweep.digests`. The first is empty if there is no script.
         cells: in the order of the grid, followed by those that a search added. A study has none.
     """
 

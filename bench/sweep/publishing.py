@@ -23,19 +23,21 @@ from ..report.results.result import Options, SweepResult
 from ..report.results.store import Description, Row, RunFolder
 from .digests import grid_digest, script_digest
 from .published import PROVENANCE, RESULTS, Published, Ran, sample, write_reference
+from .runtimes import only_live
 
 if TYPE_CHECKING:
     from .api import Sweep
 
 OWN_SECTION = "scripts"
 """The section of a script that does not lie in ``experiments/SECTION/``."""
+LABEL = r"[A-Za-z0-9][\w.-]{0,60}"
 
 
 @dataclass(frozen=True)
 class Target:
     """Where a sweep is published: its ``script``, what the command calls it (``typed``), and the result's folder."""
 
-    script: Path
+    script: Path | None
     typed: str
     folder: Path
 
@@ -58,26 +60,49 @@ def target_of(script: Path | None, options: Options) -> Target:
     else:
         raise UsageError(f"--publish records {script.name} by a relative path: run it from a folder that contains it")
     label = options.publish
-    if label and not re.fullmatch(r"[A-Za-z0-9][\w.-]{0,60}", label):
+    if label and not re.fullmatch(LABEL, label):
         raise UsageError(f"--publish-as {label!r} is invalid: use up to 61 letters, digits, dots, - and _")
-    if not label and (options.overrides or options.cells is not None):
+    if not label and (options.overrides or options.faults or options.cells is not None):
         raise UsageError(
-            f"--publish is for the script's own grid: with other values or --cells, give --publish-as LABEL, "
+            f"--publish is for the script's own grid: with other values, faults or --cells, give --publish-as LABEL, "
             f"which names the result {script.stem}-LABEL"
         )
     _check_files(options.overrides, base)
     section = script.parent.name if in_section else OWN_SECTION
     folder = base / RESULTS / section / (f"{script.stem}-{label}" if label else script.stem)
+    _check_folder(folder, options)
+    return Target(script, typed, folder)
+
+
+def named_target(command: str, options: Options) -> Target:
+    """As :func:`target_of`, for a command without a script, whose result ``--publish-as SECTION/NAME`` names."""
+    if not options.publish or not re.fullmatch(f"{LABEL}/{LABEL}", options.publish):
+        raise UsageError(
+            "a result without a script needs a name: give --publish-as SECTION/NAME, each part with up to 61 letters, "
+            "digits, dots, - and _"
+        )
+    base = Path.cwd().resolve()
+    _check_files(shlex.split(command), base)
+    folder = base / RESULTS / options.publish
+    _check_folder(folder, options)
+    return Target(None, "", folder)
+
+
+def target_for(sweep: Sweep, script: Path | None, options: Options) -> Target:
+    """Where a sweep is published, with or without a script."""
+    return named_target(sweep.command, options) if sweep.command else target_of(script, options)
+
+
+def _check_folder(folder: Path, options: Options) -> None:
     if folder.exists() and not (folder / PROVENANCE).is_file():
         raise UsageError(f"{folder} is not a published result and would be replaced: move it away first")
     if options.out is not None and options.out.resolve().is_relative_to(folder):
         raise UsageError(f"--out {options.out} would be replaced by the published result: give another folder")
-    return Target(script, typed, folder)
 
 
 def _check_files(overrides: Sequence[str], base: Path) -> None:
     for text in overrides:
-        for value in text.partition("=")[2].split(","):
+        for value in text.split("=", 1)[-1].split(","):
             path = Path(value.strip())
             if os.path.isfile(path) and (path.is_absolute() or ".." in path.parts or Path.cwd().resolve() != base):
                 raise UsageError(
@@ -135,8 +160,9 @@ def _size(ran: Description, cells: Sequence[Cell], trials: dict[tuple[int, str],
     if any(note.startswith("Live trials ended early") for note in ran.notes):
         raise UsageError("nothing is published, as the live trials ended early: resume the run without --publish")
     for cell in cells:
-        done = len(trials[cell.index, "sim" if ran.seeds else "ray"])
-        unfinished = ran.precision is not None and ran.seeds and done not in ran.precision.looks()
+        simulated = ran.seeds and not only_live(cell)
+        done = len(trials[cell.index, "sim" if simulated else "ray"])
+        unfinished = ran.precision is not None and simulated and done not in ran.precision.looks()
         if (cell.of(1) or not ran.seeds) and (not done or unfinished):
             raise UsageError(
                 f"nothing is published, as trials of {describe(cell.point)} are missing: the budget was too short "
@@ -148,8 +174,8 @@ def _size(ran: Description, cells: Sequence[Cell], trials: dict[tuple[int, str],
         # The search tops every load up to its own number of seeds, so a smaller --seeds would understate the trials.
         words = ["--seeds", str(ran.seeds and max(ran.seeds, ran.saturation.seeds))]
     else:
-        counts = [(cell, len(trials[cell.index, "sim"])) for cell in cells]
-        most = max(done for _, done in counts)
+        counts = [(cell, len(trials[cell.index, "sim"])) for cell in cells if not only_live(cell)]
+        most = max((done for _, done in counts), default=0)
         seeds = min((done for cell, done in counts if done < cell.of(most)), default=most)
         for cell in cells:
             del trials[cell.index, "sim"][cell.of(seeds) :]
@@ -170,7 +196,11 @@ def publish(sweep: Sweep, options: Options, result: SweepResult, target: Target)
     ran = result.description
     grid, cells = _cells(sweep, options, ran)
     trials = _trials(result, cells)
-    words = ["bench", "sweep", target.typed, *options.overrides, *_size(ran, cells, trials)]
+    words = shlex.split(sweep.command) or ["bench", "sweep", target.typed, *options.overrides]
+    for flag, values in (("--fault", options.faults), ("--show", options.show), ("--note", options.notes)):
+        words += [word for value in values for word in (flag, value)]
+    words += _size(ran, cells, trials)
+    words += ["--address", "auto"] * bool(options.address and not ran.seeds)  # a simulation is the same anywhere
     words += ["--cells", str(options.cells)] * (options.cells is not None)
     service = "default" if ran.calibration is None else "calibrated"
     words += ["--service", service] * (service != sweep.service)
@@ -186,7 +216,7 @@ def publish(sweep: Sweep, options: Options, result: SweepResult, target: Target)
         command=shlex.join(words),
         **{name: origin[name] for name in ("commit", "dirty", "code_version", "time", "machine", "versions")},
         calibrated=ran.calibration is not None,
-        script_digest=script_digest(target.script),
+        script_digest="" if target.script is None else script_digest(target.script),
         grid_digest=grid_digest(grid),
         cells=tuple(Ran(cell.point, len(trials[cell.index, "sim"]), len(trials[cell.index, "ray"])) for cell in cells),
     )

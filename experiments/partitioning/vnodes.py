@@ -140,6 +140,7 @@ sweep = Sweep(
     named=("allocation",),
     where=lambda nodes, tokens, allocation: allocation == "random" or nodes * tokens <= MOST_CHOSEN,
     compute=ring,
+    live_instead="bench sweep ring vnodes=1,16",
     seeds=10,
     metric="peak",
     conclude=conclude,

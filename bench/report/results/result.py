@@ -8,9 +8,9 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ...errors import EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
 from ...stats import tradeoffs
 from ...stats.assess import SHORT
-from ...errors import EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
 from ...trial import Result
 from . import harmed
 from .answer import Comparison
@@ -309,6 +309,10 @@ class Options:
         exact: filled in: seeds were asked for and no budget was, so that the sweep's own is one of live trials alone.
         fail_on_harm: end with exit code 4 if a trial did harm.
         publish: write the result to ``results/``: empty for the script's own name, or a label to append to that name.
+        live_asked: the live trials that were asked for by name, filled in where ``live`` is resolved.
+        faults: faults to add to every trial, written as for ``bench run --fault``.
+        show: further metrics for the report's first table.
+        notes: sentences for the report's first screen.
     """
 
     seeds: int | None = None
@@ -332,3 +336,7 @@ class Options:
     exact: bool = False
     fail_on_harm: bool = False
     publish: str | None = None
+    live_asked: int | None = None
+    faults: Sequence[str] = ()
+    show: Sequence[str] = ()
+    notes: Sequence[str] = ()

@@ -75,6 +75,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         stated: sentences that the first screen and the published answer always show.
         shown: further columns of the frame that the first screen shows for each cell.
         command: the command line of a sweep without a script; empty for all others.
+        fixed: what the command line set for all trials, which must be the same when the run is resumed.
     """
 
     name: str
@@ -98,6 +99,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     stated: tuple[str, ...] = ()
     shown: tuple[str, ...] = ()
     command: str = ""
+    fixed: str = ""
 
 
 def flat(result: Result) -> dict[str, Any]:

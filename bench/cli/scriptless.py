@@ -1,0 +1,154 @@
+"""``bench sweep PROTOCOL NAME=A,B``: an ordinary sweep, built from a command line instead of a script."""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from .. import plugins
+from ..errors import UsageError, unknown_name
+from ..report.results.grid import UNUSED, axis_title, listed
+from ..sweep import Options, Sweep
+from ..sweep.scripts import discover, find
+from ..trial import Trial
+from ..trial.params import format_value
+from ..trial.presets import axis_preset
+from .axes import PROTOCOL, Subject, split
+from .systems import is_system
+from .trial_options import OPTIONS, arguments
+
+LIVE, SEEDS = 3, 20
+"""Trials per cell by default, on actors and in the simulator."""
+
+
+def is_protocol(name: str) -> bool:
+    """Whether this is the name of a protocol or of a real system."""
+    return name in plugins.protocol_names() or is_system(name)
+
+
+def script_of(name: str | Path) -> Path | None:
+    """The sweep script of that name, which wins over a protocol; None for a protocol, its file or a real system.
+
+    Raises:
+        UsageError: it is none of these.
+    """
+    try:
+        path = find(name)
+    except UsageError as error:
+        text = str(name)
+        if is_protocol(text):
+            return None
+        if not str(error).startswith("unknown") or "/" in text:
+            raise
+        if text.lower() in (*plugins.AKIN, *plugins.PARTS):
+            raise plugins.unknown_product("sweep script or protocol", text, ()) from None
+        known = {*(script.path.stem for script in discover()), *plugins.protocol_names(), *plugins.real_names()}
+        nearest = str(unknown_name("sweep script", text, known)).partition(" (known")[0]
+        raise UsageError(f"{nearest} ('bench sweep' lists the scripts, and 'bench list' the protocols)") from None
+    return None if plugins.declares_family(path) else path
+
+
+def script_faults(name: str, trial_options: Mapping[str, Any]) -> tuple[str, ...]:
+    """The faults among the options of ``bench run``, which are all that the sweep of a script takes of those.
+
+    Raises:
+        UsageError: another one is given.
+    """
+    for option in trial_options:
+        if option != "fault":
+            flag = OPTIONS[option].opts[0]
+            instead = f"; for the protocol, write --protocol {name}" if is_protocol(name) else ""
+            raise UsageError(
+                f"{flag} does not apply to the sweep {name}, whose script makes the trials: "
+                f"its --help lists the axes that NAME=VALUE changes{instead}"
+            )
+    return tuple(trial_options.get("fault", ()))
+
+
+def protocol_sweep(
+    names: Sequence[str], axes: Mapping[str, str], trial_options: Mapping[str, Any], options: Options
+) -> tuple[Sweep, Options]:
+    """The sweep of protocols over a grid, and the options to run it with.
+
+    Args:
+        names: protocols, real systems, or files that declare a protocol.
+        axes: name -> its values, as they are typed.
+        trial_options: the options of ``bench run`` that were given.
+        options: as they were given.
+
+    Raises:
+        UsageError: a name, a value or an option is invalid.
+    """
+    protocols = tuple(map(plugins.protocol_of, names))
+    torture = bool(trial_options.get("torture"))
+    runtime = _runtime(options, torture)
+    subject = Subject(protocols, trial_options, runtime or "ray")
+    grid = _grid(subject, axes)
+
+    def trial(**point: Any) -> Trial:
+        made = subject.trial(**point)
+        both = runtime is None and not is_system(made.protocol)
+        return msgspec.structs.replace(made, runtime="sim") if both else made
+
+    def drawn(seed: int, **point: Any) -> Trial:
+        return subject.trial(seed=seed, **point)
+
+    def is_cell(**point: Any) -> bool:
+        return all(subject.applies(name, point[PROTOCOL]) == (point[name] != UNUSED) for name in axes)
+
+    numeric = [name for name in axes if any(isinstance(value, int | float) for value in grid[name])]
+    typed = ["--protocol", *names] if any(script.path.stem == names[0] for script in discover()) else names
+    fixed = arguments(dict(trial_options))
+    sweep = Sweep(
+        name="-".join(protocols),
+        question=_question(protocols, [name for name in axes if len(set(grid[name]) - {UNUSED}) > 1]),
+        grid=grid,
+        trial=drawn if torture else trial,
+        where=is_cell if len(protocols) > 1 else None,
+        seeds=SEEDS,
+        live=LIVE,
+        metric="p99_s",
+        stated=[sentence for name in numeric for sentence in subject.lower_end(name)],
+        command=shlex.join(["bench", "sweep", *typed, *(f"{name}={text}" for name, text in axes.items()), *fixed]),
+        fixed=shlex.join([*(f"{name}=..." for name in sorted(axes)), *fixed]),
+    )
+    return sweep, replace(options, runtime=runtime)
+
+
+def _runtime(options: Options, torture: bool) -> str | None:
+    """``ray`` unless the options ask for simulated trials; None if they ask for both kinds."""
+    runtime = options.runtime
+    if runtime is None and (options.live == 0 or torture):
+        runtime = "sim"
+    if runtime is None and not (options.live and (options.seeds or options.precision)):
+        runtime = "ray"
+    if runtime == "sim" and options.live:
+        raise UsageError(f"--live {options.live} does not apply to a sweep in the simulator: give --seeds")
+    for name in ("precision", "service"):
+        if runtime == "ray" and getattr(options, name) is not None:
+            raise UsageError(f"--{name} applies only to simulated trials: give --runtime sim too")
+    return runtime
+
+
+def _grid(subject: Subject, axes: Mapping[str, str]) -> dict[str, list[Any]]:
+    """The axes with typed values. A protocol that lacks a parameter has one cell, with no value on that axis."""
+    protocols = subject.protocols
+    grid: dict[str, list[Any]] = {PROTOCOL: list(protocols)} if len(protocols) > 1 or not axes else {}
+    for name, text in axes.items():
+        texts = map(format_value, axis_preset(text)) if text.startswith("@") else split(text)
+        grid[name] = [subject.value(name, each) for each in texts]
+        if UNUSED in grid[name]:
+            raise UsageError(f"{name}={text} has an empty value: remove the extra comma")
+        if not all(subject.applies(name, protocol) for protocol in protocols):
+            grid[name].append(UNUSED)
+    return grid
+
+
+def _question(protocols: Sequence[str], varied: Sequence[str]) -> str:
+    start = f"How do {listed(protocols)} compare" if len(protocols) > 1 else f"How does {protocols[0]} perform"
+    return f"{start} by {listed([axis_title(name) for name in varied])}?" if varied else f"{start}?"

@@ -1,0 +1,52 @@
+"""``--dry-run``: the cells of a sweep, and an estimate of its time."""
+
+from __future__ import annotations
+
+import os
+from typing import TYPE_CHECKING
+
+from ..report.results.grid import axis_title, show
+from ..report.results.result import Options
+from ..units import plural
+from .preparing import estimate_s
+
+if TYPE_CHECKING:
+    from .api import Sweep
+
+
+def dry_run(sweep: Sweep, options: Options) -> None:
+    """Print the cells, their number and about how long they will take."""
+    cells, options = sweep.planned(options)
+    seeds, live = options.seeds or 0, options.live or 0
+    precision = sweep._precision(options)
+    if precision is not None and seeds:
+        seeds = precision.first
+    titles = [axis_title(name) for name in cells[0].point]
+    rows = [[show(name, value) for name, value in cell.point.items()] for cell in cells]
+    widths = [max(len(row[i]) for row in [titles, *rows]) for i in range(len(titles))]
+    for row in [titles, *rows]:
+        print("  ".join(text.rjust(width) for text, width in zip(row, widths, strict=True)).rstrip())
+    workers = options.jobs or len(os.sched_getaffinity(0))
+    simulated_s, live_s = estimate_s(cells, seeds, live, workers, sweep.runs)
+    simulated, lives = sum(cell.of(seeds) for cell in cells), live * sum(cell.lives for cell in cells)
+    print(
+        f"{plural(len(cells), 'cell')}, {plural(simulated, 'simulated trial')} (about {simulated_s:.0f} s on "
+        f"{plural(workers, 'core')}) and {plural(lives, 'live trial')} (about {live_s:.0f} s)"
+    )
+    if precision is not None and seeds:
+        print(
+            f"precision: after {precision.first} seeds per cell, {precision.step} more up to {precision.most} where "
+            f"the interval of {axis_title(precision.metric)} is wider than +-{precision.width:.1%}"
+        )
+    if sweep.saturation is not None:
+        asked = sweep.saturation
+        print(
+            f"then a search for the highest {asked.axis} with {axis_title(asked.metric)} at most "
+            f"{show(asked.metric, asked.at_most)}, {plural(asked.seeds, 'trial')} per step, to {asked.resolution:.0%}"
+        )
+    if options.budget_s is not None and not (options.exact and not live):
+        if options.exact:
+            what = "it limits live trials, but not the requested seeds"
+        else:
+            what = "fewer seeds if that is short" + ", more if time is left" * (options.seeds_asked is None)
+        print(f"budget {options.budget_s:g} s: {what}")
