@@ -16,7 +16,7 @@ from . import limits
 from .errors import UsageError, unknown_name
 from .history import History
 from .history.readers.text import json_text
-from .units import plural
+from .units import format_duration, plural
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -198,7 +198,7 @@ def _as_the_command(protocol: str, options: dict[str, Any]) -> dict[str, Any]:
 
 
 def run_sweep(
-    sweep: Sweep | str | Path,
+    sweep: Sweep | str | Path | Family | Sequence[str | Path | Family],
     grid: Mapping[str, Iterable[Any]] | None = None,
     *,
     seeds: int | None = None,
@@ -207,41 +207,61 @@ def run_sweep(
     out: str | Path | None = None,
     address: str | None = None,
     precision: float | None = None,
+    runtime: str | None = None,
+    **options: Any,
 ) -> SweepResult:
-    """Run a sweep, or what is left of it.
+    """Run a sweep, or what is left of it: ``run_sweep("raft", {"nodes": [3, 5]}, latency="2ms").frame()``.
 
     Args:
-        sweep: declared with :class:`bench.sweep.Sweep`; or a script's path or its name in ``experiments/``.
+        sweep: declared with :class:`bench.sweep.Sweep`; or a script's path or its name in ``experiments/``; or a
+            protocol, its file or a real system, which runs on actors. A list always names protocols, to compare.
         grid: axis -> values, instead of the sweep's own.
         seeds, live: simulated and live trials per cell; None: as the sweep says.
         jobs: simulated trials at once; None: one per core.
         out: folder of the run; one that holds trials is resumed.
         address: address of a running Ray cluster.
         precision: instead of seeds: add them until each cell's interval is within +- this share of its median.
+        runtime: ``sim`` or ``ray``, to use only that one. With ``ray``, ``seeds`` counts live trials.
+        options: of every trial, as in :func:`make_trial`. A script's sweep takes only ``fault``.
 
     Raises:
         UsageError: the sweep or the grid is invalid.
     """
     from dataclasses import replace
 
-    from .sweep import Options, load
-    from .sweep.scripts import find
+    from .cli.scriptless import protocol_sweep, script_faults, script_of
+    from .cli.trial_options import OPTIONS
+    from .sweep import Options, Sweep, load
 
+    for name in options:
+        if name not in OPTIONS:
+            raise unknown_name("option", name, [*OPTIONS, "seeds"])
+    written = {name: _written(name, value) for name, value in options.items() if value is not None}
+    axes = {name: _axis(name, values) for name, values in (grid or {}).items()}
+    folder = None if out is None else Path(out)
+    how = Options(seeds, live, runtime=runtime, jobs=jobs, address=address, out=folder, precision=precision, plain=True)
     script = ""
-    if isinstance(sweep, (str, Path)):
-        path = find(sweep)
+    if isinstance(sweep, (str, Path)) and (path := script_of(sweep)) is not None:
         script, sweep = path.stem, load(path)
-    for name in grid or ():
+    if not isinstance(sweep, Sweep):
+        for name in axes.keys() & {"latency", "client_latency"}:  # numbers are seconds, as in make_trial
+            axes[name] = tuple(each if isinstance(each, str) else format_duration(each * 1e9) for each in axes[name])
+        names = sweep if isinstance(sweep, Sequence) and not isinstance(sweep, str) else [sweep]
+        typed = {name: ",".join(_param(each) for each in values) for name, values in axes.items()}
+        sweep, how = protocol_sweep(names, typed, written, how)
+        return sweep.run(how)
+    for name in axes:
         if name not in sweep.grid:
             raise unknown_name("axis", name, sweep.grid)
-    changed = {
-        name: tuple(limits.CELLS.listed(values, f"the axis {name} has too many values"))
-        for name, values in (grid or {}).items()
-    }
-    sweep = replace(sweep, grid={**sweep.grid, **changed})
-    folder = None if out is None else Path(out)
-    options = Options(seeds=seeds, live=live, jobs=jobs, address=address, out=folder, precision=precision)
-    return sweep.run(replace(options, plain=True), script)
+    how = replace(how, faults=script_faults(sweep.name, written))
+    return replace(sweep, grid={**sweep.grid, **axes}).run(how, script)
+
+
+def _axis(name: str, values: Iterable[Any]) -> tuple[Any, ...]:
+    """The values of an axis; a single one need not be in a list."""
+    if isinstance(values, (str, int, float)):
+        return (values,)
+    return tuple(limits.CELLS.listed(values, f"the axis {name} has too many values"))
 
 
 def ask(

@@ -27,7 +27,7 @@ VERBS: dict[str, tuple[str, str]] = {
     "systems": ("available", "List the real servers, installed or missing."),
     "run": ("run", "Run one trial and check it."),
     "incident": ("incident", "Replay a public incident, with or without its fix."),
-    "sweep": ("sweep", "List the experiments, or run one over its grid."),
+    "sweep": ("sweep", "Sweep parameters on Ray actors, or run an experiment."),
     "tune": ("tune", "Search for the best parameters under constraints."),
     "compare": ("compare", "Test two runs for a significant difference."),
     "check": ("check", "Check a recorded history."),
@@ -46,6 +46,7 @@ HELP = """Benchmarks distributed-systems protocols: speed and verdict in one row
 
 \b
 Examples:
+  bench sweep raft nodes=3,5 --latency 2ms         any parameter, on Ray actors
   bench ask                                        questions about your own system
   bench run raft                                   simulated, back in seconds
   bench run raft --runtime ray --clients 16        real processes on this machine

@@ -153,6 +153,7 @@ def sweeps() -> None:
     verbs = {script.name for what in ("sweep", "study") for script in discover(what=what)}
     others = [script for script in discover(what=None) if script.name not in verbs]
     table(f"Other experiments (python {typed(FOLDER)}/NAME.py)", [(script.name, script.summary) for script in others])
+    click.echo("Any protocol can be swept without a script: bench sweep raft nodes=3,5 (see 'bench sweep --help').")
 
 
 def _presets() -> None:

@@ -10,6 +10,8 @@ from typing import Any
 
 import msgspec
 
+from protocols.family import Family
+
 from .. import plugins
 from ..errors import UsageError, unknown_name
 from ..report.results.grid import UNUSED, axis_title, listed
@@ -71,7 +73,7 @@ def script_faults(name: str, trial_options: Mapping[str, Any]) -> tuple[str, ...
 
 
 def protocol_sweep(
-    names: Sequence[str], axes: Mapping[str, str], trial_options: Mapping[str, Any], options: Options
+    names: Sequence[str | Path | Family], axes: Mapping[str, str], trial_options: Mapping[str, Any], options: Options
 ) -> tuple[Sweep, Options]:
     """The sweep of protocols over a grid, and the options to run it with.
 
@@ -84,6 +86,8 @@ def protocol_sweep(
     Raises:
         UsageError: a name, a value or an option is invalid.
     """
+    if not names:
+        raise UsageError("the list of protocols is empty: name at least one")
     protocols = tuple(map(plugins.protocol_of, names))
     torture = bool(trial_options.get("torture"))
     runtime = _runtime(options, torture)
@@ -102,7 +106,9 @@ def protocol_sweep(
         return all(subject.applies(name, point[PROTOCOL]) == (point[name] != UNUSED) for name in axes)
 
     numeric = [name for name in axes if any(isinstance(value, int | float) for value in grid[name])]
-    typed = ["--protocol", *names] if any(script.path.stem == names[0] for script in discover()) else names
+    typed = [name.name if isinstance(name, Family) else str(name) for name in names]
+    if any(script.path.stem == typed[0] for script in discover()):
+        typed.insert(0, "--protocol")
     fixed = arguments(dict(trial_options))
     sweep = Sweep(
         name="-".join(protocols),

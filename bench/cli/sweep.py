@@ -44,7 +44,7 @@ Examples:
 @verb("sweep", HELP)
 @click.argument("script", required=False, metavar="[PROTOCOL...|SCRIPT]")
 @click.argument("overrides", nargs=-1, metavar="[KEY=V1,V2]...")
-@option("What", "--protocol", multiple=True, metavar="NAME", help="A protocol, even if a sweep has its name; repeatable.")
+@option("What", "--protocol", multiple=True, metavar="NAME", help="A protocol that has a sweep's name; repeatable.")
 @option(
     "Size",
     "--seeds",

@@ -90,7 +90,7 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
         command=_command(study, options, result, target),
         **{name: origin[name] for name in ("commit", "dirty", "code_version", "time", "machine", "versions")},
         calibrated=False,
-        script_digest=script_digest(target.script, "study"),
+        script_digest="" if target.script is None else script_digest(target.script, "study"),
         grid_digest="",
         cells=(),
     )

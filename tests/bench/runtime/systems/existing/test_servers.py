@@ -344,3 +344,32 @@ def test_several_endpoints_of_etcd_under_a_nemesis_and_only_of_one_cluster() -> 
                 bench.run_trial("etcd", connect=f"{urls[0]},{other.url}")
         finally:
             runner.run(cluster.close())
+
+
+class ConfiguredRedis(OwnRedis):
+    """Keeps only snapshots, and has a configuration file."""
+
+    def install(self) -> None:
+        (self.folder / "redis.conf").write_text(f"bind {HOST}\nport {self.port}\nprotected-mode no\n")
+
+    def command(self) -> list[str]:
+        return ["redis-server", str(self.folder / "redis.conf")]
+
+
+@needs("redis")
+def test_the_manuals_way_to_an_append_only_file_keeps_the_data() -> None:
+    advice = (ROOT / "docs/systems/redis.md").read_text().partition("## A restart lost data")[2].partition("\n## ")[0]
+    *settings, rewrite = re.findall(r"`(CONFIG [^`]+)`", advice)
+    signs = re.findall(r"`(aof_\w+:\w+)`", advice)
+    with ConfiguredRedis() as server:
+        server.fill()
+        server.ask("SAVE")
+        for command in settings:
+            server.ask(*command.split())
+        until(lambda: set(signs) <= set(server.text("INFO", "persistence").split()))
+        server.ask(*rewrite.split())
+        server.ask("SET", "later", "than the snapshot")
+        before = server.contents()
+        server.kill()
+        server.start()
+        assert server.contents() == before

@@ -1,0 +1,135 @@
+"""``bench sweep PROTOCOL``: its grid, its runtime, and what it refuses."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+
+import click
+import pytest
+
+from bench import load, make_trial, run_sweep
+from bench.cli import run
+from bench.cli.axes import VARIED, Subject
+from bench.cli.scriptless import protocol_sweep
+from bench.cli.trial_options import OPTIONS
+from bench.options import NUMBER
+from bench.refresh.stale import examine
+from bench.sweep import Options
+from bench.sweep.published import Published
+
+QUICK = shlex.split("--runtime sim --seeds 1 --jobs 1 --rate 100 --duration 0.3")
+
+
+def cells(names, axes, **options):
+    sweep, how = protocol_sweep(names, axes, options, Options())
+    return sweep.planned(how)[0]
+
+
+def test_a_cell_is_the_trial_that_bench_run_would_run():
+    axes = {"nodes": "3,5", "latency": "1ms,lognormal(2ms, 0.5)", "election_timeout_s": "40s..50s"}
+    found = cells(["raft"], axes, rate=50.0, fault=("crash n1 at 1s",))
+    assert len(found) == 4
+    assert found[-1].template == make_trial(
+        "raft",
+        runtime="ray",
+        nodes=5,
+        latency="lognormal(2ms, 0.5)",
+        param="election_timeout_s=40s..50s",
+        rate=50.0,
+        fault="crash n1 at 1s",
+    )
+
+
+def test_every_numeric_option_of_load_and_network_is_an_axis():
+    for name, option in OPTIONS.items():
+        if option.section in (run.LOAD, run.NETWORK) and (
+            option.type in (click.INT, NUMBER) or option.metavar in ("TIME", "LATENCY")
+        ):
+            assert name in VARIED
+
+
+def test_a_parameter_applies_to_the_protocols_that_have_it():
+    found = cells(["raft", "abd", "etcd"], {"election_timeout_s": "1s,2s"})
+    assert [(cell.template.protocol, cell.template.params.get("election_timeout_s")) for cell in found] == [
+        ("raft", (1.0, 2.0)),
+        ("raft", (2.0, 4.0)),
+        ("abd", None),
+        ("etcd", 1.0),
+        ("etcd", 2.0),
+    ]
+    assert len({cell.template.duration for cell in found}) == 1
+
+
+def test_an_option_with_the_name_of_a_parameter_stays_reachable():
+    trial = Subject(("joins",), {"distribution": "zipfian"}).trial(**{"skew": 0.5, "load.skew": 1.5})
+    assert (trial.params["skew"], trial.workload.skew) == (0.5, 1.5)
+
+
+@pytest.mark.parametrize(
+    ("given", "seeds", "live"),
+    [
+        ({}, 0, 3),
+        ({"seeds": 5}, 0, 5),
+        ({"live": 2}, 0, 2),
+        ({"live": 0}, 20, 0),
+        ({"runtime": "sim", "seeds": 4}, 4, 0),
+        ({"seeds": 9, "live": 2}, 9, 2),
+    ],
+)
+def test_it_runs_on_actors_unless_simulation_is_asked_for(given, seeds, live):
+    sweep, how = protocol_sweep(["raft"], {"nodes": "3"}, {}, Options(**given))
+    (cell,), planned = sweep.planned(how)
+    assert (cell.of(planned.seeds), planned.live) == (seeds, live)
+
+
+@pytest.mark.parametrize(
+    ("arguments", "said"),
+    [
+        ("rfat nodes=3", "did you mean 'raft'"),
+        ("ring vnode=1,2", "did you mean 'vnodes'"),
+        ("raft nodes=3,x", "nodes=x is invalid"),
+        ("raft nodes=3 nodes=5", "write nodes=3,5"),
+        ("raft nodes=3,5 --nodes 7", "given twice"),
+        ("raft latency=1ms,", "empty value"),
+        ("raft election_timeout_s=150,300", "150s or 150ms"),
+        ("raft nodes=3,5 --fault 'crash n5 at 1s'", "cell nodes 3"),
+        ("raft --publish", "--publish-as SECTION/NAME"),
+        ("etcd --no-live", "cannot be simulated"),
+        ("epaxos value_bytes=1,2", "--protocol epaxos"),
+        ("epaxos --rate 5", "--protocol epaxos"),
+        ("vnodes --runtime ray", "bench sweep ring vnodes="),
+        ("nodes=3", "name a protocol"),
+    ],
+)
+def test_wrong_input_is_refused_before_any_work(bench, arguments, said):
+    done = bench("sweep", *shlex.split(arguments))
+    assert (done.exit_code, said in done.stderr) == (2, True), done.output
+    assert not Path("runs").exists()
+
+
+def test_the_option_chooses_the_protocol_over_the_sweep(bench):
+    assert "6 live trials" in bench("sweep", "--protocol", "epaxos", "value_bytes=1,2", "--dry-run").output
+
+
+def test_one_call_gives_a_frame(tmp_path):
+    grid = {"latency": [0.001, "10ms"]}
+    frame = run_sweep("raft", grid, runtime="sim", seeds=1, rate=100, duration=0.5, out=tmp_path).frame()
+    p50 = frame.set_index("latency")["p50_s"]
+    assert p50["10ms"] > 5 * p50["1ms"]
+
+
+def test_a_run_is_extended_and_published_but_never_mixed_with_other_options(bench):
+    assert bench("sweep", "raft", "nodes=1", *QUICK, "--out", "run").exit_code == 0
+    other = bench("sweep", "raft", "nodes=1", *QUICK, "--latency", "5ms", "--out", "run")
+    assert (other.exit_code, "--latency 5ms" in other.stderr) == (2, True)
+    run_sweep("raft", {"nodes": [1, 3]}, runtime="sim", seeds=1, rate=100, duration=0.3, out="run")
+    assert list(load("run")["nodes"]) == [1, 3]
+
+    done = bench("sweep", "raft", "nodes=1,3", *QUICK, "--out", "run", "--publish-as", "mine/size")
+    assert done.exit_code == 0, done.output
+    folder = Path("results/mine/size")
+    assert Published.read(folder).command == (
+        "bench sweep raft nodes=1,3 --duration 0.3 --rate 100 --seeds 1 --no-live --publish-as mine/size"
+    )
+    assert examine(folder).state == "unchecked"
