@@ -11,6 +11,7 @@ from pathlib import Path
 from ..errors import UsageError
 from ..literal import printable
 from . import flagged, harm, live, model, one, setup, violations
+from .benchmark import plots as benchmark
 from .model import Cell, Table
 from .opening import opening
 from .plots import on_white
@@ -57,6 +58,9 @@ def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]
     parts.append(plain(top.lead))
     if top.table is not None:
         parts += [comparison(top.table), f"*{plain(top.note)}*" * bool(top.note)]
+    if top.scores is not None:
+        parts += [comparison(top.scores.comparison()), f"*{plain(top.scores.note)}*" * bool(top.scores.note)]
+    parts += [plain(" ".join(top.facts)), *(f"⚠️ {plain(line)}" for line in top.cautions)]
     parts += [f"⚠️ {plain(line)}" for line in top.warnings if trial is None]
     parts += _plots(figures[:1])
     parts.append(" · ".join(plain(words) for words, _ in model.totals(result)))
@@ -174,6 +178,10 @@ def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, s
 
     folder.mkdir(parents=True, exist_ok=True)
     made = []
+    for number, panel in enumerate(benchmark.panels(result)):
+        target = folder / f"benchmark-{number}.png"
+        if draw_png(panel, target):
+            made.append((panel.title, panel.caption, f"{FOLDER}/{target.name}"))
     for number, (title, caption, svg) in enumerate(kept.figures):
         source, target = result.folder / OWN.format(number), folder / f"own-{number}.png"
         if not source.is_file():  # of a sweep that ended before they were kept

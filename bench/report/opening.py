@@ -9,11 +9,15 @@ import msgspec
 
 from ..units import plural
 from . import advice, one
+from .benchmark import conditions
+from .benchmark.groups import groups_of
+from .benchmark.lead import lead as benchmark_lead
+from .benchmark.table import Scores, scores_of
 from .digest import MOST_ROWS, digest, trial_digest
 from .results.answer import Comparison, sentences
 from .results.conclusions import VIOLATE
 from .results.result import SweepResult
-from .results.terminal import table_text
+from .results.terminal import table_text, terminal_width, wrapped_text
 
 MOST_CHARACTERS = 480
 """Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""
@@ -30,6 +34,9 @@ class Opening:
         note: how to read the table, and how many rows it leaves out.
         whole: the table with all its rows, if it was shortened.
         warnings: sentences on harm, which are never folded.
+        scores: the table of a benchmark; None if nothing ran live and the sweep has a script.
+        facts: sentences on where and how the trials ran.
+        cautions: sentences on disturbed, overloaded, void and failed trials.
     """
 
     lead: str
@@ -38,6 +45,9 @@ class Opening:
     note: str = ""
     whole: Comparison | None = None
     warnings: tuple[str, ...] = ()
+    scores: Scores | None = None
+    facts: tuple[str, ...] = ()
+    cautions: tuple[str, ...] = ()
 
     @classmethod
     def of(
@@ -58,7 +68,13 @@ class Opening:
         parts = ["\n".join(self.rest), self.lead]
         if table := self.whole or self.table:
             parts.append(table_text(table) + (f"\n   {self.note}" if self.note and not self.whole else ""))
-        return "\n\n".join(filter(None, parts)) + "\n" * bool(table) + "".join(f"\n{each}" for each in self.warnings)
+        below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *self.cautions]
+        if self.scores is not None:
+            parts[1] = "\n".join(map(wrapped_text, self.lead.splitlines()))
+            parts += [self.scores.text(terminal_width()), wrapped_text(self.scores.note)]
+            below = [wrapped_text(each) for each in below]
+        end = "\n" * bool(table or self.scores)
+        return "\n\n".join(filter(None, parts)) + end + "".join(f"\n{each}" for each in below)
 
 
 def split(lines: Sequence[str]) -> tuple[str, tuple[str, ...]]:
@@ -77,6 +93,8 @@ def split(lines: Sequence[str]) -> tuple[str, tuple[str, ...]]:
 
 def answer_lines(result: SweepResult, answer: str) -> list[str]:
     """The whole answer: violations, then what the script says, or else what follows from the rows."""
+    if result.description.command and result.rows and not answer.strip():
+        answer = benchmark_lead(result)
     if answer.strip():
         told = VIOLATE in sentences(answer)[0]
         return [*([] if told else advice.violated(result)), *answer.splitlines()]
@@ -87,7 +105,17 @@ def answer_lines(result: SweepResult, answer: str) -> list[str]:
 def opening(result: SweepResult, answer: str, table: Comparison | None) -> Opening:
     """The opening of a sweep or a single trial. Without a ``table`` of the script's own, one is made from the rows."""
     trial, note = one.only(result), ""
-    if table is None:
+    groups, described = groups_of(result), result.description
+    covered = bool(groups) and sum(len(group.trials) for group in groups) == len(result.rows)
+    # Where the benchmark's table has every cell, it takes the sweep's metric as a column and replaces the digest.
+    more = dict.fromkeys([*described.shown, *[described.metric] * (covered and table is None)])
+    if table is None and not covered:
         table, note = (trial_digest(trial), "") if trial is not None and trial.protocol else digest(result)
     found = Opening.of(answer_lines(result, answer), table, note, advice.harmed(result))
+    found = replace(
+        found,
+        scores=scores_of(groups, list(more)) if groups else None,
+        facts=tuple(conditions.facts(result, groups)),
+        cautions=tuple(conditions.cautions(result, groups)),
+    )
     return replace(found, rest=()) if found.rest == (one.CLEAN,) else found  # the headline has said that

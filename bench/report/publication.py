@@ -10,8 +10,10 @@ from pathlib import Path
 from ..errors import UsageError
 from ..literal import markdown_row, to_csv
 from . import advice
+from .benchmark import plots as benchmark
 from .downloads import cells_frame
 from .model import groups
+from .opening import opening
 from .render import draw_png
 from .results.answer import Comparison
 from .results.result import Conclusion, Panel, SweepResult
@@ -34,9 +36,20 @@ def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> No
     counted = advice.violated(result, by_cell=False)
     cells = [each for each in advice.violated(result) if each not in counted]
     answer = [*conclusion.answer.splitlines(), *counted, *advice.harmed(result)]
-    write_texts(answer, conclusion.table, [*cells, *conclusion.details, *result.uncounted()], folder)
+    top, table = opening(result, conclusion.answer, conclusion.table), conclusion.table
+    about = [" ".join(top.facts), *top.cautions]
+    if top.scores is None:
+        answer += about
+    elif table is None:
+        table = top.scores.comparison()
+        answer += [*about, top.scores.note]
+    else:
+        answer += [" ".join(result.description.stated), *top.cautions]
+        parts = [table_markdown(top.scores.comparison()), *_prose([top.scores.note, *about])]
+        _write(folder / "benchmark.md", "\n\n".join(parts))
+    write_texts(answer, table, [*cells, *conclusion.details, *result.uncounted()], folder)
     _write(folder / "cells.csv", _cells(result))
-    write_plots(conclusion.panels or general_panels(result, curves=True)[:1], folder)
+    write_plots([*conclusion.panels, *benchmark.panels(result)] or general_panels(result, curves=True)[:1], folder)
 
 
 def write_texts(answer: Iterable[str], table: Comparison | None, details: Iterable[str], folder: Path) -> None:

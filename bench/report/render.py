@@ -14,9 +14,11 @@ from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..trial import Result
 from . import clocks, downloads, flagged, harm, live, mislead, model, one, setup, violations
+from .benchmark import plots as benchmark
 from .labels import draw_as_typed
 from .opening import answer_lines, opening
 from .results.answer import Comparison
+from .results.hosts import hosts_of
 from .results.result import Conclusion, Panel, SweepResult
 from .results.store import Description, Row
 from .templates import environment as environment
@@ -200,7 +202,9 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
         again: makes the command that runs a trial again, for violations.
     """
     figures = all_figures(result, kept)
-    plot = deciding(figures)
+    top = opening(result, kept.answer, kept.table)
+    measured = draw(benchmark.panels(result), "benchmark")
+    plot = deciding(figures) if top.table or kept.figures or not measured else None
     trial = one.only(result)
     ran = model.ran(row.result for row in result.rows) or not result.rows
     listed = model.notable(result.rows) if trial is None else []
@@ -213,7 +217,9 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
         .render(
             question=description.question,
             headline=harm.headline(trial) if trial is not None else None,
-            opening=opening(result, kept.answer, kept.table),
+            opening=top,
+            measured=measured,
+            one_host=all(len(hosts_of(row.result)) < 2 for row in result.rows),
             harmful=result.harmful,
             harm=harm.total_table(result),
             flagged=flagged.groups(result),

@@ -33,7 +33,7 @@ class Interval:
         level: of confidence.
         n: trials.
         method: ``bca``, ``percentile`` (BCa undefined: ties, or very many trials), ``t`` (few trials: around the mean),
-            ``exact`` (all values equal), ``wilson`` (a share) or ``none``.
+            ``exact`` (all values equal), ``wilson`` (a share), ``order`` (two of the values) or ``none``.
     """
 
     estimate: float
@@ -41,7 +41,7 @@ class Interval:
     high: float
     level: float
     n: int
-    method: Literal["bca", "percentile", "t", "exact", "wilson", "none"]
+    method: Literal["bca", "percentile", "t", "exact", "wilson", "order", "none"]
 
     @property
     def few(self) -> bool:
@@ -111,6 +111,23 @@ def interval(values: ArrayLike, q: float = 0.5, *, level: float = LEVEL, seed: i
 
     low, high, method = _bootstrap([data], statistic, level, seed)
     return Interval(estimate, low, high, level, n, method)
+
+
+def median_interval(values: ArrayLike) -> Interval:
+    """The median between two of the values, which assumes nothing about their distribution and allows infinite ones.
+
+    Each trial falls below the true median with probability 1/2, so the binomial distribution gives the level. The
+    interval is the narrowest that reaches 95%. Fewer than six trials cannot: they get their range, with its true level.
+    """
+    from scipy.special import bdtr
+
+    data = np.sort(_clean(values))
+    n = len(data)
+    if n < 2:
+        return Interval(float(data[0]) if n else math.nan, math.nan, math.nan, 0.0, n, "none")
+    levels = 1 - 2 * bdtr(np.arange(n // 2), n, 0.5)
+    cut = max(0, int(np.count_nonzero(levels >= LEVEL)) - 1)
+    return Interval(float(np.median(data)), float(data[cut]), float(data[-1 - cut]), float(levels[cut]), n, "order")
 
 
 def _t_interval(data: FloatArray, q: float, level: float) -> Interval:

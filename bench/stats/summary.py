@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 
 import numpy as np
 from numpy.typing import NDArray
 
 from ..faults.spec import FaultRecord
 from ..history import FAIL, INFO, NEVER, OK, History
-from ..trial import Latency, Operations
+from ..trial import Latency, Operations, Timeline
 from ..units import seconds
 
 IntArray = NDArray[np.int64]
@@ -21,6 +21,8 @@ QUANTILES: tuple[tuple[str, int], ...] = (("p50", 500), ("p90", 900), ("p99", 99
 EULER_GAMMA = 0.5772156649015329
 RESOLUTION_LEVEL = 0.95
 USUAL_MEDIANS = 10
+STEP, MOST_STEPS = 100_000_000, 200
+"""A timeline's step is the smallest multiple of so many ns that needs no more than so many steps."""
 MINIMUM_FOR_RATE = 20
 """Fewer acknowledged operations before the first fault than this do not give a rate."""
 
@@ -89,11 +91,13 @@ class Latencies:
         response: completed - intended: what a user waits, coordinated omission included.
         service: completed - invoked.
         queue: invoked - intended; known of every operation but those that were shed.
+        served: as ``response``, over the acknowledged operations alone.
     """
 
     response: Latency
     service: Latency
     queue: Latency
+    served: Latency = field(default_factory=Latency)
 
 
 def intended_rows(history: History, warmup: int, load_end: int) -> NDArray[np.bool_]:
@@ -122,6 +126,7 @@ def latencies(history: History, warmup: int, load_end: int, shed: int = 0) -> La
         response=quantiles((completed - intended).astype(np.int64), censored),
         service=quantiles((completed - invoked).astype(np.int64), censored),
         queue=quantiles((history.invoked[inside] - history.intended[inside]).astype(np.int64), shed),
+        served=quantiles((completed - intended).astype(np.int64)),
     )
 
 
@@ -139,6 +144,26 @@ def time_series(history: History, load_end: int) -> tuple[tuple[float, int, floa
         inside = response[second == i]
         series.append((float(i), len(inside), quantiles(inside).p99))
     return tuple(series)
+
+
+def timeline(history: History, load_end: int) -> Timeline:
+    """The load step by step. A partial last step is left out, as it would look like a drop in throughput."""
+    step = STEP * max(1, math.ceil(load_end / (STEP * MOST_STEPS)))
+    edges = np.arange(load_end // step + 1) * step
+    ok = history.outcome == OK
+
+    def counts(times: IntArray) -> tuple[int, ...]:
+        return tuple(np.diff(np.searchsorted(np.sort(times), edges)).tolist())
+
+    order = np.argsort(history.intended[ok])
+    due = history.intended[ok][order]
+    responses = np.split(history.completed[ok][order] - due, np.searchsorted(due, edges))[1:-1]
+    return Timeline(
+        step_s=seconds(step),
+        ok=counts(history.completed[ok]),
+        unserved=counts(history.intended[~ok]),
+        p99_s=tuple(quantiles(each).p99 for each in responses),
+    )
 
 
 # --- unavailability -------------------------------------------------------------------------------------------------

@@ -113,6 +113,7 @@ class Board:
         phase: what is going on, in a few words.
         deadline: monotonic time at which the budget ends, None without one.
         remaining_s: estimate of the time left without a deadline.
+        ended: no more trials will come, so the report says which cell is best, if any is.
     """
 
     cells: Sequence[Cell]
@@ -124,6 +125,7 @@ class Board:
     remaining_s: float | None = None
     began: float = field(default_factory=time.monotonic)
     tallies: list[Tally] = field(default_factory=list)
+    ended: bool = False
 
     def __post_init__(self) -> None:
         """One tally a cell."""
@@ -140,7 +142,7 @@ class Board:
             for world in ("sim", "ray")
         ]
         medians = worlds[0] or worlds[1]
-        if len(medians) < 2:
+        if len(medians) < 2 or self.ended:
             return None
         sign = -1 if more_is_better(self.metric) else 1
         return min(medians, key=lambda i: sign * medians[i])
@@ -166,7 +168,7 @@ class Board:
         if harmful := sum(tally.harmful for tally in self.tallies):
             parts.append(f"harm in {plural(harmful, 'trial')}")
         parts.append(f"{time.monotonic() - self.began:.0f} s")
-        if self.left_s is not None:
+        if self.left_s is not None and not self.ended:
             parts.append(f"about {self.left_s:.0f} s left")
         best = self.best()
         if best is not None:
@@ -244,6 +246,7 @@ class Lines:
 
     def close(self) -> None:
         """See :class:`Progress`."""
+        self.board.ended = True
         self._print(f"[{time.monotonic() - self.board.began:5.1f} s] {self.board.headline()}")
 
 
@@ -312,6 +315,7 @@ class LiveTable:
 
     def close(self) -> None:
         """See :class:`Progress`."""
+        self.board.ended = True
         self.live.stop()
 
 

@@ -18,7 +18,7 @@ from ..faults.spec import Byzantine, FaultRecord, Nemesis, StoredFault
 from ..network.spec import Network
 from ..workload.spec import Workload
 from .existing import Existing
-from .figures import Detection, FaultRecovery, Latency, Messages, Operations, Recovery
+from .figures import Detection, FaultRecovery, Latency, Messages, Operations, Recovery, Timeline
 from .harness import Bias, ClockReport, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
 
 __all__ = [
@@ -40,6 +40,7 @@ __all__ = [
     "Recovery",
     "Result",
     "ServiceTimes",
+    "Timeline",
     "Trial",
 ]
 
@@ -220,6 +221,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         throughput_ops_s: ok operations per second over the measured window.
         latency_s: response time: from the intended start to the answer; an operation without one counts as longer
             than any that was observed.
+        served_s: response time of the acknowledged operations alone.
         service_s: from the client taking the operation up to the answer.
         queue_s: from the intended start to the client taking it up.
         unavailable_s: longest gap between acknowledged operations, less one mean gap; 0 if it is no longer than
@@ -251,6 +253,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         metrics: those of :data:`bench.stats.tradeoffs.NAMES` that apply, such as ``needless_elections``.
         clock: (ray) None if all processes shared the driver's clock.
         time_series: (second, ok operations, p99 s) from the start of the load.
+        timeline: (ray) the load in at most 200 steps of at least 100 ms.
+        member_hosts: the address of each member of a real system that ran on a cluster. For actors, see ``bias``.
         history: path of the Parquet file, relative to the run's folder; empty if not stored.
     """
 
@@ -265,6 +269,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     operations: Operations
     throughput_ops_s: float
     latency_s: Latency
+    served_s: Latency = Latency()
     service_s: Latency = Latency()
     queue_s: Latency = Latency()
     unavailable_s: float | None
@@ -299,6 +304,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     bias: Bias | None = None
     projection: Projection | None = None
     time_series: tuple[tuple[float, int, float | None], ...] = ()
+    timeline: Timeline | None = None
+    member_hosts: dict[str, str] = {}
     took_s: float = 0.0
     history: str = ""
     error: str | None = None

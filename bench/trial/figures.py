@@ -32,6 +32,22 @@ class Latency(msgspec.Struct, frozen=True, kw_only=True):
     censored: float = 0.0
 
 
+class Timeline(msgspec.Struct, frozen=True, kw_only=True):
+    """What clients saw in each whole step of the load, including the warm-up.
+
+    Attributes:
+        step_s: the length of a step.
+        ok: operations that were acknowledged in it.
+        unserved: operations that were due in it, were sent, and were never acknowledged.
+        p99_s: response time of the acknowledged operations that were due in it; None without any.
+    """
+
+    step_s: float
+    ok: tuple[int, ...]
+    unserved: tuple[int, ...]
+    p99_s: tuple[float | None, ...]
+
+
 class Recovery(msgspec.Struct, frozen=True, kw_only=True):
     """Parts of the first outage in which a fault deposed a leader, in seconds; None where a part was not observed.
 

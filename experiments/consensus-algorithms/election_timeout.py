@@ -2,7 +2,8 @@
 
 The leader stalls once, as long as leaders do in use, and is killed later, under open-loop load. A short timeout notices
 the crash sooner; it also deposes a leader that merely stalls, and on a slow link it splits more votes. The advice is
-computed from simulated trials; live ones show whether the simulation can be believed.
+computed from simulated trials; live ones show whether the simulation can be believed. If there are only live
+trials, it is computed from those.
 """
 
 from __future__ import annotations
@@ -16,12 +17,13 @@ import numpy as np
 from bench.faults.spec import Crash, Pause
 from bench.faults.stalls import SOURCE, stall_s
 from bench.network import Lognormal, Network
-from bench.report.model import seconds_text
+from bench.report.model import seconds_text, world
 from bench.report.results import answer
-from bench.report.results.grid import show, spaced
+from bench.report.results.grid import listed, show, spaced
 from bench.stats.intervals import LEVEL, Interval, difference, interval, share
 from bench.stats.recovery import leader_at
 from bench.sweep import Conclusion, Counts, Panel, Sweep, SweepResult, observed
+from bench.sweep.subsets import one_world
 from bench.theory import divergence
 from bench.theory.votes import outage
 from bench.trial import Result, ServiceTimes, Trial
@@ -164,19 +166,19 @@ def choose(nodes: int, rtt_s: float, trials: dict[Timeout, pd.DataFrame]) -> Cho
         if not (found.known and found.low > 0):
             tied.append(rival)
     clear = len(tied) == 1 and tail[best].known and bool(candidates)
-    needless = {t: answer.counted((rows["leader_changes"] > 1).sum(), len(rows)) for t, rows in cells.items()}
+    source: answer.Source = "measured" if (cells[best]["runtime"] == "ray").all() else "simulated"
+    needless = {t: answer.counted((rows["leader_changes"] > 1).sum(), len(rows), source) for t, rows in cells.items()}
     return Choice(nodes, rtt_s, best if clear else None, tail, tuple(tied), restless, silent, counts, needless)
 
 
 def advise(df: pd.DataFrame) -> Advice:
-    """Which timeout to choose for each round trip, from the simulated trials of ``df`` alone."""
-    simulated = df[df["runtime"] == "sim"]
+    """Which timeout to choose for each round trip, from the simulated trials of ``df``, or else the live ones."""
     choices = []
-    for (nodes, rtt), rows in simulated.groupby(["nodes", "rtt_s"]):
+    for (nodes, rtt), rows in one_world(df).groupby(["nodes", "rtt_s"]):
         trials: dict[Timeout, pd.DataFrame] = dict(iter(rows.groupby("election_timeout_s")))
         choices.append(choose(int(nodes), float(rtt), trials))
     if not any(choice.tail for choice in choices):
-        text = "No simulated trial in which a leader was killed is complete: there is nothing to advise."
+        text = "No trial in which a leader was killed is complete: there is nothing to advise."
         return Advice("\n".join([text, *_told(choices)]), ())
     lines = [f"{_headline(choices)} {_assumption(choices)}"]
     for rtt in sorted({choice.rtt_s for choice in choices}):
@@ -210,6 +212,12 @@ def _headline(choices: Sequence[Choice]) -> str:
     chosen = {choice.timeout for choice in choices}
     if all(set(choice.ruled_out) >= set(choice.tail) for choice in choices):
         return "Try longer election timeouts: each of these caused needless elections or outages that did not end."
+    if not any(found.known for choice in choices for found in choice.tail.values()):
+        seen = [f"{row.metrics[1].text} with {row.setting}" for row in comparison(choices).rows]
+        return (
+            f"These trials are too few to tell which election timeout is best; the p{100 * TAIL:.0f} outage after a "
+            f"crash was {listed(seen)}."
+        )
     if chosen == {None}:
         return "These trials cannot tell which election timeout is best."
     best, *others = sorted(timeout for timeout in chosen if timeout is not None)
@@ -253,7 +261,7 @@ def _line(group: Sequence[Choice], *, whole: bool) -> str:
         if set(first.ruled_out) >= set(first.tail):
             return f"{where}: no timeout is advised.{_punished(group)}"
         if not any(found.known for choice in group for found in choice.tail.values()):
-            return f"{where}: too few trials to choose; give it more time with --budget."
+            return f"{where}: too few trials to choose; give it more time with --budget, or raise --live."
         worse = [t for t in first.tail if t not in first.tied and t not in first.ruled_out]
         ruled_out = f"; {' and '.join(map(_name, worse))} took longer" if worse else ""
         return f"{where}: {' and '.join(map(_name, first.tied))} cannot be told apart{ruled_out}.{_punished(group)}"
@@ -326,7 +334,7 @@ def comparison(choices: Sequence[Choice], *, recommend: bool = True) -> answer.C
         value, low, high = (float(each) if np.isfinite(each) else None for each in (tail.estimate, tail.low, tail.high))
         span = f" ({seconds_text(tail.low)} to {seconds_text(tail.high)})" if tail.known and value else ""
         text = seconds_text(value) + span if value is not None else "longer than the trial"
-        down = answer.Metric(text=text, value=value, unit="s", source="simulated", low=low, high=high)
+        down = answer.Metric(text=text, value=value, unit="s", source=needless.source, low=low, high=high)
         rows.append(answer.Choice(_name(timeout), (needless, down), recommended=advised == {timeout}))
     columns = ("stalls that cause an election", f"p{100 * TAIL:.0f} outage after a crash")
     return answer.Comparison(columns, tuple(rows), "election timeout")
@@ -371,21 +379,23 @@ def _trade_off(table: answer.Comparison) -> Panel:
 
 
 def _details(df: pd.DataFrame, choices: Sequence[Choice]) -> list[str]:
-    rows = usable(df)
-    simulated = rows[rows["runtime"] == "sim"]
+    used = one_world(df)
+    rows, kind = usable(used), world(used["runtime"].iloc[0])
     details = [
-        f"The advice compares the outage that nine of ten crashes do not exceed, over {len(simulated)} simulated "
+        f"The advice compares the outage that nine of ten crashes do not exceed, over {len(rows)} {kind} "
         "crashes. With its 95% bootstrap interval over trials:"
     ]
     for choice in choices:
         each = ", ".join(f"{_name(timeout)}: {_span(found)}" for timeout, found in sorted(choice.tail.items()))
         details.append(f"{choice.nodes} nodes, round trip {spaced(choice.rtt_s)}: {each or 'no trial to compare'}.")
-    extra = simulated[simulated["leader_changes"] > 1]
+    extra = rows[rows["leader_changes"] > 1]
     details.append(
-        f"In {len(extra)} of {plural(len(simulated), 'simulated trial')} the leader changed without a crash."
+        f"In {len(extra)} of {plural(len(rows), f'{kind} trial')} the leader changed without a crash."
         if len(extra)
-        else "In no simulated trial did the leader change without a crash."
+        else f"In no {kind} trial did the leader change without a crash."
     )
+    if kind == "live":
+        return details
     inside, total = inside_band(df)
     if total:
         details.append(
@@ -394,7 +404,7 @@ def _details(df: pd.DataFrame, choices: Sequence[Choice]) -> list[str]:
         )
     else:
         details.append("No live trial was run, so the simulation was not checked against real processes.")
-    return [*details, *_against_model(simulated)]
+    return [*details, *_against_model(rows)]
 
 
 def model(nodes: int, rtt_s: float, timeout: Timeout) -> np.ndarray[Any, np.dtype[np.float64]]:

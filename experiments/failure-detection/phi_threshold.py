@@ -8,6 +8,7 @@ mean on each network.
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import cycle
 from typing import TYPE_CHECKING
 
 from bench.faults.spec import Crash
@@ -36,6 +37,8 @@ NETWORKS = {
 .399% lost). Bursty: one message in fifty is late by 150 ms on average, and 1% is lost."""
 NAMES = {"phi-normal": "normal", "phi-akka": "Akka", "phi-exponential": "exponential"}
 SHAPES = tuple(NAMES)
+FEW = 8
+"""Up to this many settings all get a row in the table and a label in the plot."""
 
 
 def trial(network: str, detector: str, window: int, threshold: float) -> Trial:
@@ -153,6 +156,7 @@ def advice(found: pd.DataFrame) -> tuple[str, Comparison]:
     settings = settings.sort_values(["networks", "mistakes", "detection_s"], ascending=[False, True, True])
     best, longest = settings.index[0], found["window"].max()
     common = [each for each in sorted(settings.index) if each[1] in (8.0, 12.0) and each[2] == longest]
+    others = sorted(settings.index) if len(settings) <= FEW else common or settings.index[:FEW]
     source: Source = "simulated" if (found["runtime"] == "sim").all() else "measured"
     cells = found.set_index([*axes, "network"])
 
@@ -167,7 +171,7 @@ def advice(found: pd.DataFrame) -> tuple[str, Comparison]:
             (number(settings.loc[each, "detection_s"], "s", source), *(mistakes(*each, name) for name in networks)),
             recommended=each == best,
         )
-        for each in dict.fromkeys([best, *(common or settings.index[:8])])
+        for each in dict.fromkeys([best, *others])
     ]
     table = Comparison(("crash noticed after", *(f"mistakes per pair, {name}" for name in networks)), tuple(rows))
     name, first = f"the {NAMES.get(best[0], best[0])} form with threshold {best[1]:g}", settings.iloc[0]
@@ -213,12 +217,15 @@ def panel(found: pd.DataFrame, networks: list[str]) -> Panel:
         with style() as palette:
             figure = Figure(figsize=(5.4, 2.7 * len(networks)))
             axes_of = figure.subplots(len(networks), 1, squeeze=False, sharex=True, sharey=True)[:, 0]
+            windows = sorted(found["window"].unique(), reverse=True)
             for axes, network in zip(axes_of, networks, strict=True):
                 here = one_world(found[found["network"] == network])
                 floor = here["at_most_h"].min()
                 for i, shape in enumerate(SHAPES):
-                    for window, line in zip(sorted(here["window"].unique()), ("--", "-"), strict=False):
+                    for window, line in zip(windows, cycle(("-", "--", ":", "-."))):
                         rows = here[(here["detector"] == shape) & (here["window"] == window)].sort_values("threshold")
+                        if rows.empty:
+                            continue
                         heights = rows["mistakes_h"].where(rows["mistakes"] > 0, floor)
                         label = f"{NAMES[shape]}, window {window}" if network == networks[0] else None
                         axes.plot(rows["detection_s"], heights, line, color=palette[i], linewidth=1.2, label=label)
@@ -227,7 +234,7 @@ def panel(found: pd.DataFrame, networks: list[str]) -> Panel:
                                          facecolor=palette[i] if row["mistakes"] else PAPER)  # fmt: skip
                             # The dots of the normal forms lie too close together for a label each.
                             apart = shape == "phi-exponential" and row["threshold"] >= 1
-                            if window == here["window"].max() and (apart or row.name == rows.index[-1]):
+                            if len(here) <= FEW or (window == windows[0] and (apart or row.name == rows.index[-1])):
                                 axes.annotate(f"{row['threshold']:g}", (row["detection_s"], height), fontsize=7.5,
                                               textcoords="offset points", color=palette[i], zorder=4,
                                               xytext=((4, 4), (-4, -10), (4, -10))[i],

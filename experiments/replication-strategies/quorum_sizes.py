@@ -163,7 +163,7 @@ sweep = Sweep(
         "Larger quorums wait for slower replicas; with R + W > N every read meets the latest completed write.",
     },
     biases=(
-        "Clients and coordinators are simulated without queues at this load: throughput follows latency.",
+        "Clients and coordinators have no queues at this load: throughput follows latency.",
         "Delays are independent; where replicas are slow together, larger quorums cost less than here.",
     ),
 )

@@ -68,6 +68,10 @@ def answer(result: SweepResult) -> str:
         return "No trial finished."
     if result.description.saturation is not None:
         return "\n".join(_knees(result))
+    if result.description.command:
+        from ..benchmark.lead import lead
+
+        return lead(result)
     broken = violated(result)
     if not broken:
         return _ranked(result, ranking(result))
@@ -128,6 +132,8 @@ def remarks(result: SweepResult) -> list[str]:
     metric = result.description.metric
     by_cell = {label: values.dropna() for label, values in samples(result, metric).items()}
     found: list[str] = []
+    if result.description.command:  # its answer compares all metrics, and its table explains its own intervals
+        by_cell = {}
     if len(by_cell) > 1 and result.description.saturation is None and _alike(list(by_cell.values())):
         ranked = ranking(result)
         if ranked.indistinguishable:

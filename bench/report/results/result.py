@@ -12,7 +12,7 @@ from ...errors import EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
 from ...stats import tradeoffs
 from ...stats.assess import SHORT
 from ...trial import Result
-from . import harmed
+from . import harmed, hosts
 from .answer import Comparison
 from .store import Description, Row, RunFolder, extra, flat, metrics
 
@@ -61,7 +61,7 @@ class SweepResult:
         """One row a trial: the axes' values (ranges as tuples), then the figures; times in seconds.
 
         Columns are those of :func:`bench.report.results.store.flat` and :func:`bench.report.results.store.extra`, with ``cell``, the
-        index of the cell, in front.
+        index of the cell, in front. ``hosts`` and ``ran_on`` say where a live trial ran.
         """
         import pandas as pd
 
@@ -71,6 +71,8 @@ class SweepResult:
             | {name: value for name, value in row.point.items() if name in harmed.COLUMNS}  # an axis keeps its name
             for row in self.rows
         ]
+        for columns, row in zip(rows, self.rows, strict=True):
+            columns.update({name: value for name, value in hosts.columns(row.result).items() if name not in columns})
         return pd.DataFrame(rows)
 
     def complete(self, *figures: str) -> pd.DataFrame:
@@ -188,22 +190,27 @@ class Counts:
         trials: all of them.
         void: those of which no figure means anything, failed ones included.
         silent: complete ones in which the system had not recovered when the load ended, or never served.
+        failed: those of ``void`` that the harness could not finish.
     """
 
     trials: int
     void: int
     silent: int
+    failed: int = field(default=0, compare=False)
 
     @classmethod
     def of(cls, frame: pd.DataFrame) -> Counts:
         """The counts of a frame."""
         complete = frame["trial"] == "complete"
         silent = complete & frame["unavailable_censored"].astype(bool)
-        return cls(len(frame), int((~complete).sum()), int(silent.sum()))
+        failed = int(frame["error"].notna().sum()) if "error" in frame else 0
+        return cls(len(frame), int((~complete).sum()), int(silent.sum()), failed)
 
     def text(self) -> str:
         """``of 60 trials 2 are void and 3 had not recovered when the load ended``; empty if there are none."""
-        parts = [f"{self.void} {'is' if self.void == 1 else 'are'} void"] * bool(self.void)
+        void = self.void - self.failed
+        parts = [f"{self.failed} failed"] * bool(self.failed)
+        parts += [f"{void} {'is' if void == 1 else 'are'} void"] * bool(void)
         parts += [f"{self.silent} {UNRECOVERED}"] * bool(self.silent)
         trials = f"{self.trials} trial{'' if self.trials == 1 else 's'}"
         return f"of {trials} {' and '.join(parts)}" if parts else ""

@@ -17,8 +17,14 @@ if TYPE_CHECKING:
 GAP = "   "
 
 
-def _width() -> int:
+def terminal_width() -> int:
+    """The columns of the terminal, from 80 to 120."""
     return min(120, max(80, shutil.get_terminal_size((120, 24)).columns))
+
+
+def wrapped_text(text: str) -> str:
+    """A paragraph that fits the terminal."""
+    return textwrap.fill(one_line(text), terminal_width(), break_on_hyphens=False, break_long_words=False)
 
 
 def table_text(table: Comparison, width: int | None = None) -> str:
@@ -29,7 +35,7 @@ def table_text(table: Comparison, width: int | None = None) -> str:
     columns = list(zip(["", *sources], head, *body, strict=True))
     # A heading wraps before any cell does.
     widths = [max(min(len(name), 26), len(source), *map(len, cells)) for source, name, *cells in columns]
-    room = (width or _width()) - len(GAP) * len(widths)
+    room = (width or terminal_width()) - len(GAP) * len(widths)
     least = [max(12, len(source), *map(len, cells)) for source, _, *cells in columns]
     while sum(widths) > room and (spare := [at for at, size in enumerate(widths) if size > least[at]]):
         widths[max(spare, key=widths.__getitem__)] -= 1
@@ -58,7 +64,7 @@ def as_text(answer: Answer) -> str:
     """The answer for a terminal."""
 
     def paragraph(text: str, indent: str = "  ") -> str:
-        return textwrap.fill(text, _width(), subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
+        return textwrap.fill(text, terminal_width(), subsequent_indent=indent, break_on_hyphens=False, break_long_words=False)
 
     warning = ["A real server disagrees with this answer: see below."] * answer.contradicted
     parts = [paragraph(answer.recommendation, ""), *warning, "", table_text(answer.table), ""]

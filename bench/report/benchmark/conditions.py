@@ -1,0 +1,117 @@
+"""Sentences on where the trials ran, and on what makes their numbers doubtful."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+
+from ...stats import bias
+from ...trial import Result
+from ...units import plural
+from .. import live, model
+from ..results.grid import listed
+from ..results.hosts import DRIVER, hosts_of
+from ..results.result import SweepResult
+from .groups import Group, overloaded
+
+NAMED_HOSTS = 6
+CAUSES = {
+    "timer_lateness_p99_s": "late timers",
+    "generator_lateness_p99_s": "requests sent late",
+    "generator_cpu": "a saturated load generator",
+    "harness_bound": "the message rate of the harness",
+    "cpu": "saturated cores",
+    "steal": "CPU steal",
+    "throttled": "a CPU quota",
+    "gc_pause_max_s": "garbage collection",
+    "gc_pause_total_s": "garbage collection",
+}
+"""Those of :func:`bench.stats.bias.doubts` that distort a trial's throughput or latency."""
+
+
+def disturbances(trial: Result) -> list[str]:
+    """The keys of :data:`CAUSES` that apply to a trial."""
+    found = [doubt.subject for doubt in bias.doubts(trial) if doubt.subject in CAUSES]
+    # The latest 1% of the requests cannot move the median, so here they are compared with the p99.
+    harmless = min(bias.TIMER_S, bias.LATE_SHARE * (trial.latency_s.p99 or float("inf")))
+    if trial.bias is not None and trial.bias.generator_lateness_p99_s <= harmless:
+        return [subject for subject in found if subject != "generator_lateness_p99_s"]
+    return found
+
+
+def cautions(result: SweepResult, groups: Sequence[Group]) -> list[str]:
+    """What disturbed the live trials, and why trials of these groups are overloaded, void or failed."""
+    said = _disturbed(live.live(result.rows))
+    trials = [(group, each) for group in groups for each in group.trials if each.trial == "void"]
+    kinds: dict[str, list[str]] = {}
+    for group, each in trials:
+        kind = "Failed, and left out" if each.error else "Overloaded" if overloaded(each) else "Void, and left out"
+        reason = (each.error or each.void_reason or "").partition("\n")[0].rstrip(".")
+        kinds.setdefault(kind, []).append(f"{group.name}, {reason}")
+    return said + [f"{kind}: {plural(len(cases), 'trial')}. With {cases[0]}." for kind, cases in kinds.items()]
+
+
+def _disturbed(trials: Sequence[Result]) -> list[str]:
+    found = [subjects for each in trials if (subjects := disturbances(each))]
+    if not found:
+        return []
+    causes = []
+    for subject, cause in CAUSES.items():
+        if any(subject in subjects for subjects in found):
+            late = [getattr(each.bias, subject) for each in trials if each.bias and "lateness" in subject]
+            causes.append(f"{cause} (up to {model.seconds_text(max(late))} at p99)" if late else cause)
+    which = "The trial was" if len(trials) == 1 else f"{len(found)} of {len(trials)} live trials were"
+    return [f"{which} disturbed by {listed([*dict.fromkeys(causes)])}. Use idle hosts, more cores or less load."]
+
+
+def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
+    """How many trials ran, on what, under which load and faults; then what the sweep itself states."""
+    said = []
+    for runtime in ("ray", "sim"):
+        if sizes := sorted(len(group.trials) for group in groups if group.runtime == runtime):
+            each = " to ".join(map(str, dict.fromkeys((sizes[0], sizes[-1]))))
+            count = plural(sum(sizes), f"{model.world(runtime)} trial") + f" ({each} per cell)" * (len(sizes) > 1)
+            said.append(f"{count} {_where(result)}" if runtime == "ray" else f"{count} ran in virtual time.")
+    return [*said, *_load([each for group in groups for each in group.trials]), *result.description.stated]
+
+
+def _where(result: SweepResult) -> str:
+    trials, sittings = live.live(result.rows), result.description.sittings
+    if not trials:
+        return "failed."
+    own_cores = sittings[-1].get("machine", {}).get("cores", 0) if sittings else 0
+    cores: dict[str, int] = {}
+    nodes: Counter[str] = Counter()
+    for host in (host for trial in trials for host in hosts_of(trial)):
+        name = host.name or DRIVER
+        cores[name] = host.cores or own_cores * (name == DRIVER)
+        nodes[name] = max(nodes[name], len(host.nodes))
+    if not cores:
+        return "ran on hosts that were not recorded."
+    # Only actors report on their machines.
+    kinds = sorted({"Ray actors" if each.bias and each.bias.machines else "real servers" for each in trials})
+    if len(cores) == 2 and DRIVER in cores:  # the actors know the same host by its address
+        del cores[DRIVER]
+    alike = len(set(cores.values())) == 1
+    sizes = {name: f" with {plural(count, 'core')}" * bool(count) for name, count in sorted(cores.items())}
+    names = [name + size * (not alike) for name, size in sizes.items()]
+    if len(names) > NAMED_HOSTS:
+        names[NAMED_HOSTS - 1 :] = [f"{len(names) - NAMED_HOSTS + 1} more"]
+    size = next(iter(sizes.values())) * alike
+    size += " each" * bool(size and len(cores) > 1)
+    text = f"ran as {listed(kinds)} on {plural(len(cores), 'host')}{size} ({', '.join(names)})."
+    if crowded := [name for name, count in cores.items() if 0 < count < nodes[name]]:
+        text += " Processes shared cores" + f" on {len(crowded)} of them" * (len(cores) > 1) + "."
+    return text
+
+
+def _load(trials: Sequence[Result]) -> list[str]:
+    """The load, if all trials had the same: a fixed rate explains why their throughput is alike."""
+    loads = {
+        plural(load.clients, "closed-loop client") if load.rate is None else f"{load.rate:,g} requests/s"
+        for load in (each.spec.workload for each in trials)
+    }
+    if len(loads) != 1 or any(each.spec.workload.script for each in trials):
+        return []
+    lengths = {each.spec.duration for each in trials}
+    return [f"The load was {loads.pop()}" + (f" for {lengths.pop() / 1e9:g} s." if len(lengths) == 1 else ".")]

@@ -1,0 +1,125 @@
+"""The metrics of a benchmark: how each is read from a trial, summarized over trials, and written."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from typing import NamedTuple
+
+from ...checkers import harm as harms
+from ...stats.intervals import median_interval
+from ...trial import Result
+from .. import model
+from ..results.answer import shown
+from ..results.grid import axis_title, in_seconds
+from ..results.store import extra, flat
+from .groups import Group
+
+OUTAGE = "unavailable_s"
+
+
+class Summary(NamedTuple):
+    """A metric of one group. ``low`` and ``high`` are NaN for one trial; ``values`` has one entry per trial."""
+
+    value: float
+    low: float
+    high: float
+    values: Sequence[float]
+
+
+@dataclass(frozen=True)
+class Measure:
+    """A column of numbers.
+
+    Attributes:
+        name: its suffix gives the unit.
+        title: for a heading or a sentence.
+        read: the value of a trial; None if it was not measured, infinite if it was longer than could be observed.
+        harm: the name of the harm whose share it is; empty for other metrics.
+    """
+
+    name: str
+    title: str
+    read: Callable[[Result], float | None]
+    harm: str = ""
+
+    def of(self, group: Group) -> Summary | None:
+        """The median with its interval. A median would hide rare harm, so that has its total share and its range."""
+        read = map(self.read, group.trials if self.harm else group.counted)
+        values = [value for value in read if value is not None and not math.isnan(value)]
+        if not values:
+            return None
+        if self.harm and len(values) > 1:
+            total = harms.total(each.harm for each in group.trials)[self.harm]
+            return Summary(total.count / total.of, min(values), max(values), values)
+        found = median_interval(values)
+        return Summary(found.estimate, found.low, found.high, values)
+
+    def text(self, value: float) -> str:
+        """A value with its unit."""
+        if math.isinf(value):
+            return "no recovery" if self.name == OUTAGE else model.BEYOND
+        if self.name == OUTAGE and not value:
+            return "none"
+        if in_seconds(self.name):
+            return model.seconds_text(value)
+        if self.name.endswith("_share"):
+            return shown(value, "share")
+        number = f"{value:,.0f}" if abs(value) >= 100 else shown(value)
+        return number + "/s" * self.name.endswith("_ops_s")
+
+    def span(self, found: Summary) -> str:
+        """The interval, with its unit written once; empty for one trial, or if both ends read the same."""
+        if math.isnan(found.low) or self.text(found.low) == self.text(found.high):
+            return ""
+        low, high = self.text(found.low) if found.low else "0", self.text(found.high)
+        unit = high.lstrip("-0123456789.,")
+        between = " to " if math.isinf(found.high) or found.low < 0 else "-"
+        return f"({low.removesuffix(unit)}{between}{high})"
+
+
+THROUGHPUT = Measure("throughput_ops_s", "throughput", lambda trial: trial.throughput_ops_s)
+UNAVAILABLE = Measure(OUTAGE, "outage", lambda trial: math.inf if trial.unavailable_censored else trial.unavailable_s)
+UNSERVED = Measure("unserved_share", "unserved requests", lambda trial: trial.latency_s.censored)
+OF_SERVED = " of served"
+
+
+def latency(quantile: str, groups: Sequence[Group]) -> Measure:
+    """A quantile over all requests. If it falls among unserved ones in any trial, it is over served ones in all."""
+    trials = [each for group in groups for each in group.counted]
+    served = any(getattr(each.latency_s, quantile) is None and each.served_s.p50 is not None for each in trials)
+
+    def read(trial: Result) -> float | None:
+        value: float | None = getattr(trial.served_s if served else trial.latency_s, quantile)
+        return math.inf if value is None and trial.latency_s.censored else value
+
+    return Measure(f"{quantile}_s", quantile + OF_SERVED * served, read)
+
+
+def _harm(name: str) -> Measure:
+    def read(trial: Result) -> float | None:
+        found = trial.harm.get(name)
+        return found.count / found.of if found is not None and found.of else None
+
+    return Measure(f"{name}_share", axis_title(name), read, name)
+
+
+def _column(name: str) -> Measure:
+    def read(trial: Result) -> float | None:
+        value = trial.figures[name] if name in trial.figures else (flat(trial) | extra(trial)).get(name)
+        return float(value) if isinstance(value, (int, float)) else None
+
+    return Measure(name, axis_title(name.rpartition(".")[2]), read)
+
+
+def measures_of(groups: Sequence[Group], more: Sequence[str]) -> list[Measure]:
+    """The standard metrics, those columns of ``more`` that any trial has, and each harm that happened."""
+    found = [THROUGHPUT, latency("p50", groups), latency("p99", groups), UNAVAILABLE]
+    if any(each.latency_s.censored for group in groups for each in group.counted):
+        found.append(UNSERVED)
+    done = harms.done(harms.total(each.harm for group in groups for each in group.trials))
+    taken = {*done, *(each.name for each in found)}
+    own = [_column(name) for name in more if name not in taken]
+    found += [each for each in own if any(map(each.of, groups))]
+    return [*found, *map(_harm, done)]

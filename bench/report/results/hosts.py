@@ -1,0 +1,30 @@
+"""Where the processes of a live trial ran."""
+
+from __future__ import annotations
+
+from ...trial import MachineBias, Result
+
+DRIVER = "the driver's host"
+
+
+def hosts_of(result: Result) -> tuple[MachineBias, ...]:
+    """The hosts of a trial; empty if none were recorded. Those of real servers have no number of cores."""
+    if result.bias is not None and result.bias.machines:
+        return result.bias.machines
+    members = result.member_hosts
+    if members:
+        return tuple(
+            MachineBias(name=host, nodes=tuple(name for name in members if members[name] == host))
+            for host in sorted(set(members.values()))
+        )
+    # Versions that stored no timeline stored no hosts either, so their servers may have run anywhere.
+    if result.timeline is None or result.spec.existing is not None:
+        return ()
+    return (MachineBias(name=DRIVER, nodes=("g1", *(f"n{at + 1}" for at in range(result.nodes)))),)
+
+
+def columns(result: Result) -> dict[str, int | str | None]:
+    """``hosts``, their number, and ``ran_on``, such as ``10.0.0.1: g1 n1; 10.0.0.2: n2``; None if unknown."""
+    hosts = sorted(hosts_of(result), key=lambda host: host.name)
+    ran_on = "; ".join(f"{host.name or DRIVER}: {' '.join(host.nodes)}" for host in hosts)
+    return {"hosts": len(hosts) or None, "ran_on": ran_on or None}
