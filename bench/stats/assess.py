@@ -103,8 +103,10 @@ def assess(
         unavailable_s=gap.unavailable if gap is not None else None,
         unavailable_resolution_s=gap.threshold if gap is not None else None,
         unavailable_censored=gap is not None and gap.censored,
-        recovery_s=recovery.recovery(record.marks, faults, record.leaders, family.recovery, history),
-        recoveries=recovery.recoveries(record.marks, faults, record.leaders, family.recovery, history, warmup, end),
+        recovery_s=recovery.recovery(record.marks, faults, record.leaders, family.recovery, history, record.lives),
+        recoveries=recovery.recoveries(
+            record.marks, faults, record.leaders, family.recovery, history, warmup, end, record.lives
+        ),
         steady_s=_steady(history, min([end, *(fault.start for fault in faults)])),
         messages=Messages(
             server=record.messages_server,

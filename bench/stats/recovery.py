@@ -38,12 +38,15 @@ SILENCING = (
 CUTTING = ("halves", "isolate", "one-way")
 """Shapes of a partition that cut its target off from a majority; a bridge and a ring leave it one."""
 TAKES_EFFECT = 50_000_000
-"""ns that a live fault may take from its order to its effect: until then the old leader may still serve."""
+"""ns after a fault in which the old term may still commit, through messages that were already under way."""
 
 WINDOW = 100
 """Operations over which a 99th percentile is taken, at least."""
 BACK_WITHIN = 1.1
 """Multiple of the p99 before the first fault up to which it counts as back."""
+
+Lives = Sequence[tuple[int, str, bool]]
+"""The boots and deaths of servers, as (ns, server, whether it booted)."""
 
 
 @dataclass(frozen=True)
@@ -69,10 +72,18 @@ def _written(record: FaultRecord) -> AnyFault | None:
         return None
 
 
-def silencings(record: FaultRecord) -> list[Silencing]:
+def _killing(record: FaultRecord, due: int, targets: tuple[str, ...], lives: Lives) -> Silencing:
+    """A kill within a longer fault, dated by the death that is nearest to the time when it was due."""
+    end = NEVER if record.end is None else record.end
+    deaths = [at for at, node, up in lives if not up and node in targets and record.start <= at <= end]
+    return Silencing(min(deaths, key=lambda at: abs(at - due), default=due), targets, record)
+
+
+def silencings(record: FaultRecord, lives: Lives = ()) -> list[Silencing]:
     """When a fault silences whom: a drained server once its grace is over, a rolling restart one after the other.
 
-    Empty for faults that only slow servers down, or that leave their targets connected to a majority.
+    Empty for faults that only slow servers down, or that leave their targets connected to a majority. A live
+    kill comes later than it was due, so its time is taken from ``lives``.
     """
     if record.kind not in SILENCING:
         return []
@@ -80,13 +91,12 @@ def silencings(record: FaultRecord) -> list[Silencing]:
         case Partition(shape=shape) if shape not in CUTTING:
             return []
         case DrainRestart(grace=grace):
-            return [Silencing(record.start + grace, record.targets, record)]
+            return [_killing(record, record.start + grace, record.targets, lives)]
         case RollingRestart(down=down, gap=gap):
             starts = [record.start + place * (down + gap) for place in range(len(record.targets))]
             over = record.end if record.end is not None else max(starts, default=0)
-            return [
-                Silencing(at, (name,), record) for at, name in zip(starts, record.targets, strict=True) if at <= over
-            ]
+            due = zip(starts, record.targets, strict=True)
+            return [_killing(record, at, (name,), lives) for at, name in due if at <= over]
     return [Silencing(record.start, record.targets, record)]
 
 
@@ -111,6 +121,7 @@ def recovery(
     leaders: Sequence[tuple[int, str]],
     names: tuple[str, str, str],
     history: History | None = None,
+    lives: Lives = (),
 ) -> Recovery:
     """Parts of the first outage in which a leader was deposed, from the marks ``names`` = (detect, elect, commit).
 
@@ -124,7 +135,7 @@ def recovery(
     that term, so that elections which led to nothing count as time spent electing. A part that was not observed is
     None.
     """
-    found = outages(marks, faults, leaders, names, history)
+    found = outages(marks, faults, leaders, names, history, lives)
     return found[0][1] if found else Recovery()
 
 
@@ -134,9 +145,10 @@ def outages(
     leaders: Sequence[tuple[int, str]],
     names: tuple[str, str, str],
     history: History | None = None,
+    lives: Lives = (),
 ) -> list[tuple[Silencing, Recovery]]:
     """Every outage in which a leader was deposed: the fault that caused it, and its parts, as in :func:`recovery`."""
-    every = sorted((each for fault in faults for each in silencings(fault)), key=lambda each: each.at)
+    every = sorted((each for fault in faults for each in silencings(fault, lives)), key=lambda each: each.at)
     hits = [each for each in every if leader_at(leaders, each.at) in each.targets]
     ordered = sorted(marks, key=lambda mark: mark.at)
     found = []
@@ -178,6 +190,7 @@ def recoveries(
     history: History,
     warmup: int,
     end: int,
+    lives: Lives = (),
 ) -> tuple[FaultRecovery, ...]:
     """What became of each fault, in their order: :func:`outages` and :func:`p99_back`.
 
@@ -186,14 +199,15 @@ def recoveries(
         faults: all of them.
         history: of the trial.
         warmup, end: ns, the measured window.
+        lives: as in :func:`silencings`.
     """
     ordered = sorted(faults, key=lambda fault: fault.start)
-    parts = {id(hit.fault): found for hit, found in outages(marks, ordered, leaders, names, history)}
+    parts = {id(hit.fault): found for hit, found in outages(marks, ordered, leaders, names, history, lives)}
     found = []
     responses = _Responses.of(history, warmup, end, ordered[0].start) if ordered else None
     for place, fault in enumerate(ordered):
         limit = min([end, *(other.start for other in ordered[place + 1 :] if other.start > fault.start)])
-        begins = max((each.at for each in silencings(fault)), default=fault.start)
+        begins = max((each.at for each in silencings(fault, lives)), default=fault.start)
         part = parts.get(id(fault), Recovery())
         found.append(
             FaultRecovery(

@@ -136,12 +136,16 @@ class NodeStatus(msgspec.Struct, frozen=True):
 
 
 class Event(msgspec.Struct, frozen=True):
-    """An event that a host reports: ``fence`` (of ``node``, asked for by ``by``), ``crash`` or ``broken``."""
+    """An event that a host reports: ``fence`` (of ``node``, asked for by ``by``), ``crash`` or ``broken``.
+
+    ``at`` is the time of a crash, in ns of the host's clock.
+    """
 
     kind: str
     node: str
     by: str = ""
     reason: str = ""
+    at: int = 0
 
 
 class MarkNote(msgspec.Struct, frozen=True, array_like=True):

@@ -39,6 +39,14 @@ def test_recovery_is_split_at_suspicion_and_election() -> None:
     assert (found.detect, found.elect, found.commit) == pytest.approx((0.2, 0.2, 0.05))
 
 
+@pytest.mark.parametrize("text", ["drain n1 grace 100ms at 1s for 1s", "rolling-restart gap 100ms at 1s for 1s"])
+def test_a_kill_that_came_late_counts_from_the_death(text: str) -> None:
+    fault = FaultRecord(kind=tag_of(parse_fault(text)), targets=("n1",), start=S, end=3 * S, detail=text)
+    marks = [mark(1200, "n2", "suspected", term=2), mark(1400, "n2", "elected", term=2)]
+    lives = [(0, "n1", True), (1170 * MS, "n1", False)]
+    assert recovery.recovery(marks, [fault], LEADERS, NAMES, lives=lives).detect == pytest.approx(0.03)
+
+
 def test_an_election_that_led_to_no_commit_is_time_spent_electing() -> None:
     marks = [
         mark(100, "n1", "elected", term=1),

@@ -8,7 +8,6 @@ from typing import Any
 from ....faults import spec
 from ....faults.spec import AnyFault
 from ....faults.targets import links_of, partition_groups
-from ..machine.hostclock import monotonic_ns
 from .schedule import Schedule
 from .troubles import Pair
 
@@ -19,13 +18,12 @@ class ConditionFaults(Schedule):
     # --- links -------------------------------------------------------------------------------------------------------
 
     def _cut(self, fault: AnyFault, names: list[str], pairs: list[Pair], length: int) -> None:
-        start = monotonic_ns()
         self.troubles.cuts.update(pairs)
-        self.supervisor.impose()
+        start = self.supervisor.impose()
 
-        def undo() -> None:
+        def undo() -> int:
             self.troubles.cuts.subtract(pairs)
-            self.supervisor.impose()
+            return self.supervisor.impose()
 
         self._record(fault, names, length, undo, start, links=tuple(pairs))
 
@@ -69,16 +67,15 @@ class ConditionFaults(Schedule):
         length: int,
         pairs: list[Pair] | None = None,
     ) -> None:
-        start = monotonic_ns()
         pairs = self._links_of(names) if pairs is None else list(dict.fromkeys(pairs))
         for pair in pairs:
             table.setdefault(pair, []).append(what)
-        self.supervisor.impose()
+        start = self.supervisor.impose()
 
-        def undo() -> None:
+        def undo() -> int:
             for pair in pairs:
                 table[pair].remove(what)
-            self.supervisor.impose()
+            return self.supervisor.impose()
 
         self._record(fault, names, length, undo, start)
 
@@ -95,33 +92,32 @@ class ConditionFaults(Schedule):
     def _fire_byzantine(self, fault: spec.Byzantine) -> None:
         """The nodes' own hosts carry out the lie."""
         names = [name for name in self._names(fault.target) if name in self.supervisor.servers]
-        start = monotonic_ns()
         for name in names:
             self.troubles.lies.setdefault(name, []).append(fault.behaviour)
-        self.supervisor.impose()
+        start = self.supervisor.impose()
 
-        def undo() -> None:
+        def undo() -> int:
             for name in names:
                 self.troubles.lies[name].remove(fault.behaviour)
-            self.supervisor.impose()
+            return self.supervisor.impose()
 
         self._record(fault, names, fault.length, undo, start)
 
     # --- disks and clocks --------------------------------------------------------------------------------------------
 
     def _counted(self, fault: AnyFault, names: list[str], table: Counter[str], amount: int, length: int) -> None:
-        start = monotonic_ns()
         for name in names:
             table[name] += amount
-        self.supervisor.impose()
+        start = self.supervisor.impose()
 
-        def undo() -> None:
+        def undo() -> int:
             for name in names:
                 table[name] -= amount
-            self.supervisor.impose()
+            ended = self.supervisor.impose()
             if table is self.troubles.full:
                 where = self.supervisor.where  # nodes that died of it while their process lives on
                 self.supervisor.boot([name for name in names if name not in self.owner and where[name].up])
+            return ended
 
         self._record(fault, names, length, undo, start)
 
@@ -135,18 +131,18 @@ class ConditionFaults(Schedule):
         names = self._names(fault.target)
         for name in names:
             self.troubles.offset[name] += fault.offset
-        self.supervisor.impose()
-        self._record(fault, names, 0, lambda: None)
+        start = self.supervisor.impose()
+        self._record(fault, names, 0, lambda: start, start)
 
     def _fire_clock_drift(self, fault: spec.ClockDrift) -> None:
         names = self._names(fault.target)
         for name in names:
             self.troubles.ppm.setdefault(name, []).append(fault.ppm)
-        self.supervisor.impose()
+        start = self.supervisor.impose()
 
-        def undo() -> None:
+        def undo() -> int:
             for name in names:
                 self.troubles.ppm[name].remove(fault.ppm)
-            self.supervisor.impose()
+            return self.supervisor.impose()
 
-        self._record(fault, names, fault.length, undo)
+        self._record(fault, names, fault.length, undo, start)

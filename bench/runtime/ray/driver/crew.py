@@ -211,5 +211,5 @@ class Crew:
                 raise HarnessError(f"the runtime broke its own guarantee: {event.reason}")
             if event.kind == "crash":
                 self.down.add(event.node)
-                self.lived([event.node], up=False)
+                self.lived([event.node], up=False, at=placement.to_ours(event.at))
             self.on_event(event)

@@ -4,14 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from protocols.node import AddServer, RemoveServer
+from protocols.node import AddServer, Drain, RemoveServer
 
 from ....faults import spec
 from ....faults.spec import AnyFault
 from ..machine.hostclock import monotonic_ns
 from ..orders import Event
-from ..workers.worker import DutyCycle, Worker
+from ..workers.worker import Worker
 from .conditions import ConditionFaults
+from .effects import latest
 from .placements import Hit, how
 from .supervisor import Supervisor
 
@@ -30,7 +31,7 @@ class Injector(ConditionFaults):
     def __init__(self, supervisor: Supervisor, seed: int, zones: Mapping[str, tuple[str, ...]]) -> None:
         super().__init__(supervisor, seed, zones)
         self._stopped: dict[Worker, set[int]] = {}  # processes -> the faults that stop them
-        self._duty: dict[str, DutyCycle] = {}
+        self._signals = supervisor.pool.signals
         supervisor.on_event = self._on_event
 
     # --- time --------------------------------------------------------------------------------------------------------
@@ -42,9 +43,9 @@ class Injector(ConditionFaults):
         # a stopped process cannot boot anybody
         for number in sorted(self._undo, key=lambda number: (self.records[number]["kind"] != "pause", number)):
             self._finish(number)
-        self.supervisor.boot([*self.supervisor.servers, *self.supervisor.clients])
+        booted = self.supervisor.boot([*self.supervisor.servers, *self.supervisor.clients])
         for number in self.pending - {-1}:
-            self.records[number]["end"] = monotonic_ns()
+            self.records[number]["end"] = booted
             self._note_restart(number, list(self.records[number]["targets"]))
         self.pending.clear()
 
@@ -103,9 +104,9 @@ class Injector(ConditionFaults):
     def _kill(self, fault: AnyFault, names: list[str], down: int | None) -> None:
         up = self._up(names)
         if up:
-            start = monotonic_ns()
             number = len(self.records)
             hit = self._strike(names, number)
+            start = hit.at
             # the order goes out a little ahead, so that the node is back exactly when it should be
             ahead = None if down is None else max(0, down - BOOT_AHEAD)
             due = start + (down or 0)
@@ -118,9 +119,6 @@ class Injector(ConditionFaults):
     def _strike(self, names: list[str], number: int) -> Hit:
         """Kill those of the nodes that are up, for the fault of that number, which alone may boot them again."""
         up = self._up(names)
-        for name in up:
-            if (duty := self._duty.pop(name, None)) is not None:
-                duty.stop()
         # a stopped process dies like any other, and its successor runs; so it is with a node that shares its process
         woken = [name for name in up if self.troubles.paused.pop(name, None)]
         hit = self.supervisor.kill(names)
@@ -154,22 +152,23 @@ class Injector(ConditionFaults):
                     hit = self._strike([name], -1)
                     hits.append(hit)
                     record = self.records[number]
+                    if name == supervisor.servers[0]:
+                        record["start"] = hit.at
                     record["how"] = how(any(each.processes for each in hits), any(each.logical for each in hits))
                     record["note"] = BY_RAY if self._killed_by(number) else ""
                     down = 0 if supervisor.by_ray and hit.processes else fault.down
-                    self.at(monotonic_ns() + down, lambda: self._boot([name]))
+                    self.at(hit.at + down, lambda: self._boot([name]))
 
             self.at(start + place * (fault.down + fault.gap), restart)
         total = len(supervisor.servers) * (fault.down + fault.gap)
         hits: list[Hit] = []
-        number = self._record(fault, list(supervisor.servers), total, lambda: None)
+        number = self._record(fault, list(supervisor.servers), total, lambda: None, start)
 
     def _fire_drain(self, fault: spec.DrainRestart) -> None:
         names = self._up(self._names(fault.target))
         if not names:
             return
-        for name in names:
-            self.supervisor.tell(name, "drain", name)
+        start = self.supervisor.request(names, Drain())
 
         def kill() -> None:
             if not self.over:
@@ -177,21 +176,19 @@ class Injector(ConditionFaults):
                 self.records[number]["how"] = hit.how
                 self._boot_restarted(hit, number)
 
-        self.at(monotonic_ns() + fault.grace, kill)
-        number = self._record(fault, names, fault.grace + fault.down, lambda: self._boot(names, number))
+        self.at(start + fault.grace, kill)
+        number = self._record(fault, names, fault.grace + fault.down, lambda: self._boot(names, number), start)
 
     def _fire_pause(self, fault: spec.Pause) -> None:
         named = self._names(fault.target)
         names = self._up(named)
         if not names:
             return
-        start = monotonic_ns()
         number = len(self.records)
         workers: list[Worker] = []
         logical: list[str] = []
         for placement in {self.supervisor.where[name].name: self.supervisor.where[name] for name in names}.values():
-            worker = self.supervisor.stop(placement) if placement.within(named) else None
-            if worker is not None:
+            if (worker := placement.worker) is not None and placement.up and placement.within(named):
                 workers.append(worker)
                 self._stopped.setdefault(worker, set()).add(number)
                 continue
@@ -199,54 +196,54 @@ class Injector(ConditionFaults):
                 if name in names:
                     logical.append(name)
                     self.troubles.paused.setdefault(name, set()).add(number)
-        if logical:
-            self.supervisor.impose()
+        start = self._in_force(self._signals.pause(workers), logical=bool(logical))
 
-        def undo() -> None:
+        def undo() -> int:
             for worker in workers:
                 self._stopped[worker].discard(number)
                 if not self._stopped[worker]:  # another pause of the same process may go on
                     del self._stopped[worker]
-                    self.supervisor.resume(worker)
             for name in logical:
                 self.troubles.paused.get(name, set()).discard(number)
-            if logical:
-                self.supervisor.impose()
+            resumed = self._signals.resume([worker for worker in workers if worker not in self._stopped])
+            return self._in_force(resumed, logical=bool(logical))
 
         self._record(fault, names, fault.length, undo, start, how(bool(workers), bool(logical)))
+
+    def _in_force(self, signalled: Mapping[Worker, int], *, logical: bool) -> int:
+        """Complete a change for the nodes that share a process, if ``logical``; returns when all of it was in force."""
+        times = list(signalled.values())
+        if logical:
+            times.append(self.supervisor.impose())
+        return latest(times)
 
     def _fire_slow_node(self, fault: spec.SlowNode) -> None:
         """Slow a node down; of overlapping faults the slowest counts, they do not multiply."""
         names = self._up(self._names(fault.target))
         for name in names:
             self.troubles.slow.setdefault(name, []).append(fault.factor)
-        self._set_speeds(names)
+        start = self._set_speeds(names)
 
-        def undo() -> None:
+        def undo() -> int:
             for name in names:
                 self.troubles.slow[name].remove(fault.factor)
-            self._set_speeds(names)
+            return self._set_speeds(names)
 
-        self._record(fault, names, fault.length, undo)
+        self._record(fault, names, fault.length, undo, start)
 
-    def _set_speeds(self, names: list[str]) -> None:
+    def _set_speeds(self, names: list[str]) -> int:
         logical = False
+        signalled: dict[Worker, int] = {}
         for name in names:
-            duty = self._duty.pop(name, None)
-            if duty is not None:
-                duty.stop()
             placement = self.supervisor.where[name]
-            factor = max(self.troubles.slow.get(name) or (1.0,))
-            if not placement.alone or placement.worker is None or not placement.worker.here:
+            if not placement.alone:
                 logical = True
-            elif factor > 1 and placement.up:
-                self._duty[name] = DutyCycle(placement.worker, factor)
-        if logical:
-            self.supervisor.impose()
+            elif placement.worker is not None and placement.up:
+                signalled |= self._signals.slow(placement.worker, max(self.troubles.slow.get(name) or (1.0,)))
+        return self._in_force(signalled, logical=logical)
 
     def _fire_membership(self, fault: spec.Membership) -> None:
         names = self._up(self._names(fault.target))
         request = AddServer(fault.node) if fault.action == "add" else RemoveServer(fault.node)
-        for name in names:
-            self.supervisor.tell(name, "admin", name, request)
-        self._record(fault, names, 0, lambda: None)
+        start = self.supervisor.request(names, request)
+        self._record(fault, names, 0, lambda: start, start)

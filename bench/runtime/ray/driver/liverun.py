@@ -82,8 +82,7 @@ class LiveRun:
         self.faults = trial.faults
         if trial.nemesis is not None:
             self.faults += generate(trial.nemesis, trial.seed, trial.duration, supervisor.servers, "ray")
-        duty = self.injector._duty
-        self.watch = Watch(supervisor, lambda placement: any(node in duty for node in placement.nodes))
+        self.watch = Watch(supervisor, lambda placement: placement.worker is not None and placement.worker.slowed)
         self._quiet: list[tuple[int, int, bool]] = []  # (begin, end, whether there was enough time)
         self._start = 0  # of the load, ns of CLOCK_MONOTONIC
 
@@ -168,8 +167,6 @@ class LiveRun:
     def end(self) -> None:
         """Release everything, however far the trial got."""
         self.injector.over = True
-        for duty in self.injector._duty.values():
-            duty.stop()
         for worker in self.watch.silent:
             if worker.alive:
                 self.supervisor.pool.kill(worker)

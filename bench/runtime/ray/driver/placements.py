@@ -7,6 +7,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
 from ....workload.generator import Part
+from ..orders import Conditions
 from ..workers.worker import Worker
 
 
@@ -23,6 +24,7 @@ class Placement:
         alone: one server has the process to itself, so crashes and pauses are signals.
         killed: nodes that died with the last process and wait for the next.
         orders: crashes of single nodes that the process has not carried out yet.
+        conditions: the faults in force that its process was last sent.
         pids: of all processes that have filled it, in order.
     """
 
@@ -36,6 +38,7 @@ class Placement:
         self.heir: Worker | None = None
         self.killed: set[str] = set()
         self.orders: list[Any] = []
+        self.conditions = Conditions()
         self.machine = ""
         self.life = 0
         self.up = False
@@ -43,16 +46,32 @@ class Placement:
         self.prepared: Any = None
         self.watch: Any = None
 
+    def vacate(self, heir: Worker | None) -> None:
+        """Note that its process was killed, and which one Ray starts in its place, if any."""
+        self.worker, self.heir = None, heir
+        self.up = False
+        self.watch = None
+        self.orders.clear()
+
+    def to_ours(self, at: int) -> int:
+        """The driver's time when the clock of this place's process showed ``at``."""
+        assert self.worker is not None
+        return at - self.worker.offset
+
     def within(self, nodes: Collection[str]) -> bool:
         """Whether a fault that hits these nodes hits the whole process. The load's process is never hit."""
         return not self.generator and set(nodes).issuperset(self.nodes)
 
 
 class Hit(NamedTuple):
-    """The nodes that were killed: with their processes, or as some of the nodes of a process that goes on."""
+    """The nodes that were killed: with their processes, or as some of the nodes of a process that goes on.
+
+    ``at`` is when the last of them died, in ns of the driver's clock.
+    """
 
     processes: list[str]
     logical: list[str]
+    at: int
 
     @property
     def how(self) -> Literal["", "process", "logical", "mixed"]:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import signal
 import time
 from collections import Counter
 from collections.abc import Collection, Iterable, Sequence
@@ -25,6 +24,7 @@ from ..workers.cluster import Cluster
 from ..workers.shipping import Place
 from ..workers.worker import Worker
 from .actors import create_host
+from .signals import Signals
 
 CREATE_S = 60.0
 """Seconds that creating hosts may take."""
@@ -39,6 +39,7 @@ class Pool:
     def __init__(self, cluster: Cluster, besides: Collection[str] = ()) -> None:
         """``besides``: Ray nodes of the cluster that are not to be used."""
         self.cluster = cluster
+        self.signals = Signals()
         self._machine = machine_id()
         self._free: list[Worker] = []
         self._taken: list[Worker] = []
@@ -235,30 +236,28 @@ class Pool:
                 self._free.append(worker)
 
     def kill(self, worker: Worker) -> None:
-        """Kill a process for good, by SIGKILL; on another machine through Ray, which takes a moment."""
+        """Get rid of a process for good, without waiting. Faults use :attr:`signals`, which dates them."""
         import ray
 
         worker.alive = False
         if (worker.restarts or not worker.here) and ray.is_initialized():
             ray.kill(worker.actor)  # Ray has to know before the process dies, else it starts another
+        self.signals.discard(worker)
+        self._forget(worker)
+
+    def _forget(self, worker: Worker) -> None:
         if worker.here:
-            worker.signal(signal.SIGKILL)
             self.cluster.ended(worker.pid)
         for workers in (self._free, self._taken, self._reborn):
             if worker in workers:
                 workers.remove(worker)
 
-    def strike(self, worker: Worker) -> Worker:
-        """Kill a process that Ray restarts, by SIGKILL; returns the worker of its successor, for :meth:`reborn`."""
-        import ray
-
+    def crashed(self, worker: Worker) -> Worker | None:
+        """Note that a fault has killed a process. If Ray restarts it, returns its successor, for :meth:`reborn`."""
         worker.alive = False
-        if worker.here:
-            worker.signal(signal.SIGKILL)
-            self.cluster.ended(worker.pid)
-        else:
-            ray.kill(worker.actor, no_restart=False)
-        self._taken.remove(worker)
+        self._forget(worker)
+        if not worker.restarts:
+            return None
         heir = Worker(worker.actor, worker.place, restarts=True, last=worker.pid)
         self._reborn.append(heir)
         return heir
@@ -289,6 +288,7 @@ class Pool:
             else:
                 with contextlib.suppress(Exception):
                     ray.kill(worker.actor)
+        self.signals.close()
         self._free.clear()
         self._taken.clear()
         self._reborn.clear()

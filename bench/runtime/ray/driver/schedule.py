@@ -15,6 +15,9 @@ from ..machine.hostclock import monotonic_ns
 from .supervisor import Supervisor
 from .troubles import Troubles
 
+Undo = Callable[[], int | None]
+"""Ends a fault, and returns when that took effect. None: it had nothing to do, or has dated the end itself."""
+
 
 class Schedule:
     """Times are ns of CLOCK_MONOTONIC. A kind of fault is a method ``_fire_KIND`` of a subclass.
@@ -38,7 +41,7 @@ class Schedule:
         self.troubles = Troubles()
         self._heap: list[tuple[int, int, Callable[[], None]]] = []
         self._sequence = count()
-        self._undo: dict[int, Callable[[], None]] = {}
+        self._undo: dict[int, Undo] = {}
         supervisor.troubles = self.troubles.conditions
 
     def at(self, when: int, call: Callable[[], None]) -> None:
@@ -109,14 +112,13 @@ class Schedule:
         fault: AnyFault,
         names: list[str],
         length: int | None,
-        undo: Callable[[], None],
-        start: int = 0,
+        undo: Undo,
+        start: int,
         how: str = "",
         links: tuple[tuple[str, str], ...] = (),
     ) -> int:
-        """Note the fault, and undo it ``length`` ns after it began (never, if None); its number."""
+        """Note a fault that took effect at ``start``, and undo it ``length`` ns later (never, if None); its number."""
         number = len(self.records)
-        start = start or monotonic_ns()
         self._undo[number] = undo
         tag = str(type(fault).__struct_config__.tag)
         self.records.append(
@@ -139,6 +141,6 @@ class Schedule:
     def _finish(self, number: int) -> None:
         undo = self._undo.pop(number, None)
         if undo is not None:
-            undo()
+            ended = undo()
             if number not in self.pending and self.records[number]["end"] is None:
-                self.records[number]["end"] = monotonic_ns()
+                self.records[number]["end"] = monotonic_ns() if ended is None else ended

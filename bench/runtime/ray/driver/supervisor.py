@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import secrets
 import shutil
-import signal
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable
+from contextlib import suppress
 from typing import Any
 
 import msgspec
@@ -23,7 +23,8 @@ from ..orders import Address, Conditions, Peers, Plan, Started
 from ..workers.calls import answers
 from ..workers.worker import Worker
 from .clocks import Clocks
-from .crew import LOOK_S, Crew
+from .crew import Crew
+from .effects import latest, took_effect
 from .placements import Hit, Placement, apart, enumeration, zone_of
 from .pool import CREATE_S, Pool
 from .recorders import Recorders
@@ -93,6 +94,7 @@ class Supervisor(Crew):
         warm = {
             f"process {worker.pid}": worker.actor.warm.remote(trial.protocol, trial.mutant or "") for worker in workers
         }
+        self.pool.signals.reach(workers[:count], CREATE_S)
         answers(warm, ANSWER_S, f"to import {trial.protocol}")
         self.pool.give_back(workers[len(self.placements) :])
         for placement, worker in zip(self.placements.values(), workers, strict=False):
@@ -117,6 +119,7 @@ class Supervisor(Crew):
         placement.life += 1
         placement.pids.append(worker.pid)
         placement.up = False
+        placement.conditions = self.troubles(placement, self._version)
         plan = Plan(
             trial=self.trial,
             token=self._token,
@@ -127,7 +130,7 @@ class Supervisor(Crew):
             clients=self.clients,
             folder=str(self.pool.folder(worker, self.folder)),
             peers=self._peers(),
-            conditions=self.troubles(placement, self._version),
+            conditions=placement.conditions,
             signing={name: self._signing[name] for name in placement.nodes},
             verifying=self._verifying,
             generate=placement.generator,
@@ -169,7 +172,7 @@ class Supervisor(Crew):
             self.recovered |= started.recovered
             placement = self.placements[name]
             placement.up = True
-            when = started.at - (placement.worker.offset if placement.worker is not None else 0)
+            when = placement.to_ours(started.at)
             self.lived([node for node in placement.nodes if not nodes or node in nodes], up=True, at=when)
             booted = max(booted, when)
         return booted
@@ -186,8 +189,9 @@ class Supervisor(Crew):
             if placement.worker is None or not placement.worker.alive:
                 missing += 1
                 continue
-            if placement.worker.stopped:
-                self._continue(placement.worker)
+            with suppress(HarnessError):  # then it does not answer either, and is killed below
+                self.pool.signals.slow(placement.worker, 1.0)
+                self.pool.signals.resume([placement.worker])
             refs[placement.name] = placement.worker.actor.end.remote()
         done = answers(refs, ANSWER_S, "to leave the trial", strict=False)
         for placement in self.placements.values():
@@ -219,16 +223,25 @@ class Supervisor(Crew):
 
     # --- killing and reviving ----------------------------------------------------------------------------------------
 
-    def impose(self) -> None:
-        """Send the faults in force to all hosts, and wait a moment until those that can have applied them."""
+    def impose(self) -> int:
+        """Send the faults in force to the hosts for which they have changed; returns when the last applied them."""
         self._version += 1
-        refs = {}
+        calls = []
         for placement in self.placements.values():
             if placement.worker is not None and placement.worker.alive:
-                ref = placement.worker.actor.set_conditions.remote(_encode(self.troubles(placement, self._version)))
-                if not placement.worker.stopped:
-                    refs[placement.name] = ref
-        answers(refs, LOOK_S, "to take notice of a fault", strict=False)
+                before, placement.conditions = placement.conditions, self.troubles(placement, self._version)
+                if placement.conditions != msgspec.structs.replace(before, version=self._version):
+                    if not placement.up:  # Ray keeps no order among calls, and this one must not overtake the plan
+                        answers({placement.name: placement.prepared}, ANSWER_S, "to prepare")
+                    ref = placement.worker.actor.set_conditions.remote(_encode(placement.conditions))
+                    calls.append((placement.worker, ref))
+        return took_effect(calls, ANSWER_S)
+
+    def request(self, nodes: Iterable[str], request: Any) -> int:
+        """Give these nodes a request of the operator; returns when the last of them got it."""
+        workers = {node: worker for node in nodes if (worker := self.where[node].worker) is not None}
+        calls = [(worker, worker.actor.admin.remote(node, request)) for node, worker in workers.items()]
+        return took_effect(calls, ANSWER_S)
 
     def kill(self, nodes: Iterable[str]) -> Hit:
         """Kill those of the nodes that are up, all at once; returns which were hit.
@@ -240,38 +253,36 @@ class Supervisor(Crew):
             HarnessError: a process does not carry that out.
         """
         meant = set(nodes)
-        died = monotonic_ns()
-        hit = Hit([], [])
-        struck: list[Placement] = []
+        struck: dict[Worker, Placement] = {}
+        shared: dict[str, list[str]] = {}
         refs = {}
         for placement in self.placements.values():
             mine = [node for node in placement.nodes if node in meant and node not in self.down]
             if not mine or placement.worker is None:
                 continue
             if placement.within(meant):
-                placement.up = False
-                placement.watch = None
-                placement.orders.clear()
                 placement.killed = set(mine)
-                if placement.worker.restarts:
-                    placement.heir = self.pool.strike(placement.worker)
-                else:
-                    self.pool.kill(placement.worker)
-                struck.append(placement)
-                hit.processes.extend(mine)
+                struck[placement.worker] = placement
             else:
                 ref = placement.worker.actor.crash.remote(mine)
                 placement.orders.append(ref)
                 if not placement.worker.stopped:  # a stopped one gets the order first when it continues
                     refs[placement.name] = ref
-                hit.logical.extend(mine)
-        self.down.update(hit.processes, hit.logical)
-        self.lived([*hit.processes, *hit.logical], up=False, at=died)
-        answers(refs, ANSWER_S, "to crash some of its nodes")
-        for placement in struck:
-            placement.worker = None
+                shared[placement.name] = mine
+        processes = [node for each in struck.values() for node in each.nodes if node in each.killed]
+        logical = [node for mine in shared.values() for node in mine]
+        died = dict.fromkeys([*processes, *logical], monotonic_ns())
+        for worker, at in self.pool.signals.kill(struck).items():
+            died |= dict.fromkeys(struck[worker].killed, at)
+            struck[worker].vacate(self.pool.crashed(worker))
+        for name, at in answers(refs, ANSWER_S, "to crash some of its nodes").items():
+            died |= dict.fromkeys(shared[name], self.placements[name].to_ours(at))
+        self.down.update(died)
+        for node in sorted(died, key=died.__getitem__):
+            self.lived([node], up=False, at=died[node])
+        for placement in struck.values():
             self._prepare_successor(placement)
-        return hit
+        return Hit(processes, logical, latest(died.values()))
 
     def _prepare_successor(self, placement: Placement) -> None:
         """Give the place to a process that is ready: a spare, or the one that Ray has restarted.
@@ -376,24 +387,7 @@ class Supervisor(Crew):
             started = msgspec.msgpack.decode(answer, type=Started)
             self.recovered |= started.recovered
             placement = self.placements[name]
-            when = started.at - (placement.worker.offset if placement.worker is not None else 0)
+            when = placement.to_ours(started.at)
             self.lived([node for node in placement.nodes if node in nodes], up=True, at=when)
             booted = max(booted, when)
         return booted
-
-    def stop(self, placement: Placement) -> Worker | None:
-        """Stop the process of the place (SIGSTOP) if it is on this machine; returns it, for :meth:`resume`."""
-        if placement.generator or placement.worker is None or not placement.worker.here or not placement.up:
-            return None
-        placement.worker.stopped = True
-        placement.worker.signal(signal.SIGSTOP)
-        return placement.worker
-
-    def resume(self, worker: Worker) -> None:
-        """Continue that process (SIGCONT) if it still lives."""
-        if worker.alive and worker.stopped:
-            self._continue(worker)
-
-    def _continue(self, worker: Worker) -> None:
-        worker.stopped = False
-        worker.signal(signal.SIGCONT)

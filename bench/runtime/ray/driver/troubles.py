@@ -69,10 +69,9 @@ class Troubles:
         )
 
     def _node(self, placement: Placement, name: str) -> NodeTrouble:
-        by_signal = placement.alone and (placement.worker is None or placement.worker.here)
         return NodeTrouble(
             paused=bool(self.paused.get(name)),
-            slow=1.0 if by_signal else max(self.slow.get(name) or (1.0,)),
+            slow=1.0 if placement.alone else max(self.slow.get(name) or (1.0,)),
             slow_disk=self.slow_disk[name],
             disk_full=self.full[name] > 0,
             lie=(self.lies.get(name) or ("",))[-1],

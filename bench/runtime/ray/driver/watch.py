@@ -14,6 +14,8 @@ from contextlib import suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ..machine.signaller import state_of
+
 if TYPE_CHECKING:
     from ..workers.worker import Worker
     from .placements import Placement
@@ -167,14 +169,6 @@ def ray_processes() -> list[int]:
         found |= fresh
         fresh = {child for pid in fresh for child in children.get(pid, ())} - found
     return sorted(found)
-
-
-def state_of(pid: int) -> str:
-    """The kernel's letter for the state of a process (``R``, ``S``, ``T`` ...); empty if there is no such process."""
-    try:
-        return Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0]
-    except (OSError, IndexError):
-        return ""
 
 
 def is_running(pid: int) -> bool:

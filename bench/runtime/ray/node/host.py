@@ -161,10 +161,11 @@ class Host:
         if self._stage is not None:
             self._stage.wires.apply_peers(_decode(order, type=Peers))
 
-    async def set_conditions(self, order: bytes) -> None:
-        """Set the faults in force (:class:`Conditions`)."""
+    async def set_conditions(self, order: bytes) -> int:
+        """Set the faults in force (:class:`Conditions`). Like every fault, it returns the time of its effect."""
         if self._stage is not None:
             self._stage.apply_conditions(_decode(order, type=Conditions))
+        return monotonic_ns()
 
     async def link_open(self, hello: bytes) -> bytes:
         """Called by another host, as are the next two: see :class:`bench.runtime.ray.links.raylink.RayDoor`."""
@@ -208,12 +209,14 @@ class Host:
         """Wait until a node of this host makes that mark; at once if it has been made in this trial."""
         await self.stage.marked(name).wait()
 
-    async def crash(self, names: Sequence[str]) -> None:
+    async def crash(self, names: Sequence[str]) -> int:
         """Crash nodes that share this process with others, all at once; what they had in memory is lost."""
+        at = monotonic_ns()
         for name in names:
             node = self.stage.nodes[name]
             if node.engine is not None:
                 self.stage.down(node)
+        return at
 
     async def revive(self, names: Sequence[str], at: int = 0) -> bytes:
         """Boot those of these nodes that are down, not before ``at`` (ns); returns a :class:`Started`."""
@@ -223,13 +226,14 @@ class Host:
         down = [stage.nodes[name] for name in names if stage.nodes[name].engine is None]
         return _encode(Started(os.getpid(), now, (), {node.name: stage.boot(node) for node in down}))
 
-    async def drain(self, name: str) -> None:
+    async def drain(self, name: str) -> int:
         """Ask a node to hand over its duties."""
-        await self.admin(name, Drain())
+        return await self.admin(name, Drain())
 
-    async def admin(self, name: str, request: Any) -> None:
+    async def admin(self, name: str, request: Any) -> int:
         """Give a node a request of the operator (a Struct of :mod:`protocols.node`)."""
         self.stage.arrive(self.stage.nodes[name], ADMIN, request, None)
+        return monotonic_ns()
 
     async def fenced(self, by: str, node: str) -> None:
         """Tell a node that the one it fenced is dead."""

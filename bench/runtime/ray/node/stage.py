@@ -25,6 +25,7 @@ from ...engine import DiskFull, Engine
 from ...root import EMIT, FENCE, REPLY
 from ..links.codec import Sealed
 from ..machine.alarm import Alarm
+from ..machine.hostclock import monotonic_ns
 from ..orders import Conditions, Event, NodeTrouble, Plan
 from .clients import ClientEngine, Clients
 from .generator import Generator
@@ -379,8 +380,9 @@ class Stage:
                 place = place.tb_next
             where = f"{place.tb_frame.f_code.co_name}:{place.tb_lineno}" if place is not None else "?"
             node.crashed(f"{node.name}: {type(error).__name__}: {error} (in {where})")
+        at = monotonic_ns()
         self.down(node)
-        self.events.put_nowait(Event("crash", node.name, reason=str(error)))
+        self.events.put_nowait(Event("crash", node.name, reason=str(error), at=at))
 
     def down(self, node: LocalNode) -> None:
         """End the node's life; its peers learn that as they would from the broken streams of a dead process."""

@@ -2,10 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
-import os
-import signal
-import threading
 from typing import Any
 
 from ..machine.hostclock import monotonic_ns
@@ -23,6 +19,7 @@ class Worker:
         here: whether it runs on this machine, where it can be sent signals.
         offset: ns that its clock is ahead of ours, by the present estimate; kept by :class:`..driver.clocks.Clocks`.
         alive: whether we have not killed it.
+        stopped, slowed: whether a fault has paused it, or lets it run only part of the time.
         restarts: whether Ray restarts the process when it dies; that is another worker of the same actor.
     """
 
@@ -41,43 +38,10 @@ class Worker:
         self.offset = 0
         self.alive = True
         self.stopped = False
+        self.slowed = False
 
     @property
     def pid(self) -> int:
         """Of its process."""
         assert self.greeting is not None
         return self.greeting.pid
-
-    def signal(self, number: int) -> None:
-        """Send a signal to the process, on this machine."""
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(self.pid, number)
-
-
-class DutyCycle:
-    """The duty cycle of a slow node: its process runs for 1/factor of the time, in slices of some milliseconds."""
-
-    PERIOD_S = 0.01
-
-    def __init__(self, worker: Worker, factor: float) -> None:
-        self._worker = worker
-        self._run_s = self.PERIOD_S / factor
-        self._rest_s = self.PERIOD_S - self._run_s
-        self._over = threading.Event()
-        self._thread = threading.Thread(target=self._run, daemon=True, name="duty-cycle")
-        self._thread.start()
-
-    def _run(self) -> None:
-        while not self._over.is_set() and self._worker.alive:
-            self._worker.signal(signal.SIGSTOP)
-            self._over.wait(self._rest_s)
-            if not self._worker.stopped and self._worker.alive:
-                self._worker.signal(signal.SIGCONT)
-            self._over.wait(self._run_s)
-
-    def stop(self) -> None:
-        """Return to full speed, unless the process is stopped altogether."""
-        self._over.set()
-        self._thread.join()
-        if not self._worker.stopped and self._worker.alive:
-            self._worker.signal(signal.SIGCONT)

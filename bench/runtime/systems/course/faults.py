@@ -49,6 +49,7 @@ class Injector:
         self._troubles: dict[int, Troubles] = {}  # by the number of the fault
         self._down: set[str] = set()
         self._paused: set[str] = set()
+        self._resumed: dict[str, int] = {}  # when each node last continued
         self._starting: set[str] = set()
         self._held: defaultdict[str, set[int]] = defaultdict(set)  # the numbers of the faults that keep a node away
         self._signals = asyncio.Lock()
@@ -71,14 +72,17 @@ class Injector:
     async def heal(self) -> None:
         """Undo every fault, and prevent new ones: one may still be looking for its target."""
         self._over = True
+        hindering = list(self._troubles)
         self._troubles.clear()
         self._impose()
+        for number in hindering:
+            self._end(self.records[number])
         await self._mend(self._nodes)
         while self._starting or self._acting:  # servers that a fault restarts at its own end, and actions
             await asyncio.sleep(0.01)
         for record in self.records:
             if record["end"] is None:
-                record["end"] = self._run.now()
+                self._end(record)
 
     def results(self) -> list[FaultRecord]:
         """The faults as a record has them."""
@@ -89,6 +93,22 @@ class Injector:
         record = {"kind": kind, "targets": targets, "start": self._run.now(), "end": None, "detail": detail, **more}
         self.records.append(record)
         return record
+
+    def _end(self, record: dict[str, Any]) -> None:
+        """Date the end of a fault. A pause ended when its last target continued, and any other fault ends now."""
+        resumed = [self._resumed.get(name, record["start"]) for name in record["targets"]]
+        continued = record["kind"] == "pause" and resumed and min(resumed) > record["start"]
+        record["end"] = max(resumed) if continued else self._run.now()
+
+    async def _took_effect(self, targets: Collection[str], ordered: int) -> int:
+        """When the signals that were just sent had reached all of these nodes. The order was given at ``ordered``."""
+        confirmed = self._run.now()
+        times = []
+        for name in targets:
+            node = self._nodes[name]
+            at = await asyncio.to_thread(node.signalled, self._run.now) if isinstance(node, Member) else None
+            times.append(at if at is not None and ordered <= at <= confirmed else confirmed)
+        return max(times, default=confirmed)
 
     async def _jump(self, fault: ClockJump) -> None:
         """Move the clocks of those targets that run."""
@@ -137,6 +157,7 @@ class Injector:
         record = self._record(fault, targets, links=cut if len(cut) <= MOST_LINKS else ())
         self._troubles[number] = troubles
         self._impose()
+        record["start"] = self._run.now()
         await asyncio.sleep(fault.length / 1e9)
         if self._troubles.pop(number, None) is not None:
             self._impose()
@@ -165,10 +186,10 @@ class Injector:
                 await (node.kill() if away is self._down else node.pause())
                 away.add(target)
                 self._held[target].add(number)
-            record["start"] = self._run.now()  # a fast server answers several requests until the signal arrives
+            record["start"] = await self._took_effect(targets, record["start"])
         if length is None or not targets:
             return
-        await asyncio.sleep(length / 1e9)
+        await asyncio.sleep((record["start"] + length - self._run.now()) / 1e9)
         await self._release(number)
 
     async def _cut_power(self, fault: Outage) -> None:
@@ -184,7 +205,7 @@ class Injector:
                 self._paused.discard(name)
                 self._down.add(name)
                 self._held[name].clear()
-            record["start"] = self._run.now()
+            record["start"] = await self._took_effect(targets, record["start"])
             for name in members:
                 self._held[name].add(number)
             await asyncio.gather(*(asyncio.to_thread(self._run.group.lose_power, name) for name in members))
@@ -207,14 +228,16 @@ class Injector:
         for node in nodes:
             self._held[node].remove(number)
         await self._mend(nodes)
-        self.records[number]["end"] = self._run.now()
+        self._end(self.records[number])
 
     async def _mend(self, nodes: Collection[str]) -> None:
         """Continue stopped nodes and restart killed ones, all together: one alone may be unable to serve."""
         async with self._signals:
             nodes = [node for node in nodes if self._over or not self._held[node]]
-            for node in sorted(self._paused.intersection(nodes)):
+            paused, ordered = sorted(self._paused.intersection(nodes)), self._run.now()
+            for node in paused:
                 await self._nodes[node].resume()
+            self._resumed |= dict.fromkeys(paused, await self._took_effect(paused, ordered))
             down = sorted(self._down.intersection(nodes))
             self._paused -= {*nodes}
             self._down -= {*nodes}

@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 
 ROUND_S = 0.5
 """Seconds of work under locks, at most, in one round of all clients after the load."""
+QUESTIONS = 3
+"""How often a machine is asked for the age of a signal. The fastest answer counts."""
 
 
 class Member:
@@ -41,6 +43,11 @@ class Member:
     async def resume(self) -> None:
         """SIGCONT."""
         await asyncio.to_thread(self._group.resume, self._name)
+
+    def signalled(self, now: Callable[[], int]) -> int | None:
+        """When its last signal took effect, by our clock ``now``. It is late by one answer's way, and never early."""
+        ages = (self._group.since_signal(self._name) for _ in range(QUESTIONS))
+        return min((now() - age for age in ages if age is not None), default=None)
 
     async def restart(self) -> None:
         """Start it on what is left of its data."""

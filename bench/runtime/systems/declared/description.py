@@ -146,6 +146,10 @@ class Started(ABC):
     def resume(self, member: str) -> None:
         """Send SIGCONT."""
 
+    def since_signal(self, member: str) -> int | None:
+        """ns since the last of these signals took effect, by the clock of the member's machine; None if unknown."""
+        return None
+
     def sync(self) -> None:
         """Make all that was written survive a power loss. It is called only if the surroundings had ``disks``."""
         raise NotImplementedError

@@ -185,6 +185,10 @@ class WrappedGroup(Started):
         """Send SIGCONT."""
         self.group.resume(member)
 
+    def since_signal(self, member: str) -> int | None:
+        """The age of a member's last signal."""
+        return self.group.since_signal(member) if hasattr(self.group, "since_signal") else None
+
     def sync(self) -> None:
         """Sync the disks of the group, which is a :class:`..members.groups.LocalGroup` if its system has ``disks``."""
         cast(LocalGroup, self.group).sync()

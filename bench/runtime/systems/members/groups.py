@@ -57,6 +57,10 @@ class Processes:
         """See :class:`..interface.Group`."""
         self.servers.signal(member, signal.SIGCONT)
 
+    def since_signal(self, member: str) -> int | None:
+        """See :class:`..declared.description.Started`."""
+        return self.servers.since_signal(member)
+
     def sync(self) -> None:
         """See :class:`..declared.description.Started`."""
         self.servers.sync()

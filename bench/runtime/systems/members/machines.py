@@ -200,6 +200,11 @@ class Scattered(Servers):
             self._alive.discard(name)
         self._ask(name, "signal", name, number)
 
+    def since_signal(self, name: str) -> int | None:
+        """ns since its last signal took effect there."""
+        since: int | None = self._ask(name, "since_signal", name)
+        return since
+
     def cpu_s(self) -> dict[str, float]:
         """CPU time of each that runs."""
         one_each = {place.node: name for name, place in self._where.items()}

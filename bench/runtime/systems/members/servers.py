@@ -99,6 +99,7 @@ class Servers:
         self._janitor.tell(f"home {self.folder}")
         self._commands: dict[str, tuple[list[str], dict[str, str]]] = {}
         self._running: dict[str, subprocess.Popen[bytes]] = {}
+        self._signalled: dict[str, int] = {}  # when the last signal took effect
         self._disks: dict[str, Disk] = {}
         self._lock = RLock()  # threads start and signal them; none may start while or after all are ended
 
@@ -278,13 +279,21 @@ class Servers:
                 if number is not signal.SIGCONT:  # a stopped process makes no more children
                     process.send_signal(signal.SIGSTOP)
                     os.waitid(os.P_PID, process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
-                for child in self._children(process.pid):
+                    self._signalled[name] = time.monotonic_ns()
+                children = self._children(process.pid)
+                for child in children:
                     with suppress(psutil.Error):
                         child.send_signal(number)
+                if children or number is signal.SIGCONT:
+                    self._signalled[name] = time.monotonic_ns()
                 process.send_signal(number)
             if number is signal.SIGKILL:
                 process.wait()
                 self._janitor.tell(f"forget {process.pid}")
+
+    def since_signal(self, name: str) -> int | None:
+        """ns since the last signal to a member took effect, by the clock of its machine; None if it got none."""
+        return time.monotonic_ns() - self._signalled[name] if name in self._signalled else None
 
     def stop(self, name: str, number: Signals) -> None:
         """End a member by the signal that lets it clean up, and by SIGKILL if that takes too long."""

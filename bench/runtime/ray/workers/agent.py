@@ -1,0 +1,26 @@
+"""The actor that signals host processes on a machine where the driver cannot: a stopped one takes no orders itself."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+from ..machine.signaller import Signaller
+from .cluster import Janitor
+
+
+class Agent:
+    """One machine's :class:`Signaller`. If the driver dies, so does this actor, and its janitor kills what it hit."""
+
+    def __init__(self) -> None:
+        self._signaller = Signaller()
+        self._janitor = Janitor("apart")
+
+    async def ready(self) -> None:
+        """Answer once this process has started."""
+
+    async def do(self, order: str, pids: Sequence[int], *arguments: Any) -> Any:
+        """Call a method of the signaller."""
+        for pid in pids:
+            self._janitor.tell(f"process {pid}")
+        return getattr(self._signaller, order)(pids, *arguments)
