@@ -230,13 +230,13 @@ def run_sweep(
     from dataclasses import replace
 
     from .cli.scriptless import protocol_sweep, script_faults, script_of
-    from .cli.trial_options import OPTIONS
+    from .cli.trial_options import OPTIONS, converted
     from .sweep import Options, Sweep, load
 
     for name in options:
         if name not in OPTIONS:
             raise unknown_name("option", name, [*OPTIONS, "seeds"])
-    written = {name: _written(name, value) for name, value in options.items() if value is not None}
+    written = {name: converted(name, _written(name, value)) for name, value in options.items() if value is not None}
     axes = {name: _axis(name, values) for name, values in (grid or {}).items()}
     folder = None if out is None else Path(out)
     how = Options(seeds, live, runtime=runtime, jobs=jobs, address=address, out=folder, precision=precision, plain=True)

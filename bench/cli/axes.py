@@ -8,8 +8,6 @@ from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
 
-import click
-
 from protocols.family import Family
 
 from ..errors import UsageError, unknown_name
@@ -20,7 +18,7 @@ from ..trial.params import Parameter, check_units, describe, format_value, parse
 from ..units import seconds
 from .build import RunOptions, build_trial, duration_of
 from .systems import DURATION, for_system, is_system, random_faults
-from .trial_options import OPTIONS
+from .trial_options import OPTIONS, converted
 
 PROTOCOL = "protocol"
 """The axis that compares several protocols or systems."""
@@ -122,10 +120,7 @@ class Subject:
         option = self._option(name)
         if name.endswith("_s"):
             return seconds(duration_of(text, name))
-        try:
-            return OPTIONS[option].type.convert(text, None, None)
-        except click.BadParameter as error:
-            raise UsageError(f"{name}={text} is invalid: {error.message.rstrip('.')}") from None
+        return converted(option, text)
 
     def _option(self, name: str) -> str:
         if name in self.varied:

@@ -7,6 +7,7 @@ from typing import Any
 import click
 from click.core import ParameterSource
 
+from ..errors import UsageError
 from ..options import SectionedOption
 from . import run
 
@@ -34,6 +35,19 @@ def take(given: dict[str, Any]) -> dict[str, Any]:
     source = click.get_current_context().get_parameter_source
     values = {name: given.pop(name) for name in OPTIONS}
     return {name: value for name, value in values.items() if source(name) is ParameterSource.COMMANDLINE}
+
+
+def converted(name: str, value: Any) -> Any:
+    """A value of an option as the command line would hand it over: a rate of 100 must be the same trial as 100.0.
+
+    Raises:
+        UsageError: it is not of the option's type.
+    """
+    option = OPTIONS[name]
+    try:
+        return value if option.multiple else option.type.convert(str(value), None, None)
+    except click.BadParameter as error:
+        raise UsageError(f"{name}={value} is invalid: {error.message.rstrip('.')}") from None
 
 
 def arguments(options: dict[str, Any]) -> list[str]:

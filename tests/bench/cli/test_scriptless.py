@@ -109,7 +109,7 @@ def test_wrong_input_is_refused_before_any_work(bench, arguments, said):
 
 
 def test_the_option_chooses_the_protocol_over_the_sweep(bench):
-    assert "6 live trials" in bench("sweep", "--protocol", "epaxos", "value_bytes=1,2", "--dry-run").output
+    assert "6 live trials" in bench("sweep", "--protocol", "epaxos", "value_bytes=8,16", "--dry-run").output
 
 
 def test_one_call_gives_a_frame(tmp_path):

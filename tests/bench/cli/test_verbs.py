@@ -373,21 +373,21 @@ class TestSweep:
     def test_a_script_is_handed_over_with_its_options(self, bench, monkeypatch):
         seen = []
         monkeypatch.setattr("bench.sweep.cli_run", lambda *arguments: seen.append(arguments) or 4)
-        done = bench("sweep", "timeout", "nodes=3,5", "--seeds", 9, "--no-live", "--budget", 30, "--dry-run")
+        done = bench("sweep", "vote_timeout", "nodes=3,5", "--seeds", 9, "--no-live", "--budget", 30, "--dry-run")
         assert done.exit_code == 4
         ((script, overrides, options),) = seen
-        assert (script, overrides) == ("timeout", ("nodes=3,5",))
+        assert (script, overrides) == ("vote_timeout", ("nodes=3,5",))
         assert (options.seeds, options.live, options.budget_s, options.dry_run) == (9, 0, 30.0, True)
         assert options.plain is None
 
     @pytest.mark.parametrize(
         ("arguments", "sentence"),
         [
-            (("timeout", "--jobs", "0"), "--jobs 0 is out of range: at least 1"),
-            (("timeout", "--seeds", "-1"), "--seeds -1 is out of range: at least 0"),
-            (("timeout", "--budget", "-3"), "--budget -3 is out of range"),
-            (("timeout", "--live", "2", "--no-live"), "give --live or --no-live, not both"),
-            (("timeout", "--address", "nowhere"), "address 'nowhere' is malformed"),
+            (("vote_timeout", "--jobs", "0"), "--jobs 0 is out of range: at least 1"),
+            (("vote_timeout", "--seeds", "-1"), "--seeds -1 is out of range: at least 0"),
+            (("vote_timeout", "--budget", "-3"), "--budget -3 is out of range"),
+            (("vote_timeout", "--live", "2", "--no-live"), "give --live or --no-live, not both"),
+            (("vote_timeout", "--address", "nowhere"), "address 'nowhere' is malformed"),
             (("no_such_script",), "unknown sweep script 'no_such_script'"),
         ],
     )
