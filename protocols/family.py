@@ -223,6 +223,9 @@ class Family:
             draining. A run in which both happened owes no service afterwards, and is judged for safety only.
         weighs: whether a simulated run estimates the bytes between servers during the load, as the metric
             ``load.bytes``. That costs time for every message.
+        measures: server config -> what its marks let :mod:`bench.stats.tradeoffs` count: ``waits``, ``refusals``,
+            ``work`` or ``streams``.
+        stated: server config -> sentences that a report must show beside its numbers, such as an assumed service time.
     """
 
     name: str
@@ -271,6 +274,8 @@ class Family:
     weights: Mapping[str, int] = field(default_factory=dict)
     weighs: bool = False
     fills_without_disk: bool = False
+    measures: Callable[[Any], tuple[str, ...]] | None = None
+    stated: Callable[[Any], tuple[str, ...]] | None = None
 
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,

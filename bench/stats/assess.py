@@ -19,7 +19,7 @@ from ..history.history import CAS, READ, WRITE
 from ..network.replay import Replays
 from ..runtime import opinions
 from ..trial import ClockReport, Floor, Latency, Messages, Operations, Recovery, Result, Trial
-from ..trial.claims import allowed_because
+from ..trial.claims import allowed_because, measures
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
 from ..trial.record import RunRecord, events_of
@@ -41,6 +41,8 @@ MINIMUM_ASKED = 50
 """The shortfall is not judged where fewer operations than this were asked for while nothing was wrong."""
 SHORT = "the load fell short"
 """Beginning of the reason of a trial that is void because the system did not answer what it was asked."""
+SATURATED = 0.9
+"""Utilization from which a server with a stated service time explains a shortfall."""
 HARNESS_BOUND = 0.9
 """Share of the null protocol's message rate above which a result measures the harness."""
 
@@ -134,7 +136,7 @@ def assess(
         figures=_figures([*verdicts, *(each for found in measured.values() for each in found)], record)
         | skew_figures(trial, record, family)
         | figures(history, kind_of(trial.workload, family)),
-        metrics=tradeoffs.measure(trial, record),
+        metrics=tradeoffs.measure(trial, record, family),
         faults=faults,
         costs=record.costs,
         projection=project(record.costs),
@@ -275,7 +277,17 @@ def void_reason(
             return nothing
     if nothing := opinions.vacuous(record, family):
         return nothing
-    return shortfall(trial, record, gap)
+    short = shortfall(trial, record, gap)
+    return None if short and _limited_as_asked(trial, record, family) else short
+
+
+def _limited_as_asked(trial: Trial, record: RunRecord, family: Family) -> bool:
+    """Whether a stated service time or a detector's refusals held the load back before any fault: that is a result."""
+    marked = measures(trial, family)
+    end = min([record.load_end or trial.duration, *(fault.start for fault in record.faults)])
+    if "work" in marked:
+        return tradeoffs.busiest_node(record.marks, trial.warmup, end).get("busiest_node_utilization", 0) >= SATURATED
+    return "refusals" in marked and any(mark.name == "unavailable" and mark.at <= end for mark in record.marks)
 
 
 def unfired(trial: Trial, record: RunRecord) -> str | None:

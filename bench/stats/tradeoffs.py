@@ -5,12 +5,19 @@ Each is absent from a trial that does not measure it.
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Sequence
+
 import numpy as np
+
+from protocols.family import Family
 
 from ..history import OK
 from ..runtime import opinions
 from ..trial import Trial
-from ..trial.record import RunRecord
+from ..trial.claims import measures
+from ..trial.record import Mark, RunRecord
+from ..units import seconds
 from .elections import needless_elections
 from .summary import intended_rows
 
@@ -30,8 +37,10 @@ NAMES = (
 SHARES = ("served_while_down", "busiest_node_share", "busiest_node_utilization")
 """Those that are fractions of 1."""
 
+Downtimes = list[tuple[int, int, str]]
 
-def measure(trial: Trial, record: RunRecord) -> dict[str, float]:
+
+def measure(trial: Trial, record: RunRecord, family: Family) -> dict[str, float]:
     """The metrics that apply to this trial, over its load after the warm-up."""
     start, end = trial.warmup, record.load_end or trial.duration
     found: dict[str, float] = {}
@@ -39,10 +48,22 @@ def measure(trial: Trial, record: RunRecord) -> dict[str, float]:
         found["needless_elections"] = needless_elections(record, trial.nodes, start, end)
     if not trial.workload.closed:  # a closed loop stops asking when it is not served
         found |= _service(record, start, end)
+    marked = measures(trial, family)
+    marks = [mark for mark in record.marks if start <= mark.at <= end] if marked else []
+    if "refusals" in marked or family.opinions is not None:
+        found["false_suspicions"] = opinions.quality(record, trial.nodes, start, end).mistakes
+    if "waits" in marked:
+        found |= _waits(marks, _downtimes(record, end))
+    if "refusals" in marked:
+        found |= _refusals(marks, _downtimes(record, end))
+    if "work" in marked:
+        found |= busiest_node(marks, start, end)
+    if "streams" in marked:
+        found |= _streams(marks)
     return {name: float(value) for name, value in found.items()}
 
 
-def _downtimes(record: RunRecord, end: int) -> list[tuple[int, int, str]]:
+def _downtimes(record: RunRecord, end: int) -> Downtimes:
     """(from, until, server) for each time that a server was dead before ``end``, in the order of their beginnings."""
     died: dict[str, int] = {}
     found = []
@@ -72,3 +93,50 @@ def _service(record: RunRecord, start: int, end: int) -> dict[str, float]:
         served += int(np.count_nonzero(rows & (history.outcome == OK) & (history.completed <= until)))
     # It is not known when requests were shed, so all of them count.
     return {"served_while_down": served / (asked + record.shed)} if asked else {}
+
+
+def _dead_at(downtimes: Downtimes, at: int) -> set[str]:
+    return {server for since, until, server in downtimes if since <= at <= until}
+
+
+def _waits(marks: Sequence[Mark], downtimes: Downtimes) -> dict[str, float]:
+    """Requests whose coordinator stopped waiting for a ``silent`` replica that was dead. Each counts once."""
+    requests = {
+        (mark.fields["client"], mark.fields["operation"])
+        for mark in marks
+        if "silent" in mark.fields and _dead_at(downtimes, mark.at).intersection(mark.fields["silent"])
+    }
+    return {"waited_for_dead": len(requests)}
+
+
+def _refusals(marks: Sequence[Mark], downtimes: Downtimes) -> dict[str, float]:
+    """Requests that ended as ``unavailable``, and those of them for which enough suspects were in fact alive."""
+    refused = [mark for mark in marks if mark.name == "unavailable"]
+    falsely = 0
+    for mark in refused:
+        dead = _dead_at(downtimes, mark.at)
+        falsely += all(len(dead.intersection(suspects)) <= most for suspects, most in mark.fields["shortages"])
+    return {"refused_requests": len(refused), "falsely_refused": falsely}
+
+
+def busiest_node(marks: Sequence[Mark], start: int, end: int) -> dict[str, float]:
+    """The busiest server's share of the requests with a stated service time, and of the time between two ns."""
+    worked = [mark for mark in marks if mark.name == "worked" and start < mark.at <= end]
+    if not worked:
+        return {}
+    most = max(Counter(mark.node for mark in worked).values())
+    return {
+        "busiest_node_share": most / len(worked),
+        "busiest_node_utilization": min(1.0, most * worked[0].fields["seconds"] / seconds(end - start)),
+    }
+
+
+def _streams(marks: Sequence[Mark]) -> dict[str, float]:
+    """What changes of membership have ``streamed``, and from how many servers."""
+    chunks = [mark for mark in marks if mark.name == "streamed"]
+    if not chunks:
+        return {}
+    return {
+        "streamed_bytes": sum(mark.fields["bytes"] for mark in chunks),
+        "stream_sources": len({mark.node for mark in chunks if mark.fields["bytes"]}),
+    }

@@ -72,6 +72,16 @@ def reads(trial: Trial, family: Family) -> Reads:
     return family.reads(*_configs(trial, family), trial.nodes)
 
 
+def measures(trial: Trial, family: Family) -> tuple[str, ...]:
+    """See :attr:`protocols.family.Family.measures`."""
+    return () if family.measures is None else family.measures(_configs(trial, family)[0])
+
+
+def stated(trial: Trial, family: Family) -> tuple[str, ...]:
+    """Sentences that a report must show beside the trial's numbers."""
+    return () if family.stated is None else family.stated(_configs(trial, family)[0])
+
+
 def caveats(trial: Trial, family: Family) -> list[str]:
     """Why the trial's faults may do less harm than in the real system, and which promises they cancel."""
     found = [

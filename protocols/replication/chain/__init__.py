@@ -22,6 +22,13 @@ def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) ->
     return {"stale_reads": "members answer reads without asking the tail (reads=any)"} if server.reads == "any" else {}
 
 
+def stated(config: ServerConfig) -> tuple[str, ...]:
+    """The service times, if there are any."""
+    times = {"query": config.query_work_s, "update": config.update_work_s, "forwarded update": config.apply_work_s}
+    listed = ", ".join(f"{seconds * 1e3:g} ms per {kind}" for kind, seconds in times.items() if seconds)
+    return (f"Each server waits out a stated service time, one request at a time: {listed}.",) if listed else ()
+
+
 def glance(view: View) -> Glance:
     """What is drawn of a server: its place, and the end of its history."""
     chain, history = view.chain, view.history
@@ -55,6 +62,7 @@ family = Family(
     glance=glance,
     lagging=lagging,
     audits=audits,
+    stated=stated,
     backpressure="sent_full",
     drift_ppm=lambda server, client: server.drift_bound_ppm,
     variants=(

@@ -16,8 +16,11 @@ def lives_partitioned(config: ServerConfig) -> bool:
     """Whether every level can be had with one server cut off.
 
     With session tokens not unless quorums intersect, as what a session has seen may be on that server alone; nor if
-    tombstones go soon, as only all replicas together can say that a key was deleted and forgotten.
+    tombstones go soon, as only all replicas together can say that a key was deleted and forgotten. Nor with the
+    detector, which keeps sending reads to a server whose heartbeats arrive although it hears nothing.
     """
+    if config.phi_threshold:
+        return False
     n = config.replicas
     one_less = all(
         level not in ("LOCAL_QUORUM", "EACH_QUORUM") and required.replies(level, n) < n
@@ -25,6 +28,13 @@ def lives_partitioned(config: ServerConfig) -> bool:
     )
     found = required.overlap(config.read_level, config.write_level, n) and remembers(config)
     return one_less and (not config.sessions or found)
+
+
+def timescale(config: ServerConfig) -> float:
+    """The shortest timeout in seconds: that of a request, or the lateness that the detector tolerates."""
+    if config.phi_threshold:
+        return min(config.request_timeout_s, config.detector.quickest())
+    return config.request_timeout_s
 
 
 family = Family(
@@ -43,7 +53,7 @@ family = Family(
     functions=("read", "write", "delete"),
     tolerates=lambda n: 1 if n >= 3 else 0,
     lives_partitioned=lives_partitioned,
-    timescale=lambda config: config.request_timeout_s,
+    timescale=timescale,
     background=("hint_window_s", "grace_s"),
     converged=differing,
     converges=converges,
@@ -78,6 +88,7 @@ family = Family(
         "read_from": ("quorum",),
     },
     audits=audits,
+    measures=lambda config: ("waits", "refusals") if config.phi_threshold else ("waits",),
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -15,7 +15,7 @@ from ...fused import Findings, fused
 from ...node import SECOND, Context
 from .audits_client import Asking, writes_as_asked
 from .audits_repair import ANSWERED, Background, answers
-from .audits_rounds import COORDINATED, Rounds
+from .audits_rounds import COORDINATED, Rounds, too_few_alive
 from .client import Client
 from .coordinator import Reading, Writing
 from .items import Version
@@ -95,6 +95,8 @@ def _server_turns() -> Audit:
                         findings.add(name, f"{ctx.id} {problem}")
 
         of_reads = _OF_SPECULATIVE_READS if speculates else _OF_READS
+        if config.phi_threshold:  # then silence is not suspected, and a retry may have found no live replica
+            of_reads = {}
 
         def check(ctx: Context, turn: Turn) -> str | None:
             nonlocal disk, earlier, latest, newest, hinted
@@ -168,10 +170,11 @@ _ANSWERS = Audit("replicas_answer", answers, turns=True)
 def _reads_nearby(ctx: Context, node: Server, source: str, message: Any) -> str | None:
     """A read that does not ask all replicas prefers those in the coordinator's zone, unless they are suspected."""
     work = node.rounds.get(node.last_round) if type(message) is Get else None
-    if work is None or len(work.asked) >= len(work.replicas):
+    if work is None or len(work.asked) >= len(work.replicas) or too_few_alive(ctx, node, message):
         return None
     near = {each for each in work.replicas if node.zone(each) == node.zone(ctx.id)}
-    if (passed := near.difference(node.suspects, work.asked)) and set(work.replicas).intersection(work.asked) - near:
+    passed = near.difference(node.suspects, node.dead, work.asked)
+    if passed and set(work.replicas).intersection(work.asked) - near:
         return f"{ctx.id} reads {work.key} from another zone, and not from {min(passed)} in its own"
     return None
 

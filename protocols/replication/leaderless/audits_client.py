@@ -9,7 +9,7 @@ from ...requests import Write
 from . import items, required
 from .client import Client
 from .items import NEVER, Version
-from .messages import Get, Got, Put, Short, Stored
+from .messages import Get, Got, Put, Short, Stored, Unavailable
 
 
 class Asking:
@@ -23,7 +23,7 @@ class Asking:
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Judge one turn."""
         message, problem = turn.message, None
-        if type(message) is Short:
+        if type(message) in (Short, Unavailable):
             current = message.operation in self.asked and self.asked[message.operation][0] == turn.source
             if current != bool(turn.sends or turn.replies):
                 return f"{'ignores the' if current else 'acts on a stale'} failure of {turn.source}"

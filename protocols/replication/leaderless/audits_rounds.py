@@ -11,7 +11,7 @@ from ...audit import Turn
 from ...node import Context
 from . import items, required
 from .coordinator import Reading, Writing
-from .messages import Answer, Forwarded, Get, Got, Put, Replicate, Replicated, Short, Stored
+from .messages import Answer, Forwarded, Get, Got, Put, Replicate, Replicated, Short, Stored, Unavailable
 from .server import Server
 
 _message = itemgetter(1)
@@ -68,6 +68,11 @@ class Rounds:
     def _begun(self, ctx: Context, turn: Turn, request: Get | Put) -> str | None:
         node = self.node
         replicas, reads = node.replicas(request.key), type(request) is Get
+        refuses = Unavailable in map(type, map(_message, turn.sends))
+        if refuses != too_few_alive(ctx, node, request):
+            return f"{'refuses' if refuses else 'accepts'} level {request.level} with {sorted(node.dead)} believed dead"
+        if refuses:
+            return None
         forwards = Forwarded in map(type, map(_message, turn.sends))
         if forwards != (not reads and node.config.conflict != "lww" and ctx.id not in replicas):
             return f"{'forwards' if forwards else 'coordinates'} a write of {request.key}, which it should not"
@@ -82,10 +87,11 @@ class Rounds:
         """A read asks all replicas, or just enough: itself first, suspects last. Stand-ins are asked for suspects."""
         node, work = self.node, known.work
         asked = [each for each in work.asked if each in work.replicas]
-        if node.config.read_from == "all":
+        if node.config.read_from == "all" and not node.config.phi_threshold:
             right = len(asked) == len(work.replicas)
         else:  # a session's token may call for more
             right = self._enough(known, asked) and (work.floor > items.NEVER or not self._enough(known, asked[:-1]))
+            right = right and (work.floor > items.NEVER or node.dead.isdisjoint(asked))
         away = len(node.suspects.intersection(work.replicas)) if node.config.sloppy else 0
         right = right and len(work.asked) - len(asked) == min(away, len(node.servers) - node.n)
         if not right or (ctx.id in work.replicas and asked[0] != ctx.id):
@@ -118,7 +124,7 @@ class Rounds:
         """Each time ``speculate_s`` passes, an undecided read asks one more replica, and a decided one none."""
         work = known.work
         more = len(work.asked) - known.asked
-        left = not set(work.replicas) <= set(work.asked)
+        left = not set(work.replicas) <= self.node.dead.union(work.asked)
         if not self.node.config.speculate_s or (more if work.decided else more > 1 or (left and not more)):
             return f"asks {more} more replicas for {work.key} with speculate_s={self.node.config.speculate_s:g}"
         return None
@@ -209,6 +215,16 @@ class Rounds:
                     if work.key not in node.hints.get(replica, ()):
                         return f"keeps no hint of {work.key} for a replica that has missed the write"
         return None
+
+
+def too_few_alive(ctx: Context, node: Server, request: Get | Put) -> bool:
+    """Whether the replicas that the detector trusts cannot reach the request's level."""
+    if not node.dead or request.level == "ANY":
+        return False
+    replicas = node.replicas(request.key)
+    alive = [node.zones[each] for each in replicas if each not in node.dead]
+    needs = required.per_zone(request.level, replicas, node.zones, ctx.id)
+    return any((len(alive) if zone is None else alive.count(zone)) < n for zone, n in needs.items())
 
 
 def _differs(answer: Answer, item: items.Item | None) -> bool:

@@ -11,7 +11,7 @@ from ...requests import Delete, Read, Write
 from . import items, levels
 from .config import ClientConfig
 from .items import NEVER, Sibling, Version
-from .messages import Get, Got, Put, Short, Stored
+from .messages import Get, Got, Put, Short, Stored, Unavailable
 from .places import ring_of
 from .stamps import CLOCKS
 
@@ -22,7 +22,7 @@ WORD = 8
 class Pending:
     """An operation under way: what is asked, where it was last sent, when it is asked again and when given up."""
 
-    __slots__ = ("deadline", "due", "message", "missed", "retries", "server")
+    __slots__ = ("deadline", "due", "message", "missed", "refused", "retries", "server")
 
     def __init__(self, message: Get | Put, deadline: int) -> None:
         self.message = message
@@ -31,12 +31,13 @@ class Pending:
         self.retries = 0
         self.server = ""
         self.missed = False
+        self.refused = False
 
 
 class Client(Node):
     """One client; it may have many operations under way."""
 
-    messages: ClassVar[Any] = Got | Stored | Short
+    messages: ClassVar[Any] = Got | Stored | Short | Unavailable
     stored: ClassVar[dict[str, Any]] = {"clock": int}
 
     config: ClientConfig
@@ -205,6 +206,21 @@ class Client(Node):
         if pending is not None and pending.server == source:
             pending.missed = message.missed
             self._again(ctx, message.operation, pending, ctx.monotonic())
+
+    @on(Unavailable)
+    def unavailable(self, ctx: Context, source: str, message: Unavailable) -> None:
+        """Retry once, as Cassandra's drivers do: the coordinator may be the one that is cut off."""
+        pending = self.pending.get(message.operation)
+        if pending is None or pending.server != source:
+            return
+        if not pending.refused:
+            pending.refused = True
+            self._again(ctx, message.operation, pending, ctx.monotonic())
+            return
+        del self.pending[message.operation]
+        ctx.mark("unavailable", shortages=message.shortages)
+        # A write's attempts stay open, so it ends as Info: a duplicate of the refused message may yet be accepted.
+        ctx.reply(message.operation, Fail("too few replicas are believed to be alive"))
 
     # --- no answer ---------------------------------------------------------------------------------------------------
 

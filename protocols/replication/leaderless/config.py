@@ -6,6 +6,8 @@ from typing import Literal
 
 import msgspec
 
+from ...membership.heartbeat.config import DetectorConfig
+from ...membership.heartbeat.phi import timeout_exponential
 from ...node import SECOND
 from . import levels
 
@@ -61,6 +63,11 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         repair_batch: maximum number of Merkle tree nodes in one message, and the most hints handed to one replica per
             attempt.
         page_items: maximum number of items in one message of anti-entropy, or of the refill of a lost disk.
+        phi_threshold: level of phi at which a failure detector declares a server dead (Cassandra's
+            phi_convict_threshold), after 2.3 heartbeat intervals of silence per unit. Coordinators then read from only
+            as many live replicas as needed, whatever read_from says, and refuse a request if too few are alive. 0
+            turns the detector off.
+        heartbeat_s: seconds between the heartbeats of the failure detector; used only with phi_threshold.
     """
 
     replicas: int = REPLICAS
@@ -86,6 +93,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     clock: Clock = "wall"
     repair_batch: int = BATCH
     page_items: int = PAGE
+    phi_threshold: float = 0.0
+    heartbeat_s: float = 0.1
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
@@ -104,8 +113,31 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
             value = getattr(self, name)
             if value != 0 and not 0.0001 <= value <= 1e9:
                 raise ValueError(f"{name} {value:g} is out of range: 0.0001 to 1e9 seconds, or 0 for never")
-        if self.digests and self.read_from == "all" and self.read_repair == "none":
+        if self.digests and self.reads_all and self.read_repair == "none":
             raise ValueError("digests True does nothing here: set read_from quorum, or a read_repair")
+        if self.phi_threshold != 0 and not 0.5 <= self.phi_threshold <= 100:
+            raise ValueError(f"phi_threshold {self.phi_threshold:g} is out of range: 0.5 to 100, or 0 for no detector")
+        if not 0.001 <= self.heartbeat_s <= 3600:
+            raise ValueError(f"heartbeat_s {self.heartbeat_s:g} is out of range: 0.001 to 3600 seconds")
+        if self.phi_threshold and self.sloppy:
+            raise ValueError("sloppy True needs phi_threshold 0: with the detector, only replicas count for a quorum")
+
+    @property
+    def reads_all(self) -> bool:
+        """Whether a read asks every replica."""
+        return self.read_from == "all" and not self.phi_threshold
+
+    @property
+    def detector(self) -> DetectorConfig:
+        """Cassandra's form of phi. A server that was never heard gets the same time, but at least a second to boot."""
+        period_s = self.heartbeat_s
+        return DetectorConfig(
+            detector="phi-exponential",
+            threshold=self.phi_threshold,
+            period_s=period_s,
+            cap_s=2 * period_s,
+            grace_s=max(1.0, timeout_exponential(self.phi_threshold, period_s)),
+        )
 
     @property
     def request_timeout(self) -> int:

@@ -10,10 +10,10 @@ from typing import Any
 from ...deadlines import Deadlines
 from ...node import Context, Durable, on, on_timer
 from . import items, levels
+from .detecting import Detecting
 from .items import Item, Version
 from .levels import Requirement
 from .messages import Answer, Forwarded, Get, Got, Put, Query, Replicate, Replicated, Short, Stored
-from .replica import Replica
 
 
 class Writing:
@@ -23,11 +23,13 @@ class Writing:
         heard: replicas that have it on disk, each once.
         stand_ins: of which replica -> who keeps a hint for it (sloppy quorums), once that is on disk.
         asked: whom a stand-in was asked for -> who.
+        skipped: replicas that were believed dead, and were not sent the write.
         done: the client has its answer; the rest of the replicas may still answer.
     """
 
     __slots__ = (
-        "asked", "client", "done", "heard", "item", "key", "level", "operation", "replicas", "stand_ins", "wanted",
+        "asked", "client", "done", "heard", "item", "key", "level", "operation", "replicas", "skipped", "stand_ins",
+        "wanted",
     )  # fmt: skip
 
     def __init__(self, client: str, put: Put, item: Item, wanted: Requirement, replicas: tuple[str, ...]) -> None:
@@ -41,6 +43,7 @@ class Writing:
         self.heard: list[str] = []
         self.stand_ins: dict[str, str] = {}
         self.asked: dict[str, str] = {}
+        self.skipped: tuple[str, ...] = ()
         self.done = False
 
 
@@ -93,7 +96,12 @@ class Reading:
         self.holders: list[str] = []
 
 
-class Coordinator(Replica):
+def _mark_wait(ctx: Context, name: str, work: Writing | Reading, silent: list[str]) -> None:
+    """Record for which replicas a client's operation has waited in vain."""
+    ctx.mark(name, client=work.client, operation=work.operation, silent=tuple(silent))
+
+
+class Coordinator(Detecting):
     """The part of a server that works for clients."""
 
     def start(self, ctx: Context, durable: Durable) -> None:
@@ -124,12 +132,14 @@ class Coordinator(Replica):
         self._write(ctx, message.client, message.put)
 
     def _write(self, ctx: Context, client: str, put: Put) -> None:
-        """Send it to all replicas, whatever the level: that only says for how many to wait."""
+        """Send it to all live replicas, whatever the level: that only says for how many to wait."""
+        if self.refuses(ctx, client, put):
+            return
         replicas = self.replicas(put.key)
         lww = self.config.conflict == "lww"
         if not lww and ctx.id not in replicas:
             # A dot says how many of a server's writes one has seen, so the server has to have seen its own.
-            able = [each for each in replicas if each not in self.suspects] or list(replicas)
+            able = [each for each in replicas if each not in self.suspects | self.dead] or list(replicas)
             ctx.send(able[ctx.rng.randrange(len(able))], Forwarded(client, put))
             return
         wanted = levels.requirement(put.level, replicas, self.zone, self.zone(ctx.id))
@@ -148,7 +158,11 @@ class Coordinator(Replica):
             # It counts at once: no answer leaves before this turn's write is on disk.
             work.heard.append(ctx.id)
         for replica in replicas:
-            if replica != ctx.id:
+            if replica in self.dead:
+                work.skipped += (replica,)
+                if self.config.hints:
+                    self.hint(ctx, replica, put.key, item)
+            elif replica != ctx.id:
                 # May leave before our own copy is durable: each answer speaks for its sender only. Not so a dot: were
                 # it forgotten here and known there, its number would be given to another write.
                 ctx.send(replica, Replicate(number, put.key, item, ""), early=lww)
@@ -211,6 +225,8 @@ class Coordinator(Replica):
     @on(Get)
     def get(self, ctx: Context, source: str, message: Get) -> None:
         """A client's read: ask all replicas, or those that would be enough."""
+        if self.refuses(ctx, source, message):
+            return
         replicas = self.replicas(message.key)
         wanted = levels.requirement(message.level, replicas, self.zone, self.zone(ctx.id))
         work = Reading(source, message, wanted, replicas)
@@ -219,9 +235,10 @@ class Coordinator(Replica):
         here = self.zone(ctx.id)
         order = sorted(replicas, key=lambda each: (each != ctx.id, each in self.suspects, self.zone(each) != here))
         for replica in order:
-            if self.config.read_from == "quorum" and levels.met(wanted, work.asked, self.zone):
+            if not self.config.reads_all and levels.met(wanted, work.asked, self.zone):
                 break
-            self._ask(ctx, number, work, replica, self.config.digests and bool(work.asked))
+            if replica not in self.dead:
+                self._ask(ctx, number, work, replica, self.config.digests and bool(work.asked))
         if self.config.sloppy:
             away = [each for each in replicas if each in self.suspects]
             for server in self.ring.preference(message.key)[self.n :][: len(away)]:
@@ -248,8 +265,8 @@ class Coordinator(Replica):
         work = self.rounds.get(number)
         if isinstance(work, Reading) and not work.decided:
             for replica in work.replicas:
-                if replica not in work.asked:
-                    ctx.mark("speculated")
+                if replica not in work.asked and replica not in self.dead:
+                    _mark_wait(ctx, "speculated", work, [each for each in work.asked if each not in work.answers])
                     self._ask(ctx, number, work, replica, False)
                     ctx.set_timer("speculate", round(self.config.speculate_s * 1e9), number)
                     return
@@ -348,16 +365,16 @@ class Coordinator(Replica):
             work = self.rounds.pop(number, None)
             if isinstance(work, Reading):
                 silent = [each for each in work.asked if each not in work.answers and each != ctx.id]
-                self.suspects.update(silent)
+                self.timed_out(silent)
                 if not work.done:
-                    ctx.mark("read_short")
+                    _mark_wait(ctx, "read_short", work, silent)
                     ctx.send(work.client, Short(work.operation, work.missed))
             elif work is not None:
                 self._give_up(ctx, number, work)
 
     def _give_up(self, ctx: Context, number: int, work: Writing) -> None:
         missing = [each for each in work.replicas if each not in work.heard]
-        self.suspects.update(missing)
+        self.timed_out(missing)
         # If every server is a replica, no stand-in will ever be found, and the write would wait for ever.
         if self.config.sloppy and len(self.servers) > self.n and not work.done and not work.asked:
             self.rounds[number] = work
@@ -372,5 +389,5 @@ class Coordinator(Replica):
                 if replica not in work.stand_ins:
                     self.hint(ctx, replica, work.key, work.item)
         if not work.done:
-            ctx.mark("write_short")
+            _mark_wait(ctx, "write_short", work, [each for each in missing if each not in work.skipped])
             ctx.send(work.client, Short(work.operation))

@@ -63,6 +63,16 @@ class Short(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
     missed: bool = False
 
 
+class Unavailable(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
+    """The coordinator believes too few replicas to be alive, and has asked none.
+
+    ``shortages``: for each zone that falls short, the replicas believed dead, and how many the level tolerates.
+    """
+
+    operation: int
+    shortages: tuple[tuple[tuple[str, ...], int], ...]
+
+
 # --- coordinators and replicas --------------------------------------------------------------------------------------
 
 

@@ -59,8 +59,9 @@ class Repair(Coordinator):
                     ctx.mark("hint_expired", target=target)
                     self.drop_hint(ctx, target, kept)
                     continue
-                self.note("handed", kept, age)
-                ctx.send(target, Handoff(kept, hint.item))
+                if target not in self.dead:
+                    self.note("handed", kept, age)
+                    ctx.send(target, Handoff(kept, hint.item))
 
     # --- anti-entropy (Dynamo, section 4.7) --------------------------------------------------------------------------
 

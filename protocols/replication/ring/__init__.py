@@ -18,6 +18,17 @@ def glance(view: View) -> Glance:
     return Glance(role, f"e{view.layout.epoch}", facts=facts)
 
 
+def stated(config: ServerConfig) -> tuple[str, ...]:
+    """The service time, if there is one."""
+    if not config.work_s:
+        return ()
+    return (
+        f"Each replica waits out a stated service time of {config.work_s * 1e3:g} ms per request, one at a time "
+        f"(work_s), which limits it to {1 / config.work_s:g} requests per second.",
+        "The busiest node's load depends on the tokens drawn, which change only with token_seed.",
+    )
+
+
 _BUSY = {"spares": 1, "random_changes": 8, "preload_keys": 12, "preload_bytes": 50, "chunk_bytes": 100}
 
 family = Family(
@@ -60,6 +71,8 @@ family = Family(
         "operation_timeout_s": (1.0,),
     },
     audits=audits,
+    measures=lambda config: ("work", "streams"),
+    stated=stated,
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "View", "family"]

@@ -28,9 +28,10 @@ def _fenced(node: Server) -> Check:
 
     def check(ctx: Context, turn: Turn) -> str | None:
         nonlocal layout, first
+        request: Any = node.job if turn.timer == "work" else turn.message
         for _, message in turn.sends:
-            if type(message) in (Answer, Replicated) and (node.blank or turn.message.epoch != node.layout.epoch):
-                return f"served epoch {turn.message.epoch} in epoch {node.layout.epoch}, or without its disk"
+            if type(message) in (Answer, Replicated) and (node.blank or request.epoch != node.layout.epoch):
+                return f"served epoch {request.epoch} in epoch {node.layout.epoch}, or without its disk"
         if node.layout.epoch < layout.epoch:
             return f"went back from epoch {layout.epoch} to {node.layout.epoch}"
         changed, layout, first = first or node.layout is not layout, node.layout, False

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated, Literal, NamedTuple
 
 from ...consensus.raft import RaftConfig
-from ...parameters import Count, Parameters, Seconds, Within
+from ...parameters import Count, Delay, Parameters, Seconds, Within
 from ..leaderless import levels
 from ..leaderless.config import REPLICAS, check_copies
 
@@ -45,6 +45,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         preload_bytes: size in bytes of each preloaded value.
         random_changes: for soak tests: the leader makes random joins, leaves and replacements, one after another,
             until the ring has changed about this many times.
+        work_s: service time in seconds. A replica waits this long for each read or write, one at a time and without
+            using the CPU, and queues up to max_operations more. 0 serves them at once.
     """
 
     replicas: int = REPLICAS
@@ -63,6 +65,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
     preload_keys: Number = 0
     preload_bytes: Number = 1000
     random_changes: Number = 0
+    work_s: Delay = 0.0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value is invalid, alone or in a cluster of ``nodes``."""

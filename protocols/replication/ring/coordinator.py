@@ -8,7 +8,7 @@ from ...node import Context, Durable, on
 from ..leaderless import items
 from ..leaderless.items import Item
 from .messages import Announce, Answer, Get, Got, Put, Query, Refused, Replicate, Replicated, Stored
-from .replica import Replica
+from .work import Work
 
 
 class Round(msgspec.Struct):
@@ -22,7 +22,7 @@ class Round(msgspec.Struct):
     heard: dict[str, Item | None]
 
 
-class Coordinator(Replica):
+class Coordinator(Work):
     """The part of a server that works for clients. It repeats nothing that was lost: the client retries."""
 
     def start(self, ctx: Context, durable: Durable) -> None:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import deque
 from typing import Any
 
-from ...node import Context, Durable, on
+from ...node import Context, Durable
 from ...partitioning.ring import natural
 from ..leaderless import items
 from ..leaderless.items import Item, Sibling, Version
@@ -90,7 +90,6 @@ class Replica:
             self.store[key] = item
             ctx.persist("item:" + key, item)
 
-    @on(Replicate)
     def replicate(self, ctx: Context, source: str, message: Replicate) -> None:
         """Store a write of this epoch. One of an earlier epoch may come after its range was streamed from here."""
         if message.epoch != self.layout.epoch:
@@ -100,7 +99,6 @@ class Replica:
         if not self.blank:  # otherwise it has forgotten which epochs it has fenced
             ctx.send(source, Replicated(message.round))
 
-    @on(Query)
     def query(self, ctx: Context, source: str, message: Query) -> None:
         """Answer a read of this epoch. By an earlier ring, the reader may miss the replicas that take the writes."""
         if self.layout.epoch != message.epoch:
