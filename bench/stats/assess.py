@@ -268,7 +268,7 @@ def void_reason(
     if asked == 0 or (trial.workload.rate is not None and asked < MINIMUM_OPERATIONS):
         return f"only {were(asked, 'operation')} asked for in the measured window; {MINIMUM_OPERATIONS} are needed"
     if not silent:
-        if counted.ok < MINIMUM_OPERATIONS:
+        if counted.ok < MINIMUM_OPERATIONS and counted.ok + _refused(trial, record, family) < MINIMUM_OPERATIONS:
             return (
                 f"only {were(counted.ok, 'operation')} acknowledged in the measured window; "
                 f"{MINIMUM_OPERATIONS} are needed"
@@ -279,6 +279,11 @@ def void_reason(
         return nothing
     short = shortfall(trial, record, gap)
     return None if short and _limited_as_asked(trial, record, family) else short
+
+
+def _refused(trial: Trial, record: RunRecord, family: Family) -> float:
+    """Requests that a failure detector made the store refuse. They have put it to the test as well."""
+    return tradeoffs.measure(trial, record, family).get("refused_requests", 0)
 
 
 def _limited_as_asked(trial: Trial, record: RunRecord, family: Family) -> bool:

@@ -28,12 +28,20 @@ class Work(Replica):
     @on(Query, Replicate)
     def arrived(self, ctx: Context, source: str, message: Query | Replicate) -> None:
         """Serve a request now, or queue it. If the queue is full, the client has to retry."""
-        if not self.config.work_s:
+        if not self.config.work_s or message.epoch != self.layout.epoch:  # a refusal takes no time
             self._serve(ctx, source, message)
         elif len(self.jobs) < self.config.max_operations:
             self.jobs.append((source, message))
             if len(self.jobs) == 1:
                 self._work_from(ctx, ctx.monotonic())
+
+    def adopted(self, ctx: Context) -> None:
+        """Refuse the queued requests at once, because they are of the previous epoch."""
+        super().adopted(ctx)
+        if self.jobs:
+            ctx.cancel_timer("work")
+        while self.jobs:
+            self._serve(ctx, *self.jobs.popleft())
 
     @on_timer("work")
     def worked(self, ctx: Context, key: Any) -> None:
