@@ -19,7 +19,7 @@ from ..network.telling import told
 from ..run import prepare, real_system, run_trial
 from ..runtime.calibration import keep as keep_floor
 from ..trial import Result, Trial
-from ..trial.claims import caveats
+from ..trial.claims import caveats, stated
 from ..trial.mutation import load_family
 from ..trial.remedies import notes
 from ..units import format_duration
@@ -108,7 +108,7 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
     """Run, keep, show; returns the exit code."""
     if not output.quiet:
         family = load_family(trial.protocol, trial.mutant)
-        derived = (*notes(trial, family), *caveats(trial, family), *_of_system(trial))
+        derived = (*notes(trial, family), *caveats(trial, family), *stated(trial, family), *_of_system(trial))
         for doubt in (*told(trial.network), *_places(options), *_long(options), *doubts(trial), *derived):
             console(to_stderr=True).print(f"note: {doubt}", soft_wrap=True, highlight=False)
     folder: Path | None = None

@@ -112,6 +112,7 @@ def single(result: Result, folder: Path) -> SweepResult:
         name=result.protocol,
         question=f"One trial of {result.protocol} on {nodes}, seed {result.seed}",
         points=(point,),
+        stated=result.stated,
         code_version=code,
         sittings=(result.provenance,) if result.provenance else (),
         took_s=result.took_s,

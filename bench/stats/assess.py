@@ -19,7 +19,7 @@ from ..history.history import CAS, READ, WRITE
 from ..network.replay import Replays
 from ..runtime import opinions
 from ..trial import ClockReport, Floor, Latency, Messages, Operations, Recovery, Result, Trial
-from ..trial.claims import allowed_because, measures
+from ..trial.claims import allowed_because, measures, stated
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
 from ..trial.record import RunRecord, events_of
@@ -137,6 +137,7 @@ def assess(
         | skew_figures(trial, record, family)
         | figures(history, kind_of(trial.workload, family)),
         metrics=tradeoffs.measure(trial, record, family),
+        stated=stated(trial, family),
         faults=faults,
         costs=record.costs,
         projection=project(record.costs),

@@ -251,6 +251,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         figures: metrics that checks and runtime measured beside verdicts: staleness, time and messages to converge; by
             the name of the check and of the metric, ``bounded-staleness.stale_share``.
         metrics: those of :data:`bench.stats.tradeoffs.NAMES` that apply, such as ``needless_elections``.
+        stated: sentences to show beside the numbers, such as an assumed service time.
         clock: (ray) None if all processes shared the driver's clock.
         time_series: (second, ok operations, p99 s) from the start of the load.
         timeline: (ray) the load in at most 200 steps of at least 100 ms.
@@ -298,6 +299,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     measured: dict[str, str] = {}
     figures: dict[str, float] = {}
     metrics: dict[str, float] = {}
+    stated: tuple[str, ...] = ()
     faults: tuple[FaultRecord, ...] = ()
     costs: dict[str, NodeCost] = {}
     clock: ClockReport | None = None

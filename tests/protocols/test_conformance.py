@@ -81,7 +81,7 @@ def simulate(name: str, protocol: Family | None = None, **fields: Any) -> RunRec
     """A small trial; ``protocol`` runs in place of the registered one."""
     trial = Trial(protocol=name, **(SMALL | fields))
     protocol = protocol or family(name)
-    return Simulation(trial, protocol, *build_configs(protocol, {}, trial.nodes)).run()
+    return Simulation(trial, protocol, *build_configs(protocol, trial.params, trial.nodes)).run()
 
 
 def problems(record: RunRecord) -> list[str]:
@@ -344,7 +344,7 @@ def with_killer(name: str, killer: Killer) -> RunRecord:
 
     protocol = dataclasses.replace(real, invariants=invariants)
     trial = Trial(protocol=name, **SMALL)
-    simulation = Simulation(trial, protocol, *build_configs(protocol, {}, trial.nodes))
+    simulation = Simulation(trial, protocol, *build_configs(protocol, trial.params, trial.nodes))
     killer.world = simulation.world
     return simulation.run()
 
