@@ -52,7 +52,7 @@ from .dryrun import dry_run
 from .explain import refusal
 from .faults import with_faults
 from .functions import name_of
-from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name
+from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by
 from .runner import Runner, stop_on_sigterm
 from .runtimes import as_asked, check_live
 from .worker import COMPUTED, ENTRY, THEN
@@ -341,7 +341,7 @@ class Sweep:
             calibration=calibration,
             precision=self._precision(options),
             saturation=self.saturation,
-            stated=(*self.stated, *added, *options.notes),
+            stated=(*self.stated, *stated_by(cells), *added, *options.notes),
             shown=tuple(name.strip() for names in options.show for name in names.split(",")),
             command=self.command,
             fixed=fixed,

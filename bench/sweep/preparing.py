@@ -13,6 +13,8 @@ from ..provenance import ROOT
 from ..report.results.grid import Cell
 from ..report.results.store import RunFolder
 from ..trial import Trial
+from ..trial.claims import stated
+from ..trial.mutation import load_family
 from .worker import ENTRY, THEN, run_one
 
 LIVE_OVERHEAD_S = 1.0
@@ -25,6 +27,13 @@ ESTIMATE_S = 3.0
 def estimate_live_s(trial: Trial) -> float:
     """Wall time of a live trial before one has been seen."""
     return trial.duration / 1e9 + LIVE_OVERHEAD_S
+
+
+def stated_by(cells: Sequence[Cell]) -> list[str]:
+    """What the protocols of these cells require a report to say, each sentence once."""
+    trials = [cell.template for cell in cells if cell.template.protocol]
+    families = {name: load_family(name) for name in {trial.protocol for trial in trials}}
+    return list(dict.fromkeys(each for trial in trials for each in stated(trial, families[trial.protocol])))
 
 
 def default_folder(name: str) -> Path:
