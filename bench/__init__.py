@@ -30,6 +30,7 @@ if TYPE_CHECKING:
         run_sweep,
         run_trial,
     )
+    from .studies import run_study
     from .trial import Result, Trial
 
 __all__ = [
@@ -43,6 +44,7 @@ __all__ = [
     "load",
     "load_history",
     "make_trial",
+    "run_study",
     "run_sweep",
     "run_trial",
 ]
@@ -54,6 +56,10 @@ def __getattr__(name: str) -> Any:
         from . import trial
 
         return getattr(trial, name)
+    if name == "run_study":
+        from .studies import run_study
+
+        return run_study
     if name in __all__:
         from . import python
 

@@ -117,7 +117,12 @@ _TUNING = (
         help="Output folder. If it holds a study, that is resumed.  [default: a new one in runs/]",
     ),
     option("Output", "--publish", is_flag=True, help="Write the table and the plots to results/SECTION/STUDY/."),
-    option("Output", "--publish-as", metavar="LABEL", help="Publish a variant as STUDY-LABEL.  [default: none]"),
+    option(
+        "Output",
+        "--publish-as",
+        metavar="LABEL",
+        help="Publish a variant as STUDY-LABEL. For a protocol, give SECTION/NAME.  [default: none]",
+    ),
     option(
         "Output",
         "--note",

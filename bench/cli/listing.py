@@ -172,6 +172,7 @@ def studies() -> None:
     from ..tune.scripts import discover
 
     table("Studies (bench tune NAME)", [(script.name, script.summary) for script in discover()])
+    click.echo("Any protocol can be tuned without a script: bench tune raft max_entries=1..256 (see its --help).")
 
 
 def _runs() -> None:

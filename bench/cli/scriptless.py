@@ -33,14 +33,14 @@ def is_protocol(name: str) -> bool:
     return name in plugins.protocol_names() or is_system(name)
 
 
-def script_of(name: str | Path) -> Path | None:
-    """The sweep script of that name, which wins over a protocol; None for a protocol, its file or a real system.
+def script_of(name: str | Path, what: str = "sweep") -> Path | None:
+    """The sweep or study of that name, which wins over a protocol; None for a protocol, its file or a real system.
 
     Raises:
         UsageError: it is none of these.
     """
     try:
-        path = find(name)
+        path = find(name, what)
     except UsageError as error:
         text = str(name)
         if is_protocol(text):
@@ -48,10 +48,12 @@ def script_of(name: str | Path) -> Path | None:
         if not str(error).startswith("unknown") or "/" in text:
             raise
         if text.lower() in (*plugins.AKIN, *plugins.PARTS):
-            raise plugins.unknown_product("sweep script or protocol", text, ()) from None
-        known = {*(script.path.stem for script in discover()), *plugins.protocol_names(), *plugins.real_names()}
-        nearest = str(unknown_name("sweep script", text, known)).partition(" (known")[0]
-        raise UsageError(f"{nearest} ('bench sweep' lists the scripts, and 'bench list' the protocols)") from None
+            raise plugins.unknown_product(f"{what} script or protocol", text, ()) from None
+        verb = "sweep" if what == "sweep" else "tune"
+        scripts = [script.path.stem for script in discover(what=what)]
+        known = {*scripts, *plugins.protocol_names(), *plugins.real_names()}
+        nearest = str(unknown_name(f"{what} script", text, known)).partition(" (known")[0]
+        raise UsageError(f"{nearest} ('bench {verb}' lists the scripts, and 'bench list' the protocols)") from None
     return None if plugins.declares_family(path) else path
 
 

@@ -8,19 +8,32 @@ from typing import Any, TypeVar
 import click
 
 from ..options import tune_options, verb
+from .trial_options import take, trial_options
 
 F = TypeVar("F", bound=Callable[..., Any])
 
-HELP = """Search for the best parameters under constraints, as the study STUDY says, or list the studies.
+HELP = """Search for the best parameters of a protocol under constraints, run a study, or list the studies.
 
-STUDY is a file, or a name from the list. KEY=VALUE changes one of its settings, such as the network; with --for,
-current= is what the system is set to now. The best candidates and the defaults of known systems are measured again on
-seeds that the search has not seen. A study that was interrupted or killed resumes when --out names its
-folder.
+PROTOCOL is a protocol, a file that declares one, or a real system; several are compared. NAME=LOW..HIGH is searched,
+NAME=A,B,C is a choice, and NAME=VALUE is fixed. NAME is a parameter, nodes, or an option of load or network. Of a
+parameter that is itself a range, the lower end is searched. Trials run on Ray actors and take the options of bench run,
+but by default they last only 2 s, or until 1.5 s after the last --fault (5 s with --faults or --nemesis). --want names
+columns of a sweep, such as throughput, p99, outage, harm, stale_reads or needless_elections.
+
+STUDY is a file, or a name from the list. NAME=VALUE changes one of its settings, such as the network; with --for,
+current= is what the system is set to now.
+
+The best candidates and the defaults are measured again on seeds that the search has not seen. A study that was
+interrupted or killed resumes when --out names its folder.
 
 \b
 Examples:
   bench tune
+  bench tune raft max_entries=1..256 --latency 2ms --want throughput
+  bench tune raft election_timeout_s=50ms..1s --rate 200 \\
+      --fault "crash leader at 1s for 1s" \\
+      --want "no needless elections, then outage"
+  bench tune tune_quorums --runtime ray
   bench tune tune_election
   bench tune tune_election rtt_s=80ms --candidates 60 --out runs/wan
   bench tune tune_election --dry-run
@@ -31,9 +44,10 @@ Exit code 4: no candidate meets the constraints.
 """
 
 
+@trial_options
 @verb("tune", HELP)
-@click.argument("study", required=False)
-@click.argument("settings", nargs=-1, metavar="[KEY=VALUE]...")
+@click.argument("study", required=False, metavar="[STUDY | PROTOCOL...]")
+@click.argument("settings", nargs=-1, metavar="[NAME=VALUES]...")
 @tune_options
 def command(study: str | None, settings: tuple[str, ...], **given: Any) -> int:
     """List, or hand over to the study."""
@@ -47,7 +61,12 @@ def command(study: str | None, settings: tuple[str, ...], **given: Any) -> int:
 
         probe(given["address"])
 
+    from ..sweep.preparing import script_name
+    from ..tune.api import execute
     from ..tune.command import options_of
-    from ..tune.scripts import cli_run
+    from .tuned import chosen
 
-    return cli_run(study, options_of(settings, given))
+    of_trials = take(given)
+    names = [study, *(word for word in settings if "=" not in word)]
+    declared, options, script = chosen(names, of_trials, options_of([word for word in settings if "=" in word], given))
+    return execute(declared, options, "" if script is None else script_name(script), script)

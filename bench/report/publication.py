@@ -13,7 +13,7 @@ from . import advice
 from .benchmark import plots as benchmark
 from .downloads import cells_frame
 from .model import groups
-from .opening import opening
+from .opening import Opening, opening
 from .render import draw_png
 from .results.answer import Comparison
 from .results.result import Conclusion, Panel, SweepResult
@@ -45,11 +45,17 @@ def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> No
         answer += [*about, top.scores.note]
     else:
         answer += [" ".join(result.description.stated), *top.cautions]
-        parts = [table_markdown(top.scores.comparison()), *_prose([top.scores.note, *about])]
-        _write(folder / "benchmark.md", "\n\n".join(parts))
+        write_benchmark(top, folder)
     write_texts(answer, table, [*cells, *conclusion.details, *result.uncounted()], folder)
     _write(folder / "cells.csv", _cells(result))
     write_plots([*conclusion.panels, *benchmark.panels(result)] or general_panels(result, curves=True)[:1], folder)
+
+
+def write_benchmark(top: Opening, folder: Path) -> None:
+    """Write the table of a benchmark and its conditions, if there is one, for an answer with a table of its own."""
+    if top.scores is not None:
+        about = _prose([top.scores.note, " ".join(top.facts), *top.cautions])
+        _write(folder / "benchmark.md", "\n\n".join([table_markdown(top.scores.comparison()), *about]))
 
 
 def write_texts(answer: Iterable[str], table: Comparison | None, details: Iterable[str], folder: Path) -> None:

@@ -11,6 +11,7 @@ A script declares a :class:`Study` and calls :func:`main`::
 from .accepts import Accepts
 from .api import TuneOptions, tune
 from .command import main
+from .frames import StudyRun
 from .outcome import StudyResult
 from .study import Choice, Constraint, Default, Objective, Rate, Real, Study, Whole
 
@@ -24,6 +25,7 @@ __all__ = [
     "Real",
     "Study",
     "StudyResult",
+    "StudyRun",
     "TuneOptions",
     "Whole",
     "main",

@@ -99,7 +99,7 @@ def _scaled(values: Sequence[float], objective: Objective) -> list[float]:
 
 def _named(each: Finalist) -> str:
     """Its settings, and whose they are. The number that the search gave a candidate means nothing to a reader."""
-    if not each.default or each.name == YOURS or "," in each.name:
+    if not each.default or each.name == YOURS or "," in each.name or each.name.endswith("default"):
         return each.title
     return f"{each.settings} ({each.name}'s default)"
 
@@ -144,7 +144,7 @@ def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Fi
 
 
 def with_harm(
-    lines: Sequence[str], rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None
+    lines: Sequence[str], rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None, scripted: bool = True
 ) -> tuple[str, ...]:
     """The answer, with the harm of the recommended setting in its first line, and that of the other finalists after it.
 
@@ -160,7 +160,8 @@ def with_harm(
         first += f" This setting did {harm_in(best.harmful, best.trials, best.harm) or mine.text()}."
         harmless = [each for each in others if harmed[each.name].total and not harmed[each.name].harmful]
         more += [f"No harm was seen with {_named(each)}." for each in harmless[:1]]
-        more.append("To rule out harm, add Constraint('harm', 'harmful', at_most=0) to the study's constraints.")
+        in_script = "Constraint('harm', 'harmful', at_most=0) to the study's constraints"
+        more.append(f"To rule out harm, add {in_script if scripted else repr('no harm') + ' to --want'}.")
     if mine.unchecked:
         first += f" In its trials {UNCHECKED}."
     if harmful := [_named(each) for each in others if harmed[each.name].harmful]:
@@ -204,6 +205,8 @@ def _enough(tolerated: float) -> int:
 
 
 def _how(kept: Kept) -> str:
+    if not kept.trials:
+        return "cannot be ruled out, because no trial measured it"
     return "by calculation" if kept.computed else f"in {kept.broken} of {plural(kept.trials, 'trial')}"
 
 
@@ -215,6 +218,7 @@ def _none(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:
             for name, kept in each.constraints.items()
             if kept.word in ("broken", "unlikely", "unknown")
         ]
+        broken += [f"no trial measured {o.title}" for o in study.objectives if not each.objectives[o.name].n]
         lines.append(f"{_named(each)}: {', '.join(broken) or 'too little was observed'}.")
     return tuple(lines)
 

@@ -124,6 +124,8 @@ class Tuning:
             computed=study.computed,
             runtime=study.runtime,
             stated=tuple(study.stated),
+            command=study.command,
+            columns=tuple(each.figure for each in study.constraints if isinstance(each.figure, str) and each.figure),
         )
         self._save(self.header)
 
@@ -136,7 +138,8 @@ class Tuning:
 
     def _conclude(self, measuring: Measuring) -> StudyResult:
         study, progress = self.study, self.progress
-        progress.phase(f"searching among {', '.join(study.parameters)}" + " with live trials" * (study.runtime == "ray"))
+        how = " with live trials" if study.runtime == "ray" else ""
+        progress.phase(f"searching among {', '.join(study.parameters)}{how}")
         found = search.run(study, measuring.measure, progress.told)
         text = f"measuring the best and the defaults again on {plural(study.confirm, 'fresh seed')}"
         more = [*reserves(found, study), *granted.runners_up(found, study)]
@@ -148,7 +151,7 @@ class Tuning:
         )
         finalists = summarise(rows, study)
         lines, best, undecided = advice.answer(finalists, study)
-        lines = advice.with_harm(lines, rows, finalists, best)
+        lines = advice.with_harm(lines, rows, finalists, best, scripted=not study.command)
         again_and_again = stability.stability(rows, best, study)
         lines += (*granted.told(study, rows, finalists, best), stability.told(again_and_again, finalists))
         if study.system and (caveat := study.systems[study.system].caveat):
@@ -226,11 +229,13 @@ def dry_run(study: Study, options: TuneOptions) -> None:
         print(f"{name}: {_within(name, value)}")
     if study.want:
         print(f"goal: {study.want}")
+    elif study.command:
+        print(f"goal: the best {' and '.join(each.title for each in study.objectives)} (--want changes it)")
     used = [f"{name} {value}" for name, value in study.settings.items() if name not in unused(study, study.settings)]
-    print(f"settings: {', '.join(used) or 'none'}")
+    print(f"settings: {', '.join(used) or study.command or 'none'}")
     for default in study.defaults:
         outside = "" if study.inside(default.point) else " (outside of the ranges: compared, not searched from)"
-        print(f"default {default.name}: {study.described(default.point)}{outside}")
+        print(f"{'default ' * (not study.command)}{default.name}: {study.described(default.point)}{outside}")
     for line in study.stated:
         print(line)
     if study.runtime == "ray":
@@ -274,7 +279,7 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
             return EXIT_INTERRUPTED
     report = render(result, folder, folder / "report.html")
     print()
-    top = opening(result)
+    top = opening(result, folder)
     for line in (*top.rest, *result.steps):
         print(line)
     for comparison in result.comparisons:

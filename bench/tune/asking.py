@@ -188,6 +188,8 @@ def begun(study: Study, options: TuneOptions) -> StudyResult | None:
     before = StudyResult.load(options.out)
     if before.name != study.name:
         raise UsageError(f"{options.out} holds the study {before.name}: give another folder with --out")
+    if before.command != study.command:
+        raise UsageError(f"{options.out} began as bench tune {before.command}: give another folder with --out")
     return before
 
 
@@ -255,7 +257,7 @@ def check(study: Study, *, call: bool = True) -> None:
     from ..run import prepare
     from ..sweep.worker import ENTRY
 
-    for point in corners(study):
+    for point in (study.points if study.command else None) or corners(study):
         trial = study.build(point, 1)
         if study.entry == ENTRY:
             try:

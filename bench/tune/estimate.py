@@ -13,7 +13,8 @@ from ..sweep.preparing import estimate_live_s
 from ..sweep.worker import run_one
 from ..trial import Trial
 from .runtimes import corners
-from .study import Choice, Point, Study
+from .starts import starts
+from .study import Study
 
 LONG_S = 1800.0
 """From here on less is offered."""
@@ -81,10 +82,10 @@ def less(study: Study, candidates: int, one_s: float) -> str:
 
 def trial_s(study: Study) -> tuple[float, bool]:
     """Seconds that a trial takes, and whether it runs alone: one is run, or of a real system reckoned."""
-    point = study.defaults[0].point if study.defaults else _some(study)
+    point = corners(study)[0]
     trial = None if study.function is not None else study.build(point, 1)
     if trial is not None and trial.runtime == "ray":
-        trials = [study.build(each, 1) for each in corners(study)]  # their lengths may depend on the parameters
+        trials = [study.build(each, 1) for each in starts(study) or [point]]  # their lengths may differ
         return fmean(estimate_live_s(each) + REAL_S * bool(real_system(each.protocol)) for each in trials), True
     if trial is not None:
         return _simulated_s(trial, study.runs), False
@@ -109,10 +110,6 @@ def _simulated_s(trial: Trial, entry: str) -> float:
     timed(piece)  # it also imports what all need
     whole = PART * timed(msgspec.structs.replace(piece, seed=2))
     return whole if whole > ENOUGH_S else timed(trial)
-
-
-def _some(study: Study) -> Point:
-    return {name: each.values[0] if isinstance(each, Choice) else each.low for name, each in study.parameters.items()}
 
 
 def in_words(length_s: float) -> str:

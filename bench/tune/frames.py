@@ -54,4 +54,4 @@ class StudyRun:
     def __str__(self) -> str:
         from .page import opening
 
-        return replace(opening(self.result), rest=()).text()
+        return replace(opening(self.result, self.folder), rest=()).text()

@@ -21,8 +21,19 @@ from .log import Measurement, Number, harm_of, read, same_point, sample, written
 from .measuring import Wanted
 from .redrawn import Stability
 from .safest import safest
-from .search import ALWAYS, MOST_VOID, STUCK, VIOLATIONS, Candidate, Search, broken_flags, finalists, front
-from .study import FRESH, Objective, Study
+from .search import (
+    ALWAYS,
+    MOST_VOID,
+    STUCK,
+    VIOLATIONS,
+    Candidate,
+    Search,
+    broken_flags,
+    finalists,
+    front,
+    same_setting,
+)
+from .study import FRESH, YOURS, Objective, Study
 
 SCHEMA_VERSION = 1
 FILE = "study.json"
@@ -97,7 +108,7 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
         alike: names of feasible others that the trials cannot tell from it in any objective.
         harm, harmful: the sum of each harm that was measured on fresh seeds, and the trials that did any.
         passed_over: it is feasible, but an interval crosses a bound and another finalist is safer.
-        keys: of its fresh trials, if they ran live.
+        keys, shown: if it ran live, the keys of its fresh trials, and ``settings`` by name.
     """
 
     name: str
@@ -118,6 +129,7 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
     harmful: int = 0
     passed_over: bool = False
     keys: tuple[str, ...] = ()
+    shown: dict[str, Any] = {}
 
     @property
     def title(self) -> str:
@@ -206,6 +218,8 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         runtime: ``sim`` or ``ray``; empty for a function.
         version: of the code and the script. Trials of another version in its folder do not count.
         stated: sentences that the first screen and the published answer always show.
+        command: the arguments that built a study without a script.
+        columns: those of a sweep's frame that its constraints bound.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -256,6 +270,14 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     runtime: str = ""
     version: str = ""
     stated: tuple[str, ...] = ()
+    command: str = ""
+    columns: tuple[str, ...] = ()
+
+    @property
+    def ranked(self) -> list[Finalist]:
+        """The finalists: the recommended one, the present one, those that meet the constraints, then the rest."""
+        first = (self.recommended, YOURS)
+        return sorted(self.finalists, key=lambda each: (*(each.name != name for name in first), not each.feasible))
 
     def title_of(self, metric: str) -> str:
         """What readers see of an objective or a constraint with this name."""
@@ -314,7 +336,7 @@ def again(
         tried = next((each for each in search.candidates if same_point(each.point, default.point)), None)
         rows.append(Again(default.name, tried, dict(default.point), (), default.source, True))
     for candidate in [*finalists(search, study), *more]:
-        if not any(same_point(candidate.point, row.point) for row in rows):
+        if not any(same_setting(candidate.point, row.point, study) for row in rows):
             rows.append(Again(f"#{candidate.number}", candidate, candidate.point, ()))
     seeds = fresh_seeds(study)
     wanted = [(row.point, seed) for seed in seeds for row in rows]
@@ -397,6 +419,7 @@ def summarise(rows: Sequence[Again], study: Study) -> list[Finalist]:
                 "harm": harmed.total,
                 "harmful": harmed.harmful,
                 "keys": tuple(each.key for each in row.found) if study.runtime == "ray" else (),
+                "shown": study.set_to(row.point) if study.runtime == "ray" else {},
             }
         )
     good = [i for i, each in enumerate(fields) if each["feasible"]]

@@ -1,4 +1,4 @@
-"""The HTML report of a study, made of ``study.json`` alone."""
+"""The HTML report of a study."""
 
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ from ..report.results.harmed import Harmed, harm_in
 from ..report.templates import environment
 from ..trial import Result
 from ..units import plural
+from . import benchmark
 from .advice import EXTREME, UNSETTLED, spanned, text_of
 from .live import LiveResult
 from .log import read
@@ -49,10 +50,12 @@ def page(result: StudyResult, folder: Path) -> str:
     """The HTML of the report."""
     provenance = result.sittings[-1] if result.sittings else {}
     figures = draw(panels(result), "study")
-    plot = deciding(figures)
+    measured = draw(benchmark.panels(result, folder), "benchmark")
+    plot = None if measured else deciding(figures)
     html = environment().get_template("study.html").render(
         question=result.question,
-        opening=opening(result),
+        opening=opening(result, folder),
+        measured=measured,
         amber=any(each.harmful for each in result.finalists if each.name == result.recommended),
         paste=result.paste,
         steps=result.steps,
@@ -76,6 +79,7 @@ def page(result: StudyResult, folder: Path) -> str:
             if name not in result.unused
         ],
         read=result.read,
+        arguments=result.command,
         biases=result.biases,
         provenance=_provenance(result, provenance),
         folder=folder.name,
@@ -84,14 +88,14 @@ def page(result: StudyResult, folder: Path) -> str:
     return str(html)
 
 
-def opening(result: StudyResult) -> Opening:
-    """The first two sentences of the answer, and the finalists: the recommended one, the present one, then the rest."""
-    harmed = any(each.harm for each in result.finalists)
+def opening(result: StudyResult, folder: Path | None = None) -> Opening:
+    """The first two sentences of the answer, and the finalists. With the folder, also what clients saw live."""
+    measured = None if folder is None else benchmark.as_sweep(result, folder)
+    harmed = measured is None and any(each.harm for each in result.finalists)
     ruled_out = not all(each.feasible for each in result.finalists)
     rows = []
-    first = (result.recommended, YOURS)
     source: Source = "measured" if result.real else "computed" if result.computed else "simulated"
-    for each in sorted(result.finalists, key=lambda each: (*(each.name != name for name in first), not each.feasible)):
+    for each in result.ranked:
         texts = [spanned(each.objectives[note.name], note.unit) for note in result.objectives]
         cells = [Metric(text=text, source=source) for text in texts]
         cells += [words(_harm(each.harmful, each.trials, each.harm).text)] * harmed
@@ -105,8 +109,9 @@ def opening(result: StudyResult) -> Opening:
     doubts = [line for line in lines[1:] if line.startswith(UNSETTLED)]
     said = [line for line in lines if line not in doubts]
     end = next((at for at, line in enumerate(said) if line.startswith(EXTREME)), len(said))  # the table has those
-    found = Opening.of(said[:end], Comparison(columns, tuple(rows)), "", [*doubts, *result.stated])
-    return replace(found, rest=(*found.rest, *said[end:]))
+    found = Opening.of(said[:end], Comparison(columns, tuple(rows)), "", doubts)
+    found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated)
+    return found if measured is None else benchmark.with_scores(found, result, measured)
 
 
 def _badges(result: StudyResult) -> list[tuple[str, str]]:
@@ -259,7 +264,9 @@ def tried_table(result: StudyResult) -> Table:
     for each in result.tried[:MOST_TRIED]:
         broken = [name for name, excess in each.excess.items() if excess > 0]
         remark = each.default or ""
-        if broken:
+        if not each.seeds:
+            remark = "these values do not go together"
+        elif broken:
             remark = f"{remark}: ruled out by {', '.join(broken)}".lstrip(": ")
         elif each.fate == "beaten":
             remark = f"{remark}: beaten early".lstrip(": ")

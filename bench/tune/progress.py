@@ -10,9 +10,9 @@ from ..literal import printable
 from ..trial import promises
 from ..units import plural
 from .advice import text_of
-from .log import Measurement
+from .log import Measurement, sample
 from .search import Search
-from .study import Study
+from .study import SEEN, Study
 
 LINE_EVERY_S = 5.0
 
@@ -46,6 +46,7 @@ class Lines:
 
     def __init__(self, study: Study) -> None:
         self.study = study
+        self.candidates = study.candidates if study.points is None else len(study.points)
         self.began = time.monotonic()
         self.last = self.began
         self.text = ""
@@ -71,9 +72,9 @@ class Lines:
             done = self.trials - self.first
             left = (time.monotonic() - self.since) / done * (self.expected - done) if done else 0.0
             return f" ({done} of {self.expected} here), about {left:.0f} s left" if done else ""
-        if not self.tried or self.tried >= self.study.candidates or not self.trials:
+        if not self.tried or self.tried >= self.candidates or not self.trials:
             return ""
-        left = (time.monotonic() - self.began) / self.tried * (self.study.candidates - self.tried)
+        left = (time.monotonic() - self.began) / self.tried * (self.candidates - self.tried)
         return f", about {left:.0f} s of search left"
 
     def phase(self, text: str, trials: int | None = None) -> None:
@@ -104,9 +105,18 @@ class Lines:
             self.last = time.monotonic()
             self.show(self.headline() + self.remaining())
 
+    def count(self, search: Search) -> None:
+        """Count the candidates. After the first ones, say so if the study waits for a metric that no trial has."""
+        complete = [one for each in search.candidates for one in each.found if one.trial == "complete"]
+        if complete and not self.tried:
+            for name in self.study.figures:
+                if not sample(complete, name) and not name.endswith(SEEN):
+                    self.note(f"no trial so far could measure '{name}'; without it nothing can be recommended")
+        self.tried = len(search.candidates)
+
     def told(self, search: Search) -> None:
         """See :class:`Progress`."""
-        self.tried = len(search.candidates)
+        self.count(search)
         self.last = time.monotonic()
         self.show(f"{standing(search, self.study)}{self.remaining()}")
 
@@ -140,7 +150,7 @@ class Status(Lines):
 
     def told(self, search: Search) -> None:
         """A generation's line stays in sight until the next."""
-        self.tried = len(search.candidates)
+        self.count(search)
         self.best = f"\n{standing(search, self.study)}"
         self.tick()
 

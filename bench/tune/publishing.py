@@ -11,12 +11,13 @@ from pathlib import Path
 import msgspec
 
 from ..errors import UsageError
-from ..report.publication import write_plots, write_texts
+from ..report.publication import write_benchmark, write_plots, write_texts
 from ..report.results.result import Options
 from ..sweep.digests import script_digest
 from ..sweep.published import Published
-from ..sweep.publishing import Target, replacing
+from ..sweep.publishing import Target, named_target, replacing
 from ..sweep.publishing import target_of as sweep_target
+from . import benchmark
 from .asking import TuneOptions, resolve
 from .log import Log, Measurement, read, same_point
 from .measuring import Measuring
@@ -36,7 +37,8 @@ def target_of(study: Study, options: TuneOptions, script: Path | None) -> Target
     Raises:
         UsageError: the result would have no name of its own, or the folder of the run began with other settings.
     """
-    if not options.publish and (options.settings or options.system or options.want or options.runtime):
+    changed = options.settings or options.system or options.want or options.runtime
+    if changed and not options.publish and not study.command:
         raise UsageError(
             "--publish is for the study's own settings: with other values, --for, --want or --runtime, "
             "give --publish-as LABEL"
@@ -44,17 +46,19 @@ def target_of(study: Study, options: TuneOptions, script: Path | None) -> Target
     if options.live:
         raise UsageError("--publish does not include --live trials: run those without it")
     typed, begun = resolve(study, replace(options, out=None)), resolve(study, options)
-    if any(getattr(typed, name) != getattr(begun, name) for name in ("settings", "system", "current", "want", "runtime")):
+    compared = ("settings", "system", "current", "want", "runtime")
+    if any(getattr(typed, name) != getattr(begun, name) for name in compared):
         raise UsageError(f"the study in {options.out} has other settings: give those that it ran with")
-    return sweep_target(script, Options(overrides=tuple(options.settings), out=options.out, publish=options.publish))
+    where = Options(overrides=tuple(options.settings), out=options.out, publish=options.publish)
+    return named_target(study.command, where) if study.command else sweep_target(script, where)
 
 
 def _command(study: Study, options: TuneOptions, result: StudyResult, target: Target) -> str:
     given = {
         "--for": options.system,
         "--want": options.want,
-        "--runtime": options.runtime,
-        "--address": options.address and "auto",
+        "--runtime": result.runtime if study.command else options.runtime,
+        "--address": "auto" if options.address and result.real else None,  # a simulation is the same anywhere
         "--candidates": result.candidates,
         "--seeds": result.looks[0] if len(result.looks) == 1 and result.looks != tuple(study.looks) else None,
         "--confirm": result.confirm,
@@ -64,7 +68,8 @@ def _command(study: Study, options: TuneOptions, result: StudyResult, target: Ta
     flags = [str(word) for flag, value in given.items() if value is not None for word in (flag, value)]
     flags += [word for note in result.stated if note not in study.stated for word in ("--note", note)]
     label = ["--publish-as", options.publish] if options.publish else ["--publish"]
-    return shlex.join(["bench", "tune", target.typed, *options.settings, *flags, *label])
+    subject = shlex.split(study.command) or [target.typed, *options.settings]
+    return shlex.join(["bench", "tune", *subject, *flags, *label])
 
 
 def _reference(study: Study, result: StudyResult, folder: Path) -> list[Measurement]:
@@ -85,7 +90,7 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
     """
     if result.failed or not result.finalists:
         raise UsageError(f"nothing is published, as {'trials failed' if result.failed else 'there is no finalist'}")
-    origin, top = result.sittings[-1], opening(result)
+    origin, top = result.sittings[-1], opening(result, folder)
     record = Published(
         command=_command(study, options, result, target),
         **{name: origin[name] for name in ("commit", "dirty", "code_version", "time", "machine", "versions")},
@@ -96,8 +101,10 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
     )
     reference = _reference(resolve(study, replace(options, out=folder)), result, folder)
     with replacing(target.folder) as new:
-        write_texts([top.lead, *top.warnings], top.whole or top.table, [*top.rest, *result.steps], new)
-        write_plots(panels(result), new)
+        answer = [top.lead, *top.warnings, " ".join(top.facts), *top.cautions]
+        write_texts(answer, top.whole or top.table, [*top.rest, *result.steps], new)
+        write_benchmark(top, new)
+        write_plots([*panels(result), *benchmark.panels(result, folder)], new)
         if reference:
             (new / REFERENCE).write_bytes(msgspec.json.encode(reference) + b"\n")
         record.write(new)

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from contextlib import suppress
 from dataclasses import replace
+from itertools import islice, product
 
 from ..errors import UsageError, unknown_name
 from .study import Choice, Point, Study
 
 RUNTIMES = ("sim", "ray")
+MOST_CORNERS = 4096
 MOST_COMBINATIONS = 30
 """A live study with no more combinations than this tries them all."""
 
@@ -36,8 +38,8 @@ def on_runtime(study: Study, asked: str | None) -> Study:
 
 def sized_for_live(study: Study) -> Study:
     """The study with tens of trials instead of thousands, because live trials run one at a time in real time."""
-    points = study.points
-    few = len(points) if points is not None and len(points) <= MOST_COMBINATIONS else 4 + 4 * len(study.parameters)
+    all_tried = replace(study, candidates=MOST_COMBINATIONS).points is not None
+    few = MOST_COMBINATIONS if all_tried else 4 + 4 * len(study.parameters)
     return replace(
         study,
         candidates=min(study.candidates, few),
@@ -50,8 +52,11 @@ def sized_for_live(study: Study) -> Study:
 
 
 def corners(study: Study) -> list[Point]:
-    """The defaults, and the lowest and the highest corner of the ranges."""
+    """The defaults, and the lowest and the highest corner of the ranges; all valid corners if some may be invalid."""
     ends = {name: r.values if isinstance(r, Choice) else (r.low, r.high) for name, r in study.parameters.items()}
+    if study.admits is not None:
+        every = (dict(zip(ends, values, strict=True)) for values in product(*ends.values()))
+        return [point for point in islice(every, MOST_CORNERS) if study.valid(point)]
     low, high = ({name: values[side] for name, values in ends.items()} for side in (0, -1))
     return [*(dict(each.point) for each in study.defaults), low, high]
 

@@ -239,7 +239,7 @@ def run(
         asked = [optimiser.ask(ranges) for _ in range(min(study.generation, total - len(search.candidates)))]
         search.optuna_s += time.thread_time() - began
         proposed = [dict(each.params) for each in asked]
-        if study.frugal:
+        if study.frugal or study.command:
             proposed = [point if point in first else rounded(study, point) for point in proposed]
         measured = _looks(study, proposed, measure, search.candidates)
         began = time.thread_time()
@@ -270,8 +270,8 @@ def _looks(
 ) -> list[Candidate]:
     """Measure the points of a generation, look by look, each as long as it is worth it."""
     found: list[list[Measurement]] = [[] for _ in points]
-    fates: list[Fate] = ["measured" for _ in points]
-    alive = list(range(len(points)))
+    fates: list[Fate] = ["measured" if study.valid(point) else "broken" for point in points]
+    alive = [i for i, fate in enumerate(fates) if fate == "measured"]
     seeds = 0
     for number, look in enumerate(study.looks):
         wanted = [(i, seed) for seed in range(seeds + 1, look + 1) for i in alive]
@@ -326,12 +326,12 @@ def finalists(search: Search, study: Study) -> list[Candidate]:
     pool = [each for each in search.candidates if each.feasible and each.fate == "measured"]
     if not pool:
         ranked = sorted(search.candidates, key=lambda each: (sum(max(0.0, x) for x in each.excess), each.number))
-        return _distinct(ranked)[: min(3, study.finalists)]
-    best = _distinct([pool[i] for i in front([each.values for each in pool], study)])
+        return _distinct([each for each in ranked if study.valid(each.point)], study)[: min(3, study.finalists)]
+    best = _distinct([pool[i] for i in front([each.values for each in pool], study)], study)
     if len(study.objectives) == 1:
         # One value is best, by luck if by nothing else: those that come next may be better on other seeds.
         sign = -1 if study.objectives[0].maximise else 1
-        return _distinct(sorted(pool, key=lambda each: (sign * each.values[0], each.number)))[: study.finalists]
+        return _distinct(sorted(pool, key=lambda each: (sign * each.values[0], each.number)), study)[: study.finalists]
     best.sort(key=lambda each: each.values)
     if len(best) <= study.finalists:
         return best
@@ -339,10 +339,15 @@ def finalists(search: Search, study: Study) -> list[Candidate]:
     return [best[i] for i in dict.fromkeys(places.tolist())]
 
 
-def _distinct(candidates: Sequence[Candidate]) -> list[Candidate]:
+def same_setting(a: Point, b: Point, study: Study) -> bool:
+    """Whether two points are one. Among several protocols, they may differ in a parameter that theirs does not have."""
+    return same_point(a, b) or (bool(study.command) and study.build(a, 1) == study.build(b, 1))
+
+
+def _distinct(candidates: Sequence[Candidate], study: Study) -> list[Candidate]:
     """Each point once."""
     kept: list[Candidate] = []
     for each in candidates:
-        if not any(same_point(each.point, other.point) for other in kept):
+        if not any(same_setting(each.point, other.point, study) for other in kept):
             kept.append(each)
     return kept

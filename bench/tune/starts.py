@@ -30,7 +30,8 @@ def starts(study: Study) -> list[Point]:
             if rate.rides_out is not None
         ]
     edges = [point for each in computed for point in _edge(study, each)]
-    return known + edges + ([point for point in _even(study) if point not in known] if study.frugal else [])
+    even = [point for point in _even(study) if point not in known and study.valid(point)] if study.frugal else []
+    return known + edges + even
 
 
 def _even(study: Study) -> list[Point]:

@@ -82,6 +82,7 @@ class Objective:
         unit: ``s`` for times, shown as 20 ms; any other stands behind the number.
         key: what ``--want`` calls it; empty: the name.
         label: what answers and plots call it, if not by the name, under which its measurements are stored.
+        always: it counts events, and a bound on it must hold in every trial, not just at the quantile.
     """
 
     name: str
@@ -91,6 +92,7 @@ class Objective:
     unit: str = "s"
     key: str = ""
     label: str = ""
+    always: bool = False
 
     @property
     def title(self) -> str:
@@ -218,6 +220,8 @@ class Study:
         runtime: ``sim`` or ``ray``, for all trials. Empty: live if a trial says ``ray`` or is of a real system.
         frugal: trials are expensive, so the search starts evenly over the ranges and repeats only noisy candidates.
         stated: sentences that the first screen and the published answer always show.
+        admits: called as ``trial``, returns whether these values go together. Other candidates get no trial.
+        command: the arguments that built a study without a script. Its ``--want`` may name any column of a sweep.
     """
 
     name: str
@@ -257,6 +261,8 @@ class Study:
     runtime: str = ""
     frugal: bool = False
     stated: Sequence[str] = ()
+    admits: Callable[..., bool] | None = None
+    command: str = ""
 
     @property
     def runs(self) -> str:
@@ -310,10 +316,14 @@ class Study:
 
     # --- of a candidate ----------------------------------------------------------------------------------------------
 
+    def set_to(self, point: Mapping[str, Any]) -> Point:
+        """What a user would set for a candidate, by name."""
+        shown = point if self.shown is None else self.called(self.shown, point)
+        return {name: value if self.system else _rounded(value) for name, value in shown.items()}
+
     def described(self, point: Mapping[str, Any]) -> str:
         """A candidate in words, by what a user would set."""
-        values = {**self.settings, **point}
-        shown = dict(point) if self.shown is None else dict(self.shown(**_accepted(self.shown, values)))
+        shown = self.set_to(point)
         if self.system:
             return ", ".join(f"{name}{self.systems[self.system].sign}{value}" for name, value in shown.items())
         return ", ".join(f"{axis_title(name)} {_told(name, value)}" for name, value in shown.items())
@@ -375,7 +385,12 @@ class Study:
                 return None
         if math.prod(len(values) for values in listed) > self.candidates:
             return None
-        return [dict(zip(self.parameters, values, strict=True)) for values in itertools.product(*listed)]
+        every = (dict(zip(self.parameters, values, strict=True)) for values in itertools.product(*listed))
+        return [point for point in every if self.valid(point)]
+
+    def valid(self, point: Mapping[str, Any]) -> bool:
+        """Whether the values of a candidate go together."""
+        return self.admits is None or bool(self.called(self.admits, point))
 
     def inside(self, point: Mapping[str, Any]) -> bool:
         """Whether a point lies within the ranges."""
@@ -403,7 +418,7 @@ def _check_range(name: str, each: Range) -> None:
 def _told(name: str, value: Any) -> str:
     if isinstance(value, bool):
         return "on" if value else "off"
-    return show(name, _rounded(value))
+    return show(name, value)
 
 
 def _rounded(value: Any) -> Any:

@@ -17,11 +17,13 @@ from ..errors import UsageError, unknown_name
 from ..report.model import number_text
 from ..stats.rare import Lengths, longer
 from ..units import format_duration, parse_duration, seconds
+from . import metrics
 from .study import Constraint, Objective, Rate, Study
 
 MONTH, SHARE, NONE = "month", "share", "no "
 PERIODS = {"hour": 1 / 720, "day": 1 / 30, "week": 7 / 30, MONTH: 1.0, "year": 365 / 30}
 """In months of 30 days."""
+_BETWEEN = re.compile(r",(?!\d{3}\b)|\bthen\b")
 _BOUND = re.compile(r"(?P<name>[^<>=≤≥]*?)\s*(?P<sign><=|>=|[<>=≤≥])\s*(?P<value>.*)")
 _SAID = re.compile(
     r"(?:(?P<no>no)|at most (?P<events>one|[\d.]+)) (?P<name>.+?) (?:in|per|a|an) (?:an? )?(?P<of>[\w,.]+)",
@@ -80,7 +82,7 @@ def parse(text: str, study: Study) -> Wish:
     objectives = {key_of(each): each for each in study.objectives}
     bounds: list[Bound] = []
     order: list[str] = []
-    for term in re.split(r",(?!\d{3}\b)|\bthen\b", text):
+    for term in _BETWEEN.split(text):
         if not term.strip():
             continue
         match = _BOUND.fullmatch(_written(term.strip()))
@@ -157,18 +159,20 @@ def _within(key: str, sign: str, value: str, objective: Objective) -> Bound:
     """A bound on an objective, with its unit where it has one."""
     wanted = (">=", ">", "≥") if objective.maximise else ("<=", "<", "≤")
     said = f"--want {key} {sign} {value}"
-    if sign not in wanted:
+    if sign not in wanted and not (objective.always and (sign, value) == ("=", "0")):
         better = "more" if objective.maximise else "less"
         raise UsageError(f"{said}: {better} is better, so write {key} {wanted[0]} ...")
     if objective.unit == "s":
         limit = seconds(parse_duration(value, f"--want {key}"))
         return Bound(key, limit, f"{key} {wanted[0]} {value.strip()}", "s", objective.maximise)
     try:
-        limit = float(value.replace(",", ""))
+        limit = float(value.replace(",", "").removesuffix("%" * (not objective.unit))) / (100 if "%" in value else 1)
     except ValueError:
         limit = math.nan
     if not math.isfinite(limit):
         raise UsageError(f"{said}: write a number of {objective.unit or 'them'}")
+    if objective.always and sign == "<":  # of whole numbers, "fewer than 1" is not "at most 1"
+        limit = math.ceil(limit) - 1
     return Bound(key, limit, f"{key} {wanted[0]} {_plain(limit)}", objective.unit, objective.maximise)
 
 
@@ -196,7 +200,9 @@ def wished(study: Study, text: str, stalls: Lengths | None) -> Study:
     """
     if not text:
         return replace(study, stalls=stalls)
-    wish = parse(text, study)
+    declared = study.objectives
+    study, terms = _with_metrics(study, text) if study.command else (study, text)
+    wish = parse(terms, study)
     if stalls is None and "stall_s" in study.settings:
         stalls = Lengths.assuming(float(study.settings["stall_s"]))
     fit = replace(study, want=text, stalls=stalls, bounds=wish.bounds)
@@ -205,10 +211,25 @@ def wished(study: Study, text: str, stalls: Lengths | None) -> Study:
     objectives = {key_of(each): each for each in study.objectives}
     return replace(
         fit,
-        objectives=[objectives[key] for key in wish.order] or study.objectives,
+        objectives=[objectives[key] for key in wish.order] or declared,
         constraints=[*(each for each in study.constraints if each.name not in gone), *added],
         watched=[each for each in study.constraints if each.name in gone],
     )
+
+
+def _with_metrics(study: Study, text: str) -> tuple[Study, str]:
+    """The study with an objective for each metric that the text names, and the text in the keys of these."""
+    objectives: dict[str, Objective] = {}
+    rates, terms = {}, []
+    for term in filter(None, (_written(each.strip()) for each in _BETWEEN.split(text))):
+        bound = _BOUND.fullmatch(f"{term.removeprefix(NONE)} <= 0" if term.startswith(NONE) else term)
+        name = re.sub(r"[\s-]+", "_", (bound["name"] if bound else _BEST.sub("", term)).lower())
+        column = metrics.column_of(name)
+        key = objectives.setdefault(column, metrics.objective(column, _key(name))).key
+        terms.append(f"{key} {bound['sign']} {bound['value']}" if bound else key)
+        if bound and (rate := metrics.rate(column, bound["value"])):
+            rates[key] = rate
+    return replace(study, objectives=list(objectives.values()) or study.objectives, rates=rates), ", ".join(terms)
 
 
 def bounded(study: Study, bound: Bound) -> Constraint:
@@ -218,7 +239,7 @@ def bounded(study: Study, bound: Bound) -> Constraint:
         objective = next(each for each in study.objectives if key_of(each) == bound.key)
         most, least = (None, bound.limit) if objective.maximise else (bound.limit, None)
         beyond = objective.quantile if objective.maximise else 1 - objective.quantile
-        return Constraint(name, objective.figure, most, least, tolerated=beyond)
+        return Constraint(name, objective.figure, most, least, tolerated=0.0 if objective.always else beyond)
     if rate.rides_out is None:
         return Constraint(name, rate.figure or "", at_most=bound.limit, seen=rate.seen)
 
@@ -247,7 +268,7 @@ def weaker(bound: Bound) -> Bound:
     if bound.unit == SHARE:
         limit = min(1.0, bound.limit * 10) or 0.001
         return replace(bound, limit=limit, text=f"{bound.key} <= {_share(limit)}")
-    limit = bound.limit / WIDER if bound.more else bound.limit * WIDER
+    limit = bound.limit / WIDER if bound.more else bound.limit * WIDER or 1.0
     text = format_duration(round(limit, 3) * 1e9) if bound.unit == "s" else number_text(limit)
     return replace(bound, limit=limit, text=f"{bound.key} {'>=' if bound.more else '<='} {text}")
 

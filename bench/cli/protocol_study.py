@@ -1,0 +1,163 @@
+"""The study of ``bench tune PROTOCOL NAME=LOW..HIGH``: an ordinary study, built from the command line."""
+
+from __future__ import annotations
+
+import functools
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from ..errors import UsageError
+from ..faults.notation import parse_fault
+from ..report.results.grid import axis_title
+from ..run import prepare
+from ..trial import Trial
+from ..trial.mutation import load_family
+from ..trial.params import parse_param
+from ..tune import metrics
+from ..tune.runtimes import corners, sized_for_live
+from ..tune.study import Choice, Default, Objective, Point, Range, Real, Study, Whole
+from ..units import seconds
+from .axes import PROTOCOL, TIMES, Subject, assignments, split
+from .build import duration_of
+from .trial_options import arguments
+
+WIDE = 5
+"""A range whose ends differ by this factor or more is searched on a logarithmic scale."""
+LOAD_S, RANDOM_FAULTS_S, RECOVERY_S = 2.0, 5.0, 1.5
+"""The default load: without faults, with random or preset ones, and after the last fault that was written out."""
+
+
+def study_of(
+    typed: Sequence[str], protocols: Sequence[str], values: Sequence[str], options: Mapping[str, Any], runtime: str
+) -> Study:
+    """The study of some protocols or real systems.
+
+    Args:
+        typed: their names or files, as they were given.
+        protocols: their names.
+        values: each is ``NAME=LOW..HIGH``, ``NAME=A,B,C`` or ``NAME=VALUE``.
+        options: those of ``bench run`` that were given.
+        runtime: ``ray`` or ``sim``.
+
+    Raises:
+        UsageError: a name or a value is invalid, or nothing varies.
+    """
+    texts = assignments(values)
+    short = {} if {"duration", "duration_s"} & set(texts) else {"duration": f"{_duration_s(options):g}s"}
+    subject = Subject(tuple(protocols), {**short, **options}, runtime)
+    ranges, fixed = _axes(subject, texts)
+
+    def trial(**point: Any) -> Trial:
+        return subject.trial(**fixed, **point)
+
+    def shown(**point: Any) -> Point:
+        protocol = point.get(PROTOCOL, protocols[0])
+        return {name: point[name] for name in ranges if subject.applies(name, protocol)}
+
+    @functools.cache
+    def admits(**point: Any) -> bool:
+        try:
+            prepare(trial(**point))
+        except UsageError:
+            return False
+        return True
+
+    single = [name for name, value in (fixed | _lowest(ranges)).items() if isinstance(value, int | float)]
+    varied = " and ".join(axis_title(name) for name in ranges if name != PROTOCOL)
+    who = " or ".join(protocols)
+    study = Study(
+        name="-".join(["tune", *protocols]),
+        question=f"Which setting of {varied} is best for {who}?" if varied else f"Which is best: {who}?",
+        parameters=ranges,
+        objectives=_objectives({**options, **fixed}),
+        trial=trial,
+        shown=shown,
+        admits=admits if len(ranges) > 1 else None,
+        candidates=36,
+        looks=(3, 6),
+        confirm=20,
+        finalists=4,
+        runtime=runtime,
+        stated=[sentence for name in single for sentence in subject.lower_end(name)],
+        command=shlex.join([*typed, *values, *arguments(dict(subject.options))]),
+    )
+    study.validate()
+    for protocol in protocols:
+        if not any(point.get(PROTOCOL, protocol) == protocol for point in corners(study)):
+            prepare(trial(**_lowest(ranges) | {PROTOCOL: protocol}))  # raises the reason
+    defaults = [each for each in _defaults(subject, ranges) if study.inside(each.point) and admits(**each.point)]
+    study = replace(study, defaults=defaults)
+    return sized_for_live(study) if runtime == "ray" else study
+
+
+def _duration_s(options: Mapping[str, Any]) -> float:
+    """A study needs dozens of trials, so they are shorter than that of ``bench run``."""
+    least = RANDOM_FAULTS_S if options.get("nemesis") or options.get("faults") else LOAD_S
+    warmup = seconds(duration_of(options["warmup"], "--warmup")) if options.get("warmup") else 0.0
+    ends = [
+        fault.at + (getattr(fault, "down", None) or getattr(fault, "length", None) or 0)
+        for fault in map(parse_fault, options.get("fault", ()))
+    ]
+    return max([warmup + least, *(seconds(end) + RECOVERY_S for end in ends)])
+
+
+def _axes(subject: Subject, texts: Mapping[str, str]) -> tuple[dict[str, Range], Point]:
+    """What is searched, and what is fixed."""
+    ranges: dict[str, Range] = {PROTOCOL: Choice(subject.protocols)} if len(subject.protocols) > 1 else {}
+    fixed: Point = {}
+    for name, text in texts.items():
+        values = split(text)
+        if len(values) > 1:
+            ranges[name] = Choice(tuple(dict.fromkeys(subject.value(name, each) for each in values)))
+        elif ".." in text and not {"(", "/"} & set(text):  # a distribution or a path may have dots too
+            numeric = f"{name}_s" if subject.varied.get(name) in TIMES and not name.endswith("_s") else name
+            ranges[numeric] = _range(subject, numeric, text)
+        else:
+            fixed[name] = subject.value(name, text)
+    if not ranges:
+        raise UsageError(
+            "there is nothing to search: give NAME=LOW..HIGH or NAME=A,B,C, as in nodes=3,5. "
+            f"The parameters are {', '.join(subject.parameters) or 'none'}"
+        )
+    return ranges, fixed
+
+
+def _range(subject: Subject, name: str, text: str) -> Range:
+    low, high = (subject.value(name, end.strip()) for end in text.split("..", 1))
+    if not {type(low), type(high)} <= {int, float}:
+        raise UsageError(f"{name}={text} is not a range of two numbers: write {name}=LOW..HIGH or {name}=A,B,C")
+    kind = Whole if isinstance(low, int) and isinstance(high, int) else Real
+    return kind(low, high, log=low > 0 and high >= WIDE * low)
+
+
+def _lowest(ranges: Mapping[str, Range]) -> Point:
+    return {name: each.values[0] if isinstance(each, Choice) else each.low for name, each in ranges.items()}
+
+
+def _objectives(given: Mapping[str, Any]) -> list[Objective]:
+    """What counts unless ``--want`` says otherwise. At a fixed rate, throughput cannot tell candidates apart."""
+    if any(given.get(name) for name in ("fault", "faults", "nemesis")):
+        names = ["outage", "p99"]
+    else:
+        names = ["p99"] if given.get("rate") else ["throughput", "p99"]
+    return [metrics.objective(metrics.column_of(name), name) for name in names]
+
+
+def _defaults(subject: Subject, ranges: Mapping[str, Range]) -> list[Default]:
+    """The default of each protocol, if only parameters are searched: it has none for the load or the network."""
+    names = [name for name in ranges if name != PROTOCOL]
+    if not names or any(name not in subject.parameters for name in names):
+        return []
+    found = []
+    for protocol in subject.protocols:
+        point = _lowest(ranges) | ({PROTOCOL: protocol} if PROTOCOL in ranges else {})
+        for name in names:
+            if subject.applies(name, protocol):
+                text = f"{name}={subject.parameters[name][protocol].default}"
+                value = parse_param(load_family(protocol, None), text)[1]
+                point[name] = value[0] if isinstance(value, tuple) and not isinstance(point[name], tuple) else value
+        if all(isinstance(ranges[name], Choice) or isinstance(point[name], int | float) for name in names):
+            found.append(Default(f"{protocol}'s default", point))
+    return found

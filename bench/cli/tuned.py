@@ -1,0 +1,57 @@
+"""Whether ``bench tune`` was given a study or protocols."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+from protocols.family import Family
+
+from .. import plugins
+from ..errors import UsageError, unknown_name
+from ..tune import Study, StudyResult, TuneOptions
+from ..tune.outcome import FILE
+from ..tune.runtimes import RUNTIMES
+from ..tune.scripts import load
+from .protocol_study import study_of
+from .scriptless import script_of
+from .trial_options import OPTIONS
+
+
+def chosen(
+    names: Sequence[Study | Family | str | Path], trial_options: Mapping[str, Any], options: TuneOptions
+) -> tuple[Study, TuneOptions, Path | None]:
+    """The study, the options to run it with, and its script if it has one.
+
+    Raises:
+        UsageError: a name, a value or an option is invalid.
+    """
+    if not names:
+        raise UsageError("name a study or a protocol, as in: bench tune raft nodes=3,5")
+    first = names[0]
+    script = script_of(first, "study") if isinstance(first, str | Path) else None
+    study = first if script is None else load(script)
+    if not isinstance(study, Study):
+        return _of_protocols(names, trial_options, options), replace(options, settings=()), None
+    for name in trial_options:
+        raise UsageError(
+            f"{OPTIONS[name].opts[0]} does not apply to the study {study.name}, which makes its own trials: "
+            f"NAME=VALUE changes its settings ({', '.join(study.settings) or 'it has none'})"
+        )
+    # A study takes no second name, so the others are reported as malformed settings.
+    return study, replace(options, settings=(*map(str, names[1:]), *options.settings)), script
+
+
+def _of_protocols(names: Sequence[Any], trial_options: Mapping[str, Any], options: TuneOptions) -> Study:
+    if trial_options.get("torture"):
+        raise UsageError("--torture draws the parameters at random, so they cannot be tuned: use --nemesis for faults")
+    runtime = options.runtime
+    if runtime is None and options.out is not None and (options.out / FILE).is_file():
+        runtime = StudyResult.load(options.out).runtime
+    if runtime and runtime not in RUNTIMES:
+        raise unknown_name("runtime", runtime, RUNTIMES)
+    typed = [name.name if isinstance(name, Family) else str(name) for name in names]
+    protocols = list(dict.fromkeys(map(plugins.protocol_of, names)))
+    return study_of(typed, protocols, options.settings, trial_options, runtime or "ray")

@@ -1,0 +1,82 @@
+"""``bench tune`` for scripts and notebooks."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from . import limits
+from .errors import UsageError, unknown_name
+from .python import _param, _written
+
+if TYPE_CHECKING:
+    from protocols.family import Family
+
+    from .tune import Study, StudyRun
+
+_SEARCH = ("candidates", "seeds", "confirm", "sampler", "seed", "jobs", "system")
+
+
+def run_study(
+    study: Study | str | Path | Family | Sequence[str | Path | Family],
+    values: Mapping[str, Any] | None = None,
+    *,
+    want: str | None = None,
+    runtime: str | None = None,
+    address: str | None = None,
+    out: str | Path | None = None,
+    **options: Any,
+) -> StudyRun:
+    """Search for the best parameters: ``run_study("raft", {"max_entries": (1, 256)}, want="throughput").frame()``.
+
+    Args:
+        study: a :class:`bench.tune.Study`, or the name or path of its script; or a protocol, its file or a real
+            system, or a list of these.
+        values: for a protocol, a pair ``(low, high)`` is a range to search, a list holds choices, and anything else is
+            read as on the command line. For a study, these change its settings.
+        want: bounds, then objectives, as for ``--want``.
+        runtime: ``sim`` or ``ray``. By default a protocol runs on actors, and a study where its trials say.
+        address: address of a running Ray cluster.
+        out: folder of the study; one that holds trials is resumed.
+        options: ``candidates``, ``seeds``, ``confirm``, ``sampler``, ``seed``, ``jobs`` and ``system`` (``--for``), as
+            for ``bench tune``. A protocol also takes those of :func:`make_trial`.
+
+    Returns:
+        ``best`` holds the recommended values, ``frame()`` every trial, and ``folder`` the report.
+
+    Raises:
+        UsageError: the study, a value or an option is invalid.
+    """
+    from .cli.trial_options import OPTIONS
+    from .cli.tuned import chosen
+    from .sweep.preparing import script_name
+    from .tune import StudyRun, TuneOptions, tune
+    from .tune.page import render
+
+    for name in options:
+        if name not in (*OPTIONS, *_SEARCH):
+            raise unknown_name("option", name, [*OPTIONS, *_SEARCH])
+    how = TuneOptions(want=want, runtime=runtime, address=address, out=None if out is None else Path(out), plain=True)
+    how = replace(how, settings=[f"{name}={_typed(name, value)}" for name, value in (values or {}).items()])
+    how = replace(how, **{name: options.pop(name) for name in _SEARCH if name in options})
+    written = {name: _written(name, value) for name, value in options.items() if value is not None}
+    names = study if isinstance(study, Sequence) and not isinstance(study, str) else [study]
+    declared, how, script = chosen(names, written, how)
+    result, folder = tune(declared, how, "" if script is None else script_name(script))
+    if result.finished:
+        render(result, folder, folder / "report.html")
+    return StudyRun(result, folder)
+
+
+def _typed(name: str, value: Any) -> str:
+    """A range, choices or one value as they would be typed."""
+    limits.check_depth(value, name)
+    if isinstance(value, list | range):
+        return ",".join(_typed(name, each) for each in limits.CANDIDATES.listed(value, f"{name} has too many values"))
+    if isinstance(value, tuple):
+        if len(value) != 2:
+            raise UsageError(f"{name}={value} is not a range: give (low, high), or a list of choices")
+        return "..".join(_typed(name, each) for each in value)
+    return _param(_written(name, value))

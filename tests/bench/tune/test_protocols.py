@@ -1,0 +1,108 @@
+"""``bench tune PROTOCOL``: a study without a script."""
+
+from __future__ import annotations
+
+import shlex
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+import bench
+from bench.cli import main
+from bench.cli.tuned import chosen
+from bench.errors import UsageError
+from bench.sweep.published import Published
+from bench.tune import Real, Study, TuneOptions
+from bench.tune.api import check, resolve
+from bench.tune.search import same_setting
+
+
+def built(names: str, values: str, want: str | None = None, **options: Any) -> Study:
+    study, how, _ = chosen(names.split(), options, TuneOptions(settings=values.split(), want=want))
+    study = resolve(study, how)
+    check(study)
+    return study
+
+
+def test_the_lower_end_of_a_range_is_searched_on_actors() -> None:
+    study = built("raft", "election_timeout_s=50ms..1s nodes=5", fault=("crash leader at 3s for 1s",))
+    assert study.parameters == {"election_timeout_s": Real(0.05, 1.0, log=True)}
+    trial = study.build({"election_timeout_s": 0.4}, 7)
+    assert (trial.runtime, trial.nodes, trial.seed, trial.duration) == ("ray", 5, 7, 5.5e9)
+    assert tuple(trial.params["election_timeout_s"]) == (0.4, 0.8) and "lower end" in study.stated[0]
+    assert [each.point for each in study.defaults] == [{"election_timeout_s": 0.15}]
+
+
+def test_a_parameter_does_not_distinguish_candidates_of_a_protocol_without_it() -> None:
+    study = built("raft null", "max_entries=1..200")
+    for protocol, same in (("raft", False), ("null", True)):
+        small, large = ({"protocol": protocol, "max_entries": size} for size in (1, 9))
+        assert same_setting(small, large, study) == same
+
+
+@pytest.mark.parametrize(
+    ("bound", "limits", "tolerated", "pooled"),
+    [
+        ("p99 <= 20ms", (None, 0.02), 0.5, False),
+        ("throughput_ops_s >= 500", (500, None), 0.5, False),
+        ("served_while_down >= 90%", (0.9, None), 0.5, False),
+        ("no needless elections", (None, 0), 0, False),
+        ("needless_elections < 1", (None, 0), 0, False),
+        ("no harm", (None, 0), 0, False),
+        ("needless_elections <= 1/day", (None, 30), 0, True),
+        ("stale_reads <= 1%", (None, 0.01), 0, True),
+    ],
+)
+def test_want_takes_the_columns_of_a_sweep(bound: str, limits: Any, tolerated: float, pooled: bool) -> None:
+    study = built("raft", "nodes=3,5", f"{bound}, then outage")
+    (found,) = study.constraints
+    assert ((found.at_least, found.at_most), found.tolerated, found.seen is not None) == (limits, tolerated, pooled)
+    assert [each.figure for each in study.objectives] == ["unavailable_s"]
+
+
+@pytest.mark.parametrize(
+    ("names", "values", "want", "said"),
+    [
+        ("rafd", "nodes=3,5", None, "did you mean 'raft'"),
+        ("raft", "nodes=3", None, "nothing to search"),
+        ("raft", "nodes=5..3", None, "is empty"),
+        ("raft", "pre_vote=false..true", None, "not a range of two numbers"),
+        ("raft", "nodes=3,5 heartbeat_s=1s..2s", None, "below the minimum election timeout"),
+        ("raft", "nodes=3,0,5", None, "nodes 0"),
+        ("raft", "nodes=3,5", "thruput", "did you mean 'throughput'"),
+        ("tune_quorums", "", None, "--rate does not apply to the study"),
+    ],
+)
+def test_mistakes_are_named_before_anything_runs(names: str, values: str, want: str | None, said: str) -> None:
+    with pytest.raises(UsageError, match=said):
+        built(names, values, want, rate=50.0)
+
+
+def test_one_call_leads_to_a_frame_and_skips_invalid_combinations(tmp_path: Path) -> None:
+    values = {"latency": (0.001, 0.02), "heartbeat_s": [0.05, 0.5]}
+    options: dict[str, Any] = {"duration": 0.3, "clients": 1, "candidates": 8, "seeds": 1, "confirm": 2, "jobs": 1}
+    run = bench.run_study("raft", values, want="p50", runtime="sim", out=tmp_path, **options)
+    frame = run.frame()
+    assert run.best == {"latency_s": frame["latency_s"].min(), "heartbeat_s": 0.05}
+    assert set(frame["heartbeat_s"]) == {0.05} and set(frame["phase"]) == {"search", "confirm"}
+    assert frame["p50_s"].corr(frame["latency_s"]) > 0.9
+    assert "do not go together" in (tmp_path / "report.html").read_text()
+    with pytest.raises(UsageError, match="began as bench tune raft"):
+        bench.run_study("raft", values, nodes=5, out=tmp_path, **options)
+
+
+@pytest.mark.long
+@pytest.mark.live
+def test_a_study_on_actors_is_published_as_a_benchmark(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    line = "tune raft latency=1ms,30ms --duration 1 --want p50 --seeds 1 --confirm 2 --note 'One rack.' --out run"
+    assert main([*shlex.split(line), "--publish-as", "mine/latency"]) == 0
+    folder = tmp_path / "results/mine/latency"
+    published = "".join(file.read_text() for file in folder.glob("*.md"))
+    for text in (capsys.readouterr().out, Path("run/report.html").read_text(), published):
+        text = " ".join(text.split())
+        assert all(word in text for word in ("throughput", "Ray actors", "One rack.")) and "(simulated)" not in text
+    assert main([*Published.read(folder).words[1:], "--dry-run"]) == 0
