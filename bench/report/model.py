@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..checkers import harm as harms
-from ..stats.intervals import Interval, interval
+from ..stats.intervals import FEW, Interval, interval, median_interval
 from ..trial import Result, promises
 from ..units import plural
 from .results.grid import axis_title, in_seconds, show
@@ -107,8 +107,8 @@ def interval_of(values: Sequence[float]) -> Interval:
 
 
 def _with_interval(values: Sequence[float]) -> Cell:
-    """Median with its interval; of few trials the mean with their range, as a t interval of two says nothing."""
-    found = interval_of(values)
+    """Median with its interval; of few trials with their range, as a t interval of two says nothing."""
+    found = interval_of(values) if len(values) >= FEW else median_interval(values)
     if found.n == 0 or (not found.known and found.n == 1):
         return figure_cell(found.estimate)
     low, high = (min(values), max(values)) if found.few else (found.low, found.high)
@@ -116,7 +116,7 @@ def _with_interval(values: Sequence[float]) -> Cell:
         return figure_cell(found.estimate)
     span = seconds_text(low), seconds_text(high)
     first = span[0].split(" ")[0] if span[0].split(" ")[-1] == span[1].split(" ")[-1] else span[0]
-    word = "mean and range" if found.few else f"median and {found.level:.0%} interval ({found.method})"
+    word = "median and range" if found.few else f"median and {found.level:.0%} interval ({found.method})"
     text = f"{seconds_text(found.estimate)} ({first}–{span[1]})"
     return Cell(text, _sortable(found.estimate), "number", f"{word} of {plural(found.n, 'trial')}")
 

@@ -15,6 +15,7 @@ from ..history.readers.text import json_text
 from ..trial import Result
 from . import clocks, downloads, flagged, harm, live, mislead, model, one, setup, violations
 from .benchmark import plots as benchmark
+from .benchmark.conditions import disturbances
 from .labels import draw_as_typed
 from .opening import answer_lines, opening
 from .results.answer import Comparison
@@ -204,6 +205,7 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
     """
     figures = all_figures(result, kept)
     top = opening(result, kept.answer, kept.table)
+    disturbed = sum(bool(disturbances(row.result)) for row in result.rows)
     measured = draw(benchmark.panels(result), "benchmark")
     plot = deciding(figures) if top.table or kept.figures or not measured else None
     trial = one.only(result)
@@ -225,7 +227,7 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
             harm=harm.total_table(result),
             flagged=flagged.groups(result),
             details=tuple(kept.details),
-            badges=model.totals(result),
+            badges=model.totals(result) + [(f"▲ {disturbed:,} disturbed", "amber")] * bool(disturbed),
             plot=plot,
             figures=[each for each in figures if each is not plot],
             keys=one.key_figures(trial) if trial is not None and trial.error is None else None,

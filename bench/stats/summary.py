@@ -163,6 +163,7 @@ def timeline(history: History, load_end: int) -> Timeline:
         ok=counts(history.completed[ok]),
         unserved=counts(history.intended[~ok]),
         p99_s=tuple(quantiles(each).p99 for each in responses),
+        due=counts(history.intended),
     )
 
 

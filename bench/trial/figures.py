@@ -40,12 +40,14 @@ class Timeline(msgspec.Struct, frozen=True, kw_only=True):
         ok: operations that were acknowledged in it.
         unserved: operations that were due in it, were sent, and were never acknowledged.
         p99_s: response time of the acknowledged operations that were due in it; None without any.
+        due: operations that were due in it and were sent, however they ended.
     """
 
     step_s: float
     ok: tuple[int, ...]
     unserved: tuple[int, ...]
     p99_s: tuple[float | None, ...]
+    due: tuple[int, ...] = ()
 
 
 class Recovery(msgspec.Struct, frozen=True, kw_only=True):

@@ -93,7 +93,7 @@ def test_cells_that_cannot_be_told_apart_are_not_chosen_between() -> None:
 def test_too_few_trials_choose_nothing() -> None:
     advice = experiment.advise(trials(FORWARD, n=4))
     assert {choice.timeout for choice in advice.choices} == {None}
-    assert "Round trip 1 ms: too few trials to choose; give it more time with --budget." in advice.text
+    assert "Round trip 1 ms: too few trials to choose; give it more time with --budget," in advice.text
 
 
 def test_a_timeout_that_disturbs_the_cluster_is_ruled_out_however_fast() -> None:
@@ -143,9 +143,15 @@ def test_live_and_void_trials_and_crashes_that_hit_nobody_do_not_advise() -> Non
     assert {choice.timeout for choice in advice.choices} == {SHORT}
     told = "; ".join(f"{name} ms: of 460 trials 200 are void" for name in ("50-100", "150-300", "500-1000"))
     assert f"Round trip 1 ms, 3 nodes, {told}." in advice.text, "they are told of"
-    assert "nothing to advise" in experiment.advise(others[0]).text
+    assert "nothing to advise" in experiment.advise(others[1]).text
     assert "of 200 trials 200 are void" in experiment.advise(others[1]).text
     assert "the crash hit a leader in none of 200 trials" in experiment.advise(others[2]).text
+
+
+def test_live_trials_advise_where_there_are_no_others() -> None:
+    advice = experiment.advise(trials({SHORT: 0.1, LONG: 0.7}, n=2, runtime="ray", spread=0))
+    assert "was 100 ms with 50-100 ms and 700 ms with 500-1000 ms" in advice.text
+    assert experiment.comparison(advice.choices).sources() == ["measured", "measured"]
 
 
 def silenced(df: pd.DataFrame, timeout: Any, every: int) -> pd.DataFrame:

@@ -64,6 +64,15 @@ def test_the_advised_threshold_is_the_quickest_without_a_mistake_on_any_network(
     assert phi.advice(phi.points(phi_rows({1.0: 9, 3.0: 2})))[0].startswith("Every setting suspected")
 
 
+def test_a_small_grid_shows_every_threshold_and_only_the_detectors_that_ran() -> None:
+    phi = small.script("failure-detection/phi_threshold")
+    found = phi.points(phi_rows({1.0: 9, 8.0: 0}))
+    assert len(phi.advice(found)[1].rows) == 2
+    (axes,) = phi.panel(found, ["steady"]).draw().axes
+    assert [each.get_text() for each in axes.texts] == ["1", "8"]
+    assert [each.get_label() for each in axes.lines] == ["normal, window 20"]
+
+
 def test_a_void_trial_enters_nothing() -> None:
     phi = small.script("failure-detection/phi_threshold")
     rows = phi_rows({1.0: 5, 3.0: 0})

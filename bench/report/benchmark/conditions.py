@@ -42,13 +42,13 @@ def disturbances(trial: Result) -> list[str]:
 def cautions(result: SweepResult, groups: Sequence[Group]) -> list[str]:
     """What disturbed the live trials, and why trials of these groups are overloaded, void or failed."""
     said = _disturbed(live.live(result.rows))
-    trials = [(group, each) for group in groups for each in group.trials if each.trial == "void"]
+    trials = [(group, each) for group in groups for each in group.trials if each.trial == "void" or overloaded(each)]
     kinds: dict[str, list[str]] = {}
     for group, each in trials:
         kind = "Failed, and left out" if each.error else "Overloaded" if overloaded(each) else "Void, and left out"
-        reason = (each.error or each.void_reason or "").partition("\n")[0].rstrip(".")
+        reason = (each.error or each.void_reason or "the backlog kept growing").partition("\n")[0].rstrip(".")
         kinds.setdefault(kind, []).append(f"{group.name}, {reason}")
-    return said + [f"{kind}: {plural(len(cases), 'trial')}. With {cases[0]}." for kind, cases in kinds.items()]
+    return said + [f"{kind}: {plural(len(cases), 'trial')}. For {cases[0]}." for kind, cases in kinds.items()]
 
 
 def _disturbed(trials: Sequence[Result]) -> list[str]:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from ...stats.assess import SHORT
+from ...stats.assess import MINIMUM_SHARE, SHORT
 from ...trial import Result
 from .. import model, one
 from ..results.grid import UNUSED, describe, show
@@ -33,8 +34,8 @@ class Group:
 
     @property
     def counted(self) -> list[Result]:
-        """The trials whose numbers describe the system. An overloaded one is void, but that is what clients saw."""
-        return [each for each in self.trials if each.trial == "complete" or overloaded(each)]
+        """The trials whose numbers describe the system. An overloaded one may be void, but that is what clients saw."""
+        return [each for each in self.trials if each.trial == "complete" or _fell_short(each)]
 
 
 def values_text(point: Mapping[str, Any]) -> str:
@@ -42,9 +43,27 @@ def values_text(point: Mapping[str, Any]) -> str:
     return ", ".join(show(name, value) for name, value in point.items() if value != UNUSED)
 
 
-def overloaded(trial: Result) -> bool:
-    """Whether the system fell behind the offered load before any fault."""
+def _fell_short(trial: Result) -> bool:
     return (trial.void_reason or "").startswith(SHORT)
+
+
+def overloaded(trial: Result) -> bool:
+    """Whether the system fell behind the offered load before any fault.
+
+    One that answers in bursts is not void for that, as the gaps count as outages. Its backlog shows it: that grows in
+    both halves of the time, which a single stall does not explain.
+    """
+    course = trial.timeline
+    if trial.trial == "void" or course is None or trial.spec.workload.closed:
+        return _fell_short(trial)
+    calm_s = min([trial.duration_s, *(fault.start / 1e9 for fault in trial.faults)])
+    steps = int(calm_s / course.step_s)
+
+    def behind(part: slice) -> bool:
+        due = sum(course.due[part])
+        return sum(course.ok[part]) + sum(course.unserved[part]) < MINIMUM_SHARE * due - math.sqrt(due)
+
+    return behind(slice(steps // 2)) and behind(slice(steps // 2, steps))
 
 
 def groups_of(result: SweepResult) -> list[Group]:

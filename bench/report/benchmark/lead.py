@@ -43,7 +43,7 @@ class Compared:
         if self.tentative:
             return lower.value + abs(lower.value) * MARGIN < upper.value
         enough = min(len(lower.values), len(upper.values)) >= FEWEST
-        return enough and lower.high + abs(lower.high) * MARGIN < upper.low
+        return enough and max(lower.high + abs(lower.high) * MARGIN, lower.resolution or -math.inf) < upper.low
 
     def varies(self) -> bool:
         """Whether any two groups differ."""
@@ -95,17 +95,24 @@ def _several(groups: Sequence[Group], measures: Sequence[Measure]) -> str:
     every = [each for each in every if len(each.found) > 1]
     varying = [each for each in every if each.varies()]
     pair = _pair(groups, varying)
+    # Harm that is too rare to separate the cells is still not the same as none.
+    alike = [each for each in every if not each.measure.harm and (pair is None or each not in varying)]
     if pair is None:
-        first = f"the cells show no clear difference in {_either(every)}."
+        first = f"the cells show no clear difference in {_either(alike)}."
     else:
         first = _change(*pair, varying)
     if tentative:
         return f"{first} With {plural(trials, 'trial')} per cell this may be chance: run at least {FEWEST}."
-    if pair is None:
-        return first
-    alike = [each for each in every if each not in varying]
-    second = _winners(groups, varying) or f"There is no clear difference in {_either(alike)}." * bool(alike)
+    second = _harmed(groups, [each for each in measures if each.harm and each.title not in first])
+    if pair is not None and not second:
+        second = _winners(groups, varying) or f"There is no clear difference in {_either(alike)}." * bool(alike)
     return f"{first} {second}".strip()
+
+
+def _harmed(groups: Sequence[Group], harms: Sequence[Measure]) -> str:
+    counts = {each.title: sum(bool(found and found.value) for found in map(each.of, groups)) for each in harms}
+    parts = [f"{title} in {count} of {len(groups)} cells" for title, count in counts.items() if count]
+    return f"There were {listed(parts)}." if parts else ""
 
 
 def _either(compared: Sequence[Compared]) -> str:
@@ -153,13 +160,12 @@ def _change(one: Group, other: Group, varying: Sequence[Compared]) -> str:
 
 
 def _clause(one: Group, other: Group, changes: Sequence[Compared]) -> str:
-    parts, last = [], ""
+    parts: dict[str, list[str]] = {}
     for each in changes:
-        before, after, text = each.found[one].value, each.found[other].value, each.measure.text
-        verb = "raised " if after > before else "lowered "
-        parts.append(f"{verb * (verb != last)}{_title(each.measure)} from {text(before)} to {text(after)}")
-        last = verb
-    return listed(parts)
+        before, after, told = each.found[one], each.found[other], each.measure.told
+        verb = "raised" if after.value > before.value else "lowered"
+        parts.setdefault(verb, []).append(f"{_title(each.measure)} from {told(before)} to {told(after)}")
+    return ", and ".join(f"{verb} {listed(each)}" for verb, each in parts.items())
 
 
 def _winners(groups: Sequence[Group], varying: Sequence[Compared]) -> str:

@@ -9,23 +9,33 @@ from typing import NamedTuple
 
 from ...checkers import harm as harms
 from ...stats.intervals import median_interval
+from ...stats.tradeoffs import SHARES
 from ...trial import Result
 from .. import model
 from ..results.answer import shown
 from ..results.grid import axis_title, in_seconds
+from ..results.result import LATENCIES
 from ..results.store import extra, flat
 from .groups import Group
 
 OUTAGE = "unavailable_s"
+SCALES = {"": 1, "/s": 1, "s": 1, "ms": 1e3, "µs": 1e6, "%": 100}
 
 
 class Summary(NamedTuple):
-    """A metric of one group. ``low`` and ``high`` are NaN for one trial; ``values`` has one entry per trial."""
+    """A metric of one group.
+
+    Attributes:
+        value, low, high: the estimate and its interval, whose ends are NaN for one trial.
+        values: one per trial.
+        resolution: the most that a value of 0 may stand for.
+    """
 
     value: float
     low: float
     high: float
     values: Sequence[float]
+    resolution: float = 0.0
 
 
 @dataclass(frozen=True)
@@ -54,7 +64,9 @@ class Measure:
             total = harms.total(each.harm for each in group.trials)[self.harm]
             return Summary(total.count / total.of, min(values), max(values), values)
         found = median_interval(values)
-        return Summary(found.estimate, found.low, found.high, values)
+        unseen = [each for each in group.counted if self.name == OUTAGE and each.faults and not each.unavailable_s]
+        resolution = max((each.unavailable_resolution_s or 0.0 for each in unseen), default=0.0)
+        return Summary(found.estimate, found.low, found.high, values, resolution)
 
     def text(self, value: float) -> str:
         """A value with its unit."""
@@ -64,19 +76,26 @@ class Measure:
             return "none"
         if in_seconds(self.name):
             return model.seconds_text(value)
-        if self.name.endswith("_share"):
-            return shown(value, "share")
-        number = f"{value:,.0f}" if abs(value) >= 100 else shown(value)
-        return number + "/s" * self.name.endswith("_ops_s")
+        if self.name.endswith("_share") or self.name in SHARES:
+            return f"{_number(100 * value)}%"
+        return _number(value) + "/s" * self.name.endswith("_ops_s")
+
+    def told(self, found: Summary) -> str:
+        """The value of a group. An outage that was too short to detect is an upper bound."""
+        return f"< {self.text(found.resolution)}" if found.resolution and not found.value else self.text(found.value)
 
     def span(self, found: Summary) -> str:
-        """The interval, with its unit written once; empty for one trial, or if both ends read the same."""
+        """The interval in the unit of the value; empty for one trial, or if both ends read the same."""
         if math.isnan(found.low) or self.text(found.low) == self.text(found.high):
             return ""
-        low, high = self.text(found.low) if found.low else "0", self.text(found.high)
-        unit = high.lstrip("-0123456789.,")
-        between = " to " if math.isinf(found.high) or found.low < 0 else "-"
-        return f"({low.removesuffix(unit)}{between}{high})"
+        scale = SCALES.get(self.told(found).lstrip("< -0123456789.,"))
+        if scale is None or not found.value or math.isinf(found.high) or found.low < 0:
+            return f"({self.text(found.low) if found.low else 0} to {self.text(found.high)})"
+        return f"({_number(found.low * scale)}-{_number(found.high * scale)})"
+
+
+def _number(value: float) -> str:
+    return f"{value:,.0f}" if abs(value) >= 100 else shown(value)
 
 
 THROUGHPUT = Measure("throughput_ops_s", "throughput", lambda trial: trial.throughput_ops_s)
@@ -108,18 +127,19 @@ def _harm(name: str) -> Measure:
 def _column(name: str) -> Measure:
     def read(trial: Result) -> float | None:
         value = trial.figures[name] if name in trial.figures else (flat(trial) | extra(trial)).get(name)
+        if value is None and name in LATENCIES and trial.latency_s.censored:
+            return math.inf
         return float(value) if isinstance(value, (int, float)) else None
 
     return Measure(name, axis_title(name.rpartition(".")[2]), read)
 
 
 def measures_of(groups: Sequence[Group], more: Sequence[str]) -> list[Measure]:
-    """The standard metrics, those columns of ``more`` that any trial has, and each harm that happened."""
+    """The standard metrics, ``more`` columns of the frame, and each harm that happened."""
     found = [THROUGHPUT, latency("p50", groups), latency("p99", groups), UNAVAILABLE]
     if any(each.latency_s.censored for group in groups for each in group.counted):
         found.append(UNSERVED)
     done = harms.done(harms.total(each.harm for group in groups for each in group.trials))
     taken = {*done, *(each.name for each in found)}
-    own = [_column(name) for name in more if name not in taken]
-    found += [each for each in own if any(map(each.of, groups))]
+    found += [_column(name) for name in more if name not in taken]
     return [*found, *map(_harm, done)]

@@ -24,7 +24,9 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
-MOST_LINES = 5
+MOST_LINES = 6
+PEAK = 2.5
+"""Throughput is drawn up to this multiple of its median, or the burst after an outage would flatten the outage."""
 MOST_CURVES = 8
 COLOURS = (0, 1, 2, 4, 7, 9, 3, 5)
 """Places in the palette, whose second and fourth colours are hard to distinguish as thin lines."""
@@ -64,7 +66,7 @@ def _latency_axis(axes: Axes, title: str) -> None:
     low, high = axes.dataLim.intervaly
     if 0 < 10 * low < high:
         axes.set_yscale("log")
-        axes.yaxis.set_major_locator(LogLocator(subs=(1.0,) if high > 100 * low else (1.0, 3.0), numticks=12))
+        axes.yaxis.set_major_locator(LogLocator(subs=(1.0,) if high > 300 * low else (1.0, 3.0), numticks=12))
         axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,g}"))
         axes.yaxis.set_minor_locator(NullLocator())
     else:
@@ -91,12 +93,13 @@ def _together(one: FaultRecord, other: FaultRecord) -> bool:
     return one.kind == other.kind and abs(one.start - other.start) <= TOGETHER
 
 
+def _severity(trial: Result) -> tuple[bool, float, float]:
+    return trial.unavailable_censored, trial.unavailable_s or 0, trial.latency_s.p99 or math.inf
+
+
 def typical(group: Group) -> Result:
     """The trial with the median outage, or p99 among equal outages. An average would blur outages that differ."""
-    ranked = sorted(
-        group.counted,
-        key=lambda each: (each.unavailable_censored, each.unavailable_s or 0, each.latency_s.p99 or math.inf),
-    )
+    ranked = sorted(group.counted, key=_severity)
     return ranked[len(ranked) // 2]
 
 
@@ -104,7 +107,8 @@ def _over_time(groups: Sequence[Group]) -> list[Panel]:
     known = [group for group in groups if len(_timeline(typical(group)).ok) > 1]
     if not known:
         return []
-    drawn = [known[at] for at in _some(len(known), MOST_LINES)]
+    ranked = sorted(known, key=lambda group: _severity(typical(group)))
+    drawn = sorted((ranked[at] for at in _some(len(ranked), MOST_LINES)), key=known.index)
     steps = " or ".join(f"{step:g} s" for step in sorted({_timeline(typical(group)).step_s for group in drawn}))
     cells = "each cell" if len(drawn) == len(groups) else f"{len(drawn)} of the {len(groups)} cells"
     caption = f"The {model.world(drawn[0].runtime)} trial with the median outage in {cells}, in steps of {steps}."
@@ -119,18 +123,20 @@ def _draw_over_time(groups: Sequence[Group]) -> Figure:
     timelines = [_timeline(trial) for trial in trials]
     heights = [3, 3, 2] if any(any(each.unserved) for each in timelines) else [3, 3]
     with style() as palette:
-        figure = Figure(figsize=(WIDTH, 2.2 + 0.3 * sum(heights)))
+        figure = Figure(figsize=(WIDTH, 3.1 + 0.2 * sum(heights)))
         stack = list(figure.subplots(len(heights), sharex=True, height_ratios=heights))
         for each, colour in zip(timelines, COLOURS, strict=False):
             middles = (np.arange(len(each.ok)) + 0.5) * each.step_s
-            look = {"color": palette[colour], "linewidth": 1.3, "marker": "o", "markersize": 1.6, "clip_on": False}
+            look = {"color": palette[colour], "linewidth": 1.3, "marker": "o", "markersize": 1.6}
+            look["drawstyle"] = "default" if each.unserved else "steps-mid"  # whole seconds show no slope
             stack[0].plot(middles, np.array(each.ok) / each.step_s, **look)
             stack[1].plot(middles, np.array(each.p99_s, dtype=float) * 1e3, **look)
             if any(each.unserved):
                 stack[2].plot(middles, np.array(each.unserved) / each.step_s, **look)
         _legend(figure, list(stack[0].lines), [group.label for group in groups], list(groups[0].point))
+        _cut_peaks(stack[0], timelines)
         for axes, title in zip(stack[::2], ("throughput [ops/s]", "unserved/s"), strict=False):
-            axes.set_ylim(bottom=0)
+            axes.set_ylim(bottom=-0.04 * axes.get_ylim()[1])
             axes.set_ylabel(title)
             round_steps(axes.yaxis, 4)
         _latency_axis(stack[1], "p99")
@@ -139,6 +145,15 @@ def _draw_over_time(groups: Sequence[Group]) -> Figure:
         _mark_faults(stack, trials, [palette[colour] for colour in COLOURS])
         figure.align_ylabels()
         return figure
+
+
+def _cut_peaks(axes: Axes, timelines: Sequence[Timeline]) -> None:
+    served = [[count / each.step_s for count in each.ok if count] or [0.0] for each in timelines]
+    top, peak = PEAK * max(float(np.median(each)) for each in served), max(map(max, served))
+    if peak > top:
+        axes.set_ylim(top=top)
+        box = {"facecolor": PAPER, "edgecolor": "none", "alpha": 0.8, "pad": 1}
+        axes.text(1, 0.97, f"peak: {peak:,.0f}", transform=axes.transAxes, ha="right", va="top", size=8.5, bbox=box)
 
 
 def _mark_faults(stack: Sequence[Axes], trials: Sequence[Result], colours: Sequence[Any]) -> None:
@@ -178,7 +193,8 @@ def _curves(groups: Sequence[Group]) -> list[Panel]:
         return []
     names = list(settings)
     drawn = {names[at]: settings[names[at]] for at in _some(len(names), MOST_CURVES)}
-    caption = f"One point per value of {load}, with the intervals of the table. Hollow points were overloaded."
+    caption = f"One point per value of {load}, with the intervals of the table."
+    caption += " Hollow points were overloaded." * any(overloaded(each) for group in groups for each in group.trials)
     caption += f" {len(drawn)} of {len(names)} settings are drawn." * (len(drawn) < len(names))
     measures = [latency(quantile, groups) for quantile in ("p50", "p99")]
     return [Panel("Latency against throughput", caption, lambda: _draw_curves(drawn, load, measures))]

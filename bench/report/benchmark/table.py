@@ -95,13 +95,13 @@ def _entry(measure: Measure, group: Group) -> Entry:
     if found is None:
         return _MISSING if measure.harm else Entry("-", look="faint")
     bad = found.value == float("inf") or (found.value > 0 and (measure is UNSERVED or bool(measure.harm)))
-    return Entry(measure.text(found.value), measure.span(found), "amber" * bad)
+    return Entry(measure.told(found), measure.span(found), "amber" * bad)
 
 
 def _outcome(trial: Result) -> str:
     if trial.error is not None:
         return "failed"
-    if trial.verdict != "invalid" and trial.trial == "void":
+    if trial.verdict != "invalid" and (trial.trial == "void" or overloaded(trial)):
         return "overloaded" if overloaded(trial) else "void"
     return "safety not checked" if unchecked(trial) else trial.verdict
 

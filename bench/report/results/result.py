@@ -14,6 +14,7 @@ from ...stats.assess import SHORT
 from ...trial import Result
 from . import harmed, hosts
 from .answer import Comparison
+from .grid import listed
 from .store import Description, Row, RunFolder, extra, flat, metrics
 
 if TYPE_CHECKING:
@@ -213,7 +214,7 @@ class Counts:
         parts += [f"{void} {'is' if void == 1 else 'are'} void"] * bool(void)
         parts += [f"{self.silent} {UNRECOVERED}"] * bool(self.silent)
         trials = f"{self.trials} trial{'' if self.trials == 1 else 's'}"
-        return f"of {trials} {' and '.join(parts)}" if parts else ""
+        return f"of {trials} {listed(parts)}" if parts else ""
 
 
 @dataclass(frozen=True)

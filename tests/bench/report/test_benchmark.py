@@ -21,10 +21,11 @@ from bench.stats.assess import SHORT, failed
 from bench.stats.intervals import median_interval
 from bench.sweep import SweepResult
 from bench.trial import Bias, Harm, Latency, MachineBias, Result, Timeline, Trial
+from bench.workload.spec import Workload
 
 from ..sweep import fake
 
-LIVE = Trial(protocol="raft", runtime="ray")
+LIVE = Trial(protocol="raft", runtime="ray", workload=Workload(rate=100.0))
 HOSTS = (
     MachineBias(name="10.0.0.1", nodes=("g1",), cores=2),
     MachineBias(name="10.0.0.2", nodes=("n1", "n2", "n3"), cores=2),
@@ -65,7 +66,7 @@ def test_an_interval_has_the_level_of_the_sign_test(n: int, low: int, level: flo
 
 def test_runtimes_are_not_pooled_and_each_interval_is_explained() -> None:
     result = swept([fake.result(Trial(protocol="raft"), 0.9), *trials(0.1, 0.2, 0.6)], command="")
-    assert column(result, "outage") == ["200 ms (100-600 ms)", "900 ms"]
+    assert column(result, "outage") == ["200 ms (100-600)", "900 ms"]
     assert "75% for 3 trials. One trial gives no interval" in " ".join(opening(result, "", None).text().split())
 
 
@@ -83,7 +84,8 @@ def test_harm_is_the_other_side_of_a_trade_off_and_never_zero_by_default() -> No
     fresh = trials(0.5, 0.5, 0.5, harm={"stale_reads": Harm(0, 100)})
     assert "lowered stale reads from 3% to 0%, but raised outage" in lead(stale, fresh)
     rare = [stale[0], *fresh[:2]]
-    assert column(swept(rare, fresh, trials(0.1)), "harm: stale reads") == ["1% (0-3%)", "0%", "not measured"]
+    assert lead(rare, fresh).endswith("p99 or outage. There were stale reads in 1 of 2 cells.")
+    assert column(swept(rare, fresh, trials(0.1)), "harm: stale reads") == ["1% (0-3)", "0%", "not measured"]
     assert column(swept(fresh, trials(0.1)), "harm") == ["none", "not measured"]
 
 
@@ -96,10 +98,16 @@ def test_cells_in_trouble_keep_their_rows() -> None:
     )
     assert column(result, "p99 of served") == ["20.0 ms", "20.0 ms", "-"]
     assert column(result, "unserved requests") == ["20%", "0%", "-"]
-    assert column(result, "outage") == ["no recovery", "none", "-"]
+    assert column(result, "outage") == ["no recovery", "< 20.0 ms", "-"]
     assert column(result, "verdict") == ["valid 1/1", "overloaded 1/1", "failed 1/1"]
     assert "a host was lost" in opening(result, "", None).cautions[-1]
     assert result.uncounted()[-1].endswith("of 1 trial 1 failed")
+
+
+@pytest.mark.parametrize(("ok", "verdict"), [((60, 60, 0), "overloaded 1/1"), ((100, 60, 0), "valid 1/1")])
+def test_a_growing_backlog_is_overload_and_a_single_stall_is_not(ok: tuple[int, ...], verdict: str) -> None:
+    course = Timeline(step_s=0.5, due=(100,) * 3, ok=ok, unserved=(0,) * 3, p99_s=(0.1,) * 3)
+    assert column(swept(trials(0.1, timeline=course)), "verdict") == [verdict]
 
 
 def test_hosts_and_disturbances_are_above_the_folds(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -124,10 +132,10 @@ def test_the_frame_has_the_placement_of_actors_and_of_real_servers() -> None:
 
 def test_a_wide_table_fits_80_columns_without_breaking_a_number(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("COLUMNS", "80")
-    figures = {"needless_elections": 4.0, "busiest_node_share": 0.425, "wait_s": 0.25, "moved_ops_s": 1200.0}
+    figures = {"needless_elections": 4.0, "served_while_down": 0.425, "wait_s": 0.25, "moved_ops_s": 1200.0}
     text = opening(swept(trials(0.5, 1.5, figures=figures), shown=tuple(figures)), "", None).text()
     assert max(map(len, text.splitlines())) <= 80
-    assert all(each in text.partition("---")[2] for each in ("42.5%", "250 ms", "1,200/s", "(500 ms-1.50 s)"))
+    assert all(each in text.partition("---")[2] for each in ("42.5%", "250 ms", "1,200/s", "(0.5-1.5)"))
 
 
 def test_the_plots_show_the_median_trial_its_fault_and_the_load_curve() -> None:
@@ -144,6 +152,6 @@ def test_the_plots_show_the_median_trial_its_fault_and_the_load_curve() -> None:
 def test_the_published_result_has_the_table_the_conditions_and_the_plot(tmp_path: Path) -> None:
     result = swept(trials(0.1, 0.3), stated=("The hosts shared two cores.",))
     write_files(result, concluded(result, None)[0], tmp_path)
-    assert "| raft | 101/s | 2.00 ms | 10.0 ms | 200 ms (100-300 ms) |" in (tmp_path / "table.md").read_text()
+    assert "| raft | 101/s | 2.00 ms | 10.0 ms | 200 ms (100-300) |" in (tmp_path / "table.md").read_text()
     assert "The hosts shared two cores." in (tmp_path / "answer.md").read_text()
     assert (tmp_path / "plot-1.png").is_file()

@@ -180,7 +180,7 @@ def test_it_is_one_well_formed_offline_file(folder: Path, tmp_path: Path) -> Non
     assert not re.search(r"@import|url\((?!#)", html)
     assert "prefers-color-scheme: dark" in html
     assert "@media print" in html
-    assert html.count("<svg") == 3
+    assert html.count("<svg") == 4
 
 
 def test_figures_take_the_colours_of_the_page(folder: Path, tmp_path: Path) -> None:

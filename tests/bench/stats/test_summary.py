@@ -83,6 +83,15 @@ def test_throughput_is_over_the_window() -> None:
     assert summary.throughput(history(steady(0, 4 * S, 10 * MS)), 2 * S, 4 * S - 1) == pytest.approx(100)
 
 
+def test_the_timeline_shows_a_short_outage_and_is_bounded() -> None:
+    rows = [{"intended": at * MS, "invoked": at * MS, "completed": end * MS} for at, end in ((0, 5), (100, 250))]
+    rows.append({"intended": 210 * MS, "invoked": 210 * MS, "completed": NEVER, "outcome": INFO})
+    found = summary.timeline(history(rows), 350 * MS)
+    assert (found.due, found.ok, found.unserved, found.p99_s) == ((1, 1, 1), (1, 0, 1), (0, 0, 1), (0.005, 0.15, None))
+    assert len(summary.timeline(history(rows), 3600 * S).ok) == 200
+    assert summary.latencies(history(rows), 0, S).served.p99 == 0.15
+
+
 def test_time_series_counts_each_second() -> None:
     rows = steady(0, S, 100 * MS, latency=5 * MS) + steady(2 * S, 3 * S, 250 * MS, latency=7 * MS)
     assert summary.time_series(history(rows), 3 * S) == ((0.0, 10, 0.005), (1.0, 0, None), (2.0, 4, 0.007))

@@ -40,6 +40,14 @@ def test_the_best_cell_has_the_lowest_outage_or_the_highest_throughput() -> None
     assert "about 12 s left, best so far: nodes 5" in headline
 
 
+def test_the_last_line_promises_no_more_time_and_names_no_winner() -> None:
+    out = io.StringIO()
+    Lines(fill(board()), out).close()
+    assert "7 trials" in out.getvalue()
+    assert "left" not in out.getvalue()
+    assert "best" not in out.getvalue()
+
+
 def test_the_table_shows_every_cell(monkeypatch: pytest.MonkeyPatch) -> None:
     out = io.StringIO()
     monkeypatch.setattr("bench.console.Console", lambda: Console(file=out, force_terminal=True, width=110))

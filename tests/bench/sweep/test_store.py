@@ -100,10 +100,10 @@ def test_what_was_longer_than_could_be_observed_counts_as_infinite_over_trials(t
     assert list(observed(frame, "ok")) == [400.0] * 3
     counts = Counts.of(frame)
     assert (counts.trials, counts.void, counts.silent) == (5, 2, 2)
-    assert counts.text() == "of 5 trials 2 are void and 2 had not recovered when the load ended"
+    assert counts.text() == "of 5 trials 1 failed, 1 is void and 2 had not recovered when the load ended"
     assert SweepResult.load(files.path).uncounted() == [
         "nodes 3, election timeout 50-100 ms (simulated): "
-        "of 5 trials 2 are void and 2 had not recovered when the load ended"
+        "of 5 trials 1 failed, 1 is void and 2 had not recovered when the load ended"
     ]
     assert Counts(3, 0, 0).text() == ""
 
