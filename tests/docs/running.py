@@ -117,8 +117,8 @@ class Shell:
         words = shlex.split(command, comments=True)
         if words[:2] == ["pip", "install"]:
             install(self.folder, self.folder / ".site")  # as pip would, without a build
-        elif command.startswith("ray start --head"):  # started by Raylets, whose heads contact nothing outside
-            self.start_ray()
+        elif command.startswith(("ray start --head", "ray get-auth-token --generate")):
+            self.start_ray()  # Raylets has a token of its own, and its heads contact nothing outside.
         elif words[:2] == ["bench", "serve"]:
             return self._serve(words)
         elif self.in_process and words[0] == "bench" and not set(command) & set("*$|"):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import signal
 import sys
 from pathlib import Path
 
@@ -18,6 +19,7 @@ def main() -> int:
         parser.error("give a command, such as: bench run raft --runtime ray --address auto")
     if reason := why_not():
         parser.error(reason)
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # so that the hosts' disks are removed then, too
     try:
         with three_hosts(Path.cwd(), cpus=arguments.cpus) as hosts:
             return hosts.head.start(*arguments.command).wait()

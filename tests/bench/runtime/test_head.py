@@ -146,7 +146,7 @@ def test_a_call_after_ray_was_shut_down_starts_no_head(monkeypatch: pytest.Monke
 
 def test_no_other_code_starts_a_head() -> None:
     """Elsewhere, ``ray.init`` only connects to an address."""
-    starts = re.compile(r"""\bray\.init\((?!address[,)])|cluster_utils|["']--head["']""")
+    starts = re.compile(r"""\bray\.init\((?!address[,)]|["']auto["'])|cluster_utils|["']--head["']""")
     found = {
         str(file.relative_to(ROOT))
         for folder in ("bench", "experiments", "tests")

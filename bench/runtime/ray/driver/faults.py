@@ -32,6 +32,8 @@ class Injector(ConditionFaults):
         super().__init__(supervisor, seed, zones)
         self._stopped: dict[Worker, set[int]] = {}  # processes -> the faults that stop them
         self._signals = supervisor.pool.signals
+        self.overdue: set[str] = set()
+        """Fenced nodes that could not return on time, because no process was ready for them."""
         supervisor.on_event = self._on_event
 
     # --- time --------------------------------------------------------------------------------------------------------
@@ -95,6 +97,7 @@ class Injector(ConditionFaults):
     def _return(self, node: str) -> None:
         """Boot a fenced node if it is still down, as soon as there is a process for it."""
         if node in self.supervisor.down and not self.supervisor.can_boot([node]):
+            self.overdue.add(node)
             self.at(monotonic_ns() + RETRY, lambda: self._return(node))
         elif node in self.supervisor.down:
             self.supervisor.boot([node])

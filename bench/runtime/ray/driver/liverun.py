@@ -218,6 +218,15 @@ class LiveRun:
 
     def unserved(self) -> int:
         """How many clients did not complete some operations, each after the other, within the time granted."""
+        overdue = self.injector.overdue
+        overdue.clear()
+        count = self._probe()
+        if count and overdue:  # The time went into starting a process, which says nothing about the protocol.
+            self.supervisor.boot(sorted(overdue))
+            count = self._probe()
+        return count
+
+    def _probe(self) -> int:
         limit = self.timing.liveness
         return sum(map(len, self._ask_clients("probe", limit, limit, f"to complete {PROBES} operations a client")))
 

@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+import importlib
 import os
 import shlex
 import sys
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
 from ....errors import UsageError
+from ....provenance import versions
 from ...address import probe
 
 MODE = "RAY_AUTH_MODE"
 AUTO = "auto"
+TOKEN_BY_DEFAULT = (2, 61)
+"""The release of Ray from which token authentication is on unless it is disabled."""
 
 
 def find(address: str) -> str:
@@ -41,12 +46,10 @@ def find(address: str) -> str:
 
 
 def _use_token_of_this_machine() -> None:
-    """Use this machine's token if there is one, as Ray does for ``auto`` but not for an explicit address."""
-    try:
-        from ray._private.authentication.authentication_token_setup import maybe_enable_token_auth_if_token_available
-    except ImportError:
-        return
-    maybe_enable_token_auth_if_token_available(warn_if_disabled=False)
+    """Use this machine's token, as Ray 2.60 does for ``auto`` but not for an explicit address. Later ones always do."""
+    with suppress(ImportError, AttributeError):
+        setup = importlib.import_module("ray._private.authentication.authentication_token_setup")
+        setup.maybe_enable_token_auth_if_token_available(warn_if_disabled=False)
 
 
 def check(address: str) -> None:
@@ -80,8 +83,11 @@ def refusal(address: str, argv: list[str]) -> str:
     start = ["bench"] if program in ("bench", "__main__.py", "") else ["python", argv[0]]
     command = shlex.join([*start, *argv[1:]])
     begin = f"the cluster at {address} wants a token"
-    if not source:
-        return f"{begin} and there is none here: copy the head's ~/.ray/auth_token, then {MODE}=token {command}"
-    if os.environ.get(MODE, "").lower() != "token":
+    release = tuple(int(part) for part in versions()["ray"].split(".")[:2])
+    enabled = os.environ.get(MODE, "token" if release >= TOKEN_BY_DEFAULT else "").lower() == "token"
+    if source and not enabled:
         return f"{begin}: {MODE}=token {command}"
-    return f"{begin} other than that in {source}: copy the head's ~/.ray/auth_token, then {MODE}=token {command}"
+    problem = f"other than that in {source}" if source else "and there is none here"
+    # Ray raises the same error if this process uses tokens and the cluster does not.
+    otherwise = f"\nIf the cluster was started with {MODE}=disabled, set that here too." if enabled else ""
+    return f"{begin} {problem}: copy the head's ~/.ray/auth_token, then {MODE}=token {command}{otherwise}"

@@ -21,7 +21,7 @@ from bench.network.measured import read_network
 
 from .raylets import Raylets, bare_environment
 
-pytestmark = [pytest.mark.live, pytest.mark.slow]
+pytestmark = [pytest.mark.live, pytest.mark.slow, pytest.mark.long]
 
 ZONES = {"127.0.0.2": "eu", "127.0.0.3": "us", "127.0.0.4": "ap"}
 HEALTH = {"RAY_health_check_period_ms": "1000", "RAY_health_check_failure_threshold": "3"}
@@ -91,7 +91,6 @@ def test_a_trial_runs_on_three_machines_with_the_code_it_is_given(raylets: Rayle
     assert left_on_disk(raylets) == []
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("variables", "sentence"),
     [
@@ -145,7 +144,6 @@ with RaySession("auto") as session:
 """
 
 
-@pytest.mark.long
 def test_the_network_between_machines_is_measured(raylets: Raylets) -> None:
     done = bench(raylets, "measure", "--address", raylets.address, "--duration", "1", "--out", "found")
     assert done.returncode == 0, done.stderr
@@ -156,7 +154,6 @@ def test_the_network_between_machines_is_measured(raylets: Raylets) -> None:
     assert read_network(found / "network.csv").regions is not None
 
 
-@pytest.mark.long
 def test_zones_restarts_and_a_lost_machine_in_one_session(raylets: Raylets) -> None:
     victim = str(raylets.raylet("127.0.0.3"))
     command = driver(raylets, "-c", SESSION, victim, RAY_ADDRESS=raylets.address)
@@ -176,7 +173,6 @@ def test_zones_restarts_and_a_lost_machine_in_one_session(raylets: Raylets) -> N
     assert set(json.loads(left)) == {"127.0.0.2", "127.0.0.4"}
 
 
-@pytest.mark.long
 def test_a_lost_machine_ends_the_trial_in_a_sentence_and_the_history_is_kept(raylets: Raylets) -> None:
     options = ["--runtime", "ray", "--address", raylets.address, "--duration", "60"]
     with subprocess.Popen(**driver(raylets, "-m", "bench", "run", "raft", *options)) as run:

@@ -61,6 +61,13 @@ def test_who_is_fenced_after_the_heal_comes_back_in_the_simulator() -> None:
 
 
 @pytest.mark.live
+@pytest.mark.long
+def test_a_process_that_starts_late_is_no_violation(fencing: RaySession, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(fencing.pool, "spare", lambda node: None)
+    judged(trial(runtime="ray", liveness=3000 * MS), fencing)
+
+
+@pytest.mark.live
 def test_who_is_fenced_after_the_heal_comes_back_live(fencing: RaySession) -> None:
     judged(trial(runtime="ray"), fencing)
 

@@ -101,6 +101,7 @@ def test_a_stopped_leader_and_a_cut_off_one_are_replaced(ray_session: RaySession
     assert len(ray_session.pids[paused]) == 1, "SIGSTOP kills nobody"
 
 
+@pytest.mark.long
 def test_the_general_nemesis_finds_nothing_wrong(ray_session: RaySession) -> None:
     result, record = run_trial(trial(nemesis=Nemesis(), duration=2500 * MS, seed=11), session=ray_session)
     assert result.checks["linearizable"] == "valid"
@@ -219,7 +220,7 @@ def test_a_generator_that_dies_leaves_its_history(ray_session: RaySession) -> No
 
 
 @pytest.mark.usefixtures("impatient")
-@pytest.mark.parametrize("name", ["n1", "g1"])
+@pytest.mark.parametrize("name", ["n1", pytest.param("g1", marks=pytest.mark.long)])
 def test_a_process_that_stops_answering_is_given_up(ray_session: RaySession, name: str) -> None:
     assert fails(ray_session, signal.SIGSTOP, name, "did not answer within") < 10, "it did not end in time"
     # and the session goes on with another process

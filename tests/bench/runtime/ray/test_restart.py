@@ -124,6 +124,7 @@ def test_nodes_that_share_a_process_keep_the_schedule_unless_it_dies(ray_session
     assert (process.how, process.targets, process.note) == ("process", ("n1", "n2"), BY_RAY)
 
 
+@pytest.mark.long
 @pytest.mark.live
 def test_a_death_that_no_fault_asked_for_ends_the_trial_though_ray_restarts(
     ray_session: RaySession, monkeypatch: pytest.MonkeyPatch

@@ -168,7 +168,10 @@ def test_other_code_on_a_worker_is_a_failure_of_the_harness() -> None:
 @pytest.mark.parametrize(
     ("variables", "sentence"),
     [
-        ({"RAY_AUTH_TOKEN": "x"}, "wants a token: RAY_AUTH_MODE=token bench run raft --rate 'a b'"),
+        (
+            {"RAY_AUTH_TOKEN": "x", "RAY_AUTH_MODE": "disabled"},
+            "wants a token: RAY_AUTH_MODE=token bench run raft --rate 'a b'",
+        ),
         ({}, "wants a token and there is none here: copy the head's ~/.ray/auth_token, then RAY_AUTH_MODE=token bench"),
         ({"RAY_AUTH_TOKEN": "x", "RAY_AUTH_MODE": "token"}, "wants a token other than that in RAY_AUTH_TOKEN: copy"),
     ],
@@ -183,4 +186,15 @@ def test_who_is_not_let_in_is_told_the_command(
         monkeypatch.setenv(name, value)
     said = access.refusal("h:1", ["/x/bench", "run", "raft", "--rate", "a b"])
     assert said.startswith(f"the cluster at h:1 {sentence}")
-    assert access.refusal("h:1", ["study.py", "--quick"]).endswith("RAY_AUTH_MODE=token python study.py --quick")
+    assert "RAY_AUTH_MODE=token python study.py --quick" in access.refusal("h:1", ["study.py", "--quick"])
+
+
+@pytest.mark.parametrize(("release", "enabled"), [("2.60.0", False), ("2.61.0", True)])
+def test_a_refusal_knows_whether_tokens_are_rays_default(
+    release: str, enabled: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.delenv("RAY_AUTH_MODE", raising=False)
+    monkeypatch.setenv("RAY_AUTH_TOKEN", "x")
+    monkeypatch.setattr(access, "versions", lambda: {"ray": release})
+    said = access.refusal("h:1", ["bench"])
+    assert ("other than that in" in said) == ("RAY_AUTH_MODE=disabled" in said) == enabled

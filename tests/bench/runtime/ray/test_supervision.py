@@ -220,11 +220,12 @@ OTHERS = (
 
 
 @pytest.mark.slow
+@pytest.mark.long
 @pytest.mark.parametrize(
     ("whom", "number", "sentence", "limit_s"),
     [
         ("n2", signal.SIGKILL, "the process of n2 died, and no fault had killed it", 25),
-        *(pytest.param(*each, marks=pytest.mark.long) for each in OTHERS),
+        *OTHERS,
     ],
 )
 def test_a_process_that_no_fault_has_hit_ends_the_trial(
@@ -284,7 +285,7 @@ def test_a_phase_that_never_ends_is_ended(ray_session: RaySession, monkeypatch: 
     ray_session.run(trial())  # the session is as good as before
 
 
-@pytest.mark.parametrize("waits", ["for the supervisor", "for a process"])
+@pytest.mark.parametrize("waits", ["for the supervisor", pytest.param("for a process", marks=pytest.mark.long)])
 def test_another_thread_than_the_main_one_is_set_free_too(
     ray_session: RaySession, monkeypatch: pytest.MonkeyPatch, waits: str
 ) -> None:
