@@ -102,7 +102,7 @@ def test_a_crash_of_the_leader_costs_an_election_timeout(hosts: Hosts, tmp_path:
 @pytest.mark.skipif(shutil.which("redis-server") is None, reason="redis-server is not installed")
 def test_a_real_server_is_silent_from_the_start_of_a_fault(hosts: Hosts, tmp_path: Path) -> None:
     faults = ["pause n1 at 500ms for 400ms", "crash n1 at 1500ms for 400ms"]
-    trial = make_trial("redis", nodes=1, clients=2, duration=3, fault=faults)
+    trial = make_trial("redis", runtime="ray", nodes=1, clients=2, duration=3, fault=faults)
     ((_, record),) = trials.run(hosts, tmp_path, [trial], on=hosts.workers[1:])
     assert {worker["machine"] for worker in record.workers} == {hosts.workers[1].ip}
     assert len(record.faults) == 2
