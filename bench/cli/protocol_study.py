@@ -13,6 +13,7 @@ from ..faults.notation import parse_fault
 from ..report.results.grid import axis_title
 from ..run import prepare
 from ..trial import Trial
+from ..trial.claims import stated
 from ..trial.mutation import load_family
 from ..trial.params import parse_param
 from ..tune import metrics
@@ -88,7 +89,9 @@ def study_of(
         if not any(point.get(PROTOCOL, protocol) == protocol for point in corners(study)):
             prepare(trial(**_lowest(ranges) | {PROTOCOL: protocol}))  # raises the reason
     defaults = [each for each in _defaults(subject, ranges) if study.inside(each.point) and admits(**each.point)]
-    study = replace(study, defaults=defaults)
+    extremes = [trial(**point) for point in corners(study) if admits(**point)]
+    assumed = dict.fromkeys(sentence for each in extremes for sentence in stated(each, load_family(each.protocol)))
+    study = replace(study, defaults=defaults, stated=(*study.stated, *assumed))
     return sized_for_live(study) if runtime == "ray" else study
 
 

@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 import bench
+from bench.cli.protocol_study import study_of
 from bench.refresh.stale import differences
 from bench.report.render import single
 from bench.report.results.store import extra
@@ -77,6 +78,11 @@ def test_a_stated_service_time_limits_throughput_and_is_stated(tmp_path: Path) -
     assert row["busiest_node_utilization"] > 0.95
     assert "service time of 10 ms" in swept.description.stated[0]
     assert single(swept.rows[0].result, tmp_path).description.stated == swept.description.stated
+
+
+def test_a_study_states_its_service_time() -> None:
+    study = study_of(["ring"], ["ring"], ["vnodes=1..64", "work_s=10ms"], {}, "sim")
+    assert sum("service time of 10 ms" in each for each in study.stated) == 1
 
 
 # --- the trade-offs of four parameters -------------------------------------------------------------------------------
