@@ -13,7 +13,7 @@ from ..report.results.harmed import UNCHECKED, harm_in
 from ..stats.intervals import LEVEL
 from ..units import plural
 from .log import harm_of
-from .outcome import Again, Comparison, Estimate, Finalist, Kept, apart
+from .outcome import Again, Comparison, Estimate, Finalist, Kept, apart, interval_name
 from .study import YOURS, Objective, Study
 
 
@@ -274,7 +274,8 @@ def details(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:
     trials = found[0].trials if found else 0
     listed = [
         f"{len(found)} finalists and defaults were measured again on {trials} seeds that the search had not seen; "
-        f"intervals are at 95%, over trials, and not corrected for selection: part of the winner's lead may be chance."
+        f"brackets give the {interval_name(study.runtime, trials)} over trials, not corrected for selection: "
+        "part of the winner's lead may be chance."
     ]
     for objective in study.objectives:
         rose = [

@@ -8,6 +8,7 @@ from dataclasses import replace
 
 from ..report.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
+from ..units import plural
 from .advice import text_of
 from .outcome import Again, Finalist, apart
 from .rates import pooled
@@ -156,7 +157,8 @@ def _verdict(study: Study, best: Finalist | None, at: dict[str, Again]) -> str:
     for bound in study.bounds:
         known = evidence(at[best.name], bound.key, study) if bound.key in study.rates else None
         sure = sure and (known is None or known[0].high <= bound.limit)
-    how = "is met" if sure else "is met as far as these trials show"
+    met = f"was met in {plural(best.trials - best.void, 'live trial')}" if study.runtime == "ray" else "is met"
+    how = met if sure else "is met as far as these trials show"
     doubt = "" if sure else " Too little was observed to rule out a higher rate."
     return f"Your goal ({study.want}) {how}, by {best.settings}.{doubt}"
 

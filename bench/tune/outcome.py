@@ -15,7 +15,7 @@ import msgspec
 from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..history.readers.text import json_text
-from ..stats.intervals import LEVEL, Interval, difference, interval, share
+from ..stats.intervals import LEVEL, Interval, difference, interval, median_interval, share
 from ..stats.rare import Lengths
 from .log import Measurement, Number, harm_of, read, same_point, sample, written
 from .measuring import Wanted
@@ -279,6 +279,11 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         first = (self.recommended, YOURS)
         return sorted(self.finalists, key=lambda each: (*(each.name != name for name in first), not each.feasible))
 
+    @property
+    def interval(self) -> str:
+        """What the bounds of an estimate are called."""
+        return interval_name(self.runtime, self.confirm)
+
     def title_of(self, metric: str) -> str:
         """What readers see of an objective or a constraint with this name."""
         return next((note.title for note in self.objectives if note.name == metric), metric)
@@ -374,9 +379,16 @@ def _kept(flags: Sequence[bool], tolerated: float, computed: bool) -> Kept:
     return Kept(broken=broken, trials=n, share=Estimate.of(found), tolerated=tolerated, word=word, computed=computed)
 
 
-def estimate(row: Again, objective: Objective) -> Interval:
-    """An objective over fresh seeds."""
+def estimate(row: Again, objective: Objective, live: bool = False) -> Interval:
+    """An objective over fresh seeds. A live median is estimated as in the benchmark's table, which stands beside it."""
+    if live and objective.quantile == 0.5:
+        return median_interval(row.values(objective))
     return interval(row.values(objective), objective.quantile)
+
+
+def interval_name(runtime: str, trials: int) -> str:
+    """What :func:`estimate` gives for so many trials."""
+    return "range" if runtime == "ray" and median_interval(range(trials)).level < LEVEL else "95% interval"
 
 
 def apart(a: Again, b: Again, objective: Objective, comparisons: int) -> bool:
@@ -391,7 +403,7 @@ def summarise(rows: Sequence[Again], study: Study) -> list[Finalist]:
     fields: list[dict[str, Any]] = []
     for row in rows:
         constraints = kept(row.found, study)
-        found = {objective.name: estimate(row, objective) for objective in study.objectives}
+        found = {each.name: estimate(row, each, live=study.runtime == "ray") for each in study.objectives}
         void = sum(each.trial != "complete" for each in row.found)
         feasible = (
             all(each.word in ("holds", "likely") for each in constraints.values())

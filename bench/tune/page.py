@@ -206,7 +206,7 @@ def finalist_table(result: StudyResult) -> Table:
             Column("candidate", numeric=False),
             Column("", numeric=False),
             Column("settings", numeric=False),
-            *(Column(note.title, f"{note.statistic} over trials with its 95% interval") for note in result.objectives),
+            *(Column(note.title, f"{note.statistic} with its {result.interval}") for note in result.objectives),
             *[_HARM] * measured,
             *(Column(name, "trials that broke it") for name in constraints),
             Column("void", "trials whose metrics are meaningless"),

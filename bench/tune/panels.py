@@ -36,7 +36,7 @@ def panels(result: StudyResult) -> list[Panel]:
         listed.append(
             Panel(
                 f"{_capital(only.title)}, on fresh seeds",
-                f"The {only.statistic} over trials with its 95% interval. Filled: meets every constraint. "
+                f"The {only.statistic} over trials with its {result.interval}. Filled: meets every constraint. "
                 "Diamonds: defaults of systems. Ringed: recommended.",
                 lambda: _single(result),
             )
@@ -47,8 +47,9 @@ def panels(result: StudyResult) -> list[Panel]:
             Panel(
                 f"{_capital(first.title)} against {second.title}",
                 f"{_capital(first.statistic)} and {second.statistic} over trials. Dots: what the search tried (hollow: "
-                "breaks a constraint). Large, with 95% intervals: measured again on fresh seeds, joined where no other "
-                "is better. Diamonds: defaults of systems. Crossed: breaks a constraint. Ringed: recommended.",
+                f"breaks a constraint). Large, with {result.interval}s: measured again on fresh seeds, "
+                "joined where no other is better. Diamonds: defaults of systems. "
+                "Crossed: breaks a constraint. Ringed: recommended.",
                 lambda x=x, y=y: _front(result, x, y),  # type: ignore[misc]
             )
         )

@@ -49,6 +49,7 @@ class Lines:
         self.candidates = study.candidates if study.points is None else len(study.points)
         self.began = time.monotonic()
         self.last = self.began
+        self.search_s = 0.0
         self.text = ""
         self.expected: int | None = None
         self.first, self.since = 0, self.began
@@ -74,7 +75,7 @@ class Lines:
             return f" ({done} of {self.expected} here), about {left:.0f} s left" if done else ""
         if not self.tried or self.tried >= self.candidates or not self.trials:
             return ""
-        left = (time.monotonic() - self.began) / self.tried * (self.candidates - self.tried)
+        left = max(0.0, self.search_s - (time.monotonic() - self.began))
         return f", about {left:.0f} s of search left"
 
     def phase(self, text: str, trials: int | None = None) -> None:
@@ -113,6 +114,7 @@ class Lines:
                 if not sample(complete, name) and not name.endswith(SEEN):
                     self.note(f"no trial so far could measure '{name}'; without it nothing can be recommended")
         self.tried = len(search.candidates)
+        self.search_s = (time.monotonic() - self.began) / self.tried * self.candidates
 
     def told(self, search: Search) -> None:
         """See :class:`Progress`."""

@@ -44,7 +44,7 @@ def sized_for_live(study: Study) -> Study:
         study,
         candidates=min(study.candidates, few),
         looks=(2, 3, 4),
-        generation=2,
+        generation=min(2, len(study.parameters)),
         confirm=min(study.confirm, 5),
         finalists=min(study.finalists, 3),
         frugal=True,

@@ -20,7 +20,7 @@ from ..stats.intervals import share
 from .log import Measurement, same_point, sample
 from .measuring import Wanted
 from .rates import beyond_doubt, over, rate_of
-from .starts import rounded, starts
+from .starts import halfway, rounded, starts
 from .study import Choice, Constraint, Point, Study, Whole
 
 if TYPE_CHECKING:
@@ -148,11 +148,18 @@ def beaten(found: Sequence[Measurement], study: Study, rivals: Sequence[Candidat
     return any(
         all(
             (-theirs if objective.maximise else theirs) < ours
-            for theirs, ours, objective in zip(rival.values, best, study.objectives, strict=True)
+            for theirs, ours, objective in zip(_to_beat(rival, study), best, study.objectives, strict=True)
         )
         for rival in rivals
         if rival.fate == "measured" and rival.feasible
     )
+
+
+def _to_beat(rival: Candidate, study: Study) -> Sequence[float]:
+    """The rival's values; in a frugal study its worst trial, because a quantile of so few may be luck."""
+    if not study.frugal:
+        return rival.values
+    return [(min if each.maximise else max)(sample(rival.found, each.name)) for each in study.objectives]
 
 
 def noisy(found: Sequence[Measurement], study: Study) -> bool:
@@ -236,6 +243,8 @@ def run(
     while len(search.candidates) < total:
         began = time.thread_time()
         optimiser.sampler = make_sampler(study, generation)
+        if study.frugal and len(search.candidates) >= len(first) and (edge := _towards_bound(search, study)):
+            optimiser.enqueue_trial(edge)
         asked = [optimiser.ask(ranges) for _ in range(min(study.generation, total - len(search.candidates)))]
         search.optuna_s += time.thread_time() - began
         proposed = [dict(each.params) for each in asked]
@@ -250,6 +259,21 @@ def run(
         generation += 1
         told(search)
     return search
+
+
+def _towards_bound(search: Search, study: Study) -> Point | None:
+    """Halfway from the best candidate to the nearest that is better but ruled out; None if that is nothing new.
+
+    The optimum is often where a constraint just holds, and the sampler needs many more candidates to find that.
+    """
+    sign = -1 if study.objectives[0].maximise else 1
+    feasible = [each for each in search.candidates if each.feasible]
+    best = min(feasible, key=lambda each: sign * each.values[0], default=None)
+    if best is None:
+        return None
+    better = [each.point for each in search.candidates if sign * each.values[0] < sign * best.values[0]]
+    point = halfway(study, best.point, better) if better else None
+    return None if any(each.point == point for each in search.candidates) else point
 
 
 def _tell(optimiser: optuna.Study, trial: optuna.Trial, candidate: Candidate, study: Study) -> None:
@@ -323,7 +347,7 @@ def finalists(search: Search, study: Study) -> list[Candidate]:
 
     Where none keeps them: those that come closest, so that it can be said by how much they fail.
     """
-    pool = [each for each in search.candidates if each.feasible and each.fate == "measured"]
+    pool = [each for each in search.candidates if each.feasible and (each.fate == "measured" or study.frugal)]
     if not pool:
         ranked = sorted(search.candidates, key=lambda each: (sum(max(0.0, x) for x in each.excess), each.number))
         return _distinct([each for each in ranked if study.valid(each.point)], study)[: min(3, study.finalists)]

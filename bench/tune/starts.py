@@ -49,6 +49,21 @@ def _even(study: Study) -> list[Point]:
     return [rounded(study, dict(zip(study.parameters, row, strict=True))) for row in zip(*columns, strict=True)]
 
 
+def halfway(study: Study, point: Point, others: list[Point]) -> Point:
+    """The middle between a point and the nearest of the others. It has the choices of the first."""
+    ranges = {name: each for name, each in study.parameters.items() if not isinstance(each, Choice)}
+
+    def distance(other: Point) -> float:
+        choices = sum(other[name] != point[name] for name in point if name not in ranges)
+        return float(choices + sum(abs(other[name] - point[name]) / (r.high - r.low) for name, r in ranges.items()))
+
+    nearest, middle = min(others, key=distance), dict(point)
+    for name, each in ranges.items():
+        value = math.sqrt(point[name] * nearest[name]) if each.log else (point[name] + nearest[name]) / 2
+        middle[name] = value if isinstance(each, Real) else round(value)
+    return rounded(study, middle)
+
+
 def rounded(study: Study, point: Point) -> Point:
     """The point with the three digits that answers show, so that what is recommended is what was measured."""
     return {

@@ -269,7 +269,7 @@ def weaker(bound: Bound) -> Bound:
         limit = min(1.0, bound.limit * 10) or 0.001
         return replace(bound, limit=limit, text=f"{bound.key} <= {_share(limit)}")
     limit = bound.limit / WIDER if bound.more else bound.limit * WIDER or 1.0
-    text = format_duration(round(limit, 3) * 1e9) if bound.unit == "s" else number_text(limit)
+    text = format_duration(round(limit, 3) * 1e9) if bound.unit == "s" else number_text(limit).removesuffix(".00")
     return replace(bound, limit=limit, text=f"{bound.key} {'>=' if bound.more else '<='} {text}")
 
 

@@ -11,11 +11,12 @@ import pytest
 
 from bench.errors import UsageError
 from bench.trial import Trial
-from bench.tune import Choice, TuneOptions, search, tune
+from bench.tune import Choice, Constraint, TuneOptions, search, tune
 from bench.tune.api import check, exit_code, resolve
 from bench.tune.frames import StudyRun
 from bench.tune.log import Log, Measurement
 from bench.tune.measuring import Wanted
+from bench.tune.outcome import Again, summarise
 from bench.tune.starts import starts
 
 from . import studies
@@ -49,12 +50,30 @@ def test_on_actors_a_study_is_smaller_unless_sizes_are_given() -> None:
 def test_only_noisy_candidates_are_repeated() -> None:
     def measure(wanted: Sequence[Wanted]) -> list[Measurement]:
         return [
-            Measurement(key="", point=point, seed=seed, figures={"outage": 1 + point["speed"] * seed})
+            Measurement(key="", point=point, seed=seed, figures={"outage": 1 + point["speed"] * (seed - 1)})
             for point, seed in wanted
         ]
 
     study = resolve(studies.trials(parameters={"speed": Choice((0.01, 0.5))}), ACTORS)
     assert [len(each.found) for each in search.run(study, measure).candidates] == [2, 4]
+
+
+def test_eight_candidates_find_where_a_constraint_just_holds() -> None:
+    def measure(wanted: Sequence[Wanted]) -> list[Measurement]:
+        return [
+            Measurement(key="", point=point, seed=seed, figures=dict.fromkeys(("outage", "haste"), point["speed"]))
+            for point, seed in wanted
+        ]
+
+    study = resolve(studies.trials(candidates=8, constraints=[Constraint("haste", "", at_least=0.4)]), ACTORS)
+    assert 0.4 <= search.finalists(search.run(study, measure), study)[0].point["speed"] < 0.421
+
+
+def test_one_slow_live_trial_does_not_move_the_estimate() -> None:
+    point = {"speed": 0.5}
+    found = tuple(Measurement(key="", point=point, seed=1, figures={"outage": each}) for each in (1, 2, 3, 4, 90))
+    (finalist,) = summarise([Again("#1", None, point, found)], resolve(studies.trials(), ACTORS))
+    assert (finalist.objectives["outage"].number, finalist.objectives["outage"].bounds) == (3, (1, 90))
 
 
 def test_resuming_repeats_a_lost_trial_and_keeps_the_runtime(tmp_path: Path) -> None:
