@@ -210,7 +210,7 @@ def panel(found: pd.DataFrame, networks: list[str]) -> Panel:
 
     def draw() -> Figure:
         from matplotlib.figure import Figure
-        from matplotlib.ticker import FuncFormatter
+        from matplotlib.ticker import FuncFormatter, LogLocator, NullLocator
 
         from bench.report.plots import INK, PAPER, style
 
@@ -244,7 +244,9 @@ def panel(found: pd.DataFrame, networks: list[str]) -> Panel:
                     axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,g}"))
                 axes.set_ylabel("mistakes per hour and pair")
                 axes.set_title(f"{network} network", loc="left")
-            axes_of[-1].set_ylim(bottom=1)
+            axes_of[-1].set_ylim(1, 2 * axes_of[-1].get_ylim()[1])  # room for the highest label
+            axes_of[-1].xaxis.set_major_locator(LogLocator(subs=(1, 2, 5)))
+            axes_of[-1].xaxis.set_minor_locator(NullLocator())
             axes_of[-1].set_xlabel("detection time, median [s]")
             for face, label in ((INK, "a threshold, as numbered"), (PAPER, "no mistake seen: upper bound")):
                 axes_of[0].scatter([], [], s=22, color=INK, facecolor=face, label=label)

@@ -114,4 +114,6 @@ def _load(trials: Sequence[Result]) -> list[str]:
     if len(loads) != 1 or any(each.spec.workload.script for each in trials):
         return []
     lengths = {each.spec.duration for each in trials}
-    return [f"The load was {loads.pop()}" + (f" for {lengths.pop() / 1e9:g} s." if len(lengths) == 1 else ".")]
+    return [
+        f"The load was {loads.pop()}" + (f" for {round(lengths.pop() / 1e9, 2):g} s." if len(lengths) == 1 else ".")
+    ]

@@ -23,6 +23,14 @@ CHANCE = 0.1
 MARGIN = 0.05
 """Intervals that are closer than this share of their value count as overlapping."""
 MOST_CHANGES = 3
+NOUNS = {
+    "served_while_down": "the share served while a node was down",
+    "waited_for_dead": "waits for a dead replica",
+    "falsely_refused": "refusals after a false suspicion",
+    "busiest_node_share": "the busiest node's share of the requests",
+    "busiest_node_utilization": "the busiest node's utilization",
+}
+"""How a sentence names the metrics whose headings are not nouns."""
 
 
 @dataclass(frozen=True)
@@ -78,7 +86,7 @@ def lead(result: SweepResult) -> str:
 
 
 def _title(measure: Measure) -> str:
-    return measure.title + " requests" * measure.title.endswith(OF_SERVED)
+    return NOUNS.get(measure.name, measure.title) + " requests" * measure.title.endswith(OF_SERVED)
 
 
 def _alone(group: Group, measures: Sequence[Measure]) -> str:
@@ -101,8 +109,8 @@ def _several(groups: Sequence[Group], measures: Sequence[Measure]) -> str:
         first = f"the cells show no clear difference in {_either(alike)}."
     else:
         first = _change(*pair, varying)
-    if tentative:
-        return f"{first} With {plural(trials, 'trial')} per cell this may be chance: run at least {FEWEST}."
+    if tentative:  # in the same sentence, because a violation pushes a second one off the first screen
+        return f"{first[:-1]}; with {plural(trials, 'trial')} per cell this may be chance, so run at least {FEWEST}."
     second = _harmed(groups, [each for each in measures if each.harm and each.title not in first])
     if pair is not None and not second:
         second = _winners(groups, varying) or f"There is no clear difference in {_either(alike)}." * bool(alike)

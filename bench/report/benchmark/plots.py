@@ -109,7 +109,7 @@ def _over_time(groups: Sequence[Group]) -> list[Panel]:
         return []
     ranked = sorted(known, key=lambda group: _severity(typical(group)))
     drawn = sorted((ranked[at] for at in _some(len(ranked), MOST_LINES)), key=known.index)
-    steps = " or ".join(f"{step:g} s" for step in sorted({_timeline(typical(group)).step_s for group in drawn}))
+    steps = " or ".join(f"{step:g}\u00a0s" for step in sorted({_timeline(typical(group)).step_s for group in drawn}))
     cells = "each cell" if len(drawn) == len(groups) else f"{len(drawn)} of the {len(groups)} cells"
     caption = f"The {model.world(drawn[0].runtime)} trial with the median outage in {cells}, in steps of {steps}."
     caption += " The p99 is of served requests." + " Faults are shaded." * any(_faults(typical(g)) for g in drawn)
@@ -134,7 +134,8 @@ def _draw_over_time(groups: Sequence[Group]) -> Figure:
             if any(each.unserved):
                 stack[2].plot(middles, np.array(each.unserved) / each.step_s, **look)
         _legend(figure, list(stack[0].lines), [group.label for group in groups], list(groups[0].point))
-        _cut_peaks(stack[0], timelines)
+        if any(map(_faults, trials)):
+            _cut_peaks(stack[0], timelines)
         for axes, title in zip(stack[::2], ("throughput [ops/s]", "unserved/s"), strict=False):
             axes.set_ylim(bottom=-0.04 * axes.get_ylim()[1])
             axes.set_ylabel(title)
@@ -150,9 +151,9 @@ def _draw_over_time(groups: Sequence[Group]) -> Figure:
 def _cut_peaks(axes: Axes, timelines: Sequence[Timeline]) -> None:
     served = [[count / each.step_s for count in each.ok if count] or [0.0] for each in timelines]
     top, peak = PEAK * max(float(np.median(each)) for each in served), max(map(max, served))
-    if peak > top:
+    if peak > 1.5 * top:  # a slightly higher peak is not worth cutting
         axes.set_ylim(top=top)
-        box = {"facecolor": PAPER, "edgecolor": "none", "alpha": 0.8, "pad": 1}
+        box = {"facecolor": PAPER, "linewidth": 0, "alpha": 0.8, "pad": 1}
         axes.text(1, 0.97, f"peak: {peak:,.0f}", transform=axes.transAxes, ha="right", va="top", size=8.5, bbox=box)
 
 
@@ -215,7 +216,7 @@ def _draw_curves(settings: dict[str, list[Group]], load: str, measures: Sequence
                         name = label + f" ({model.world(runtime)})" * (runtimes != ["ray"])
                         lines[name] = _curve(axes, own, measure, palette[colour], dashes)
             _latency_axis(axes, measure.title)
-            axes.set_xlim(left=0)
+            axes.set_xlim(0, 1.05 * axes.get_xlim()[1])
             axes.set_xlabel("throughput [ops/s]")
             round_steps(axes.xaxis, 4)
         _legend(figure, list(lines.values()), list(lines), [name for name in every[0].point if name != load])

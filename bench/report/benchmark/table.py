@@ -79,7 +79,8 @@ def scores_of(groups: Sequence[Group], more: Sequence[str]) -> Scores:
     labels = [Entry(group.label, f"({model.world(group.runtime)})" * both) for group in groups]
     columns = [(", ".join(map(axis_title, groups[0].point)) or "protocol", labels)]
     for measure in measures:
-        columns.append(("harm: " * bool(measure.harm) + measure.title, [_entry(measure, group) for group in groups]))
+        heading = "harm: " * bool(measure.harm) + measure.title
+        columns.append((heading, [_entry(measure, group) for group in groups]))
     if not any(measure.harm for measure in measures):
         columns.append(("harm", [Entry("none") if _harms([group]) else _MISSING for group in groups]))
     columns.append(("verdict", [_verdict(group.trials) for group in groups]))
