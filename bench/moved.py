@@ -116,6 +116,7 @@ MOVED = {
     "bench.scenario": "bench.hunt.scenario",
     "bench.shrink": "bench.hunt.shrink",
     "bench.sweep.conclusions": "bench.report.results.conclusions",
+    "bench.sweep.functions": "bench.bundle.functions",
     "bench.sweep.grid": "bench.report.results.grid",
     "bench.sweep.presets": "bench.trial.presets",
     "bench.sweep.result": "bench.report.results.result",

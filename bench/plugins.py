@@ -15,15 +15,15 @@ A distribution names them in its ``pyproject.toml``::
     mydb = "mychain.server:MyDb"      # a Declared of bench.runtime.systems.declared; or a System, or what makes one
 
 Nothing of them is imported until its name is used (or everything is listed), and one that is broken breaks nothing but
-the commands that name it. What quorumbench brings itself cannot be replaced. On a cluster of several machines they have
-to be installed on each.
+the commands that name it. What quorumbench brings itself cannot be replaced. Their sources are sent to a cluster's
+machines with the trials that use them.
 """
 
 from __future__ import annotations
 
 import importlib
 import pkgutil
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from functools import cache
 from importlib.metadata import EntryPoint, entry_points
 from pathlib import Path
@@ -64,6 +64,17 @@ def names(kind: Kind) -> tuple[str, ...]:
 def origin(kind: Kind, name: str) -> str:
     """The distribution that brings it."""
     return ", ".join(dict.fromkeys(_origin(each) for each in _found(kind)[name]))
+
+
+def points_named(wanted: Collection[str]) -> dict[tuple[Kind, str], EntryPoint]:
+    """The entry points with one of these names, by kind and name."""
+    return {(kind, name): points[0] for kind in GROUPS for name, points in _found(kind).items() if name in wanted}
+
+
+def add_point(kind: Kind, name: str, value: str) -> None:
+    """Give a worker an entry point of its driver, in place of whatever is installed under that name."""
+    if [each.value for each in _found(kind).get(name, ())] != [value]:
+        _found(kind)[name] = (EntryPoint(name, value, GROUPS[kind]),)
 
 
 def _load(kind: Kind, name: str) -> Any:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from protocols.family import Family
 
 from .bundle import families
+from .bundle.contents import collect
 from .errors import UsageError
 from .faults.lying import check_lie
 from .faults.notation import check_runtime, exact_duration, format_fault, validate_target
@@ -209,6 +210,7 @@ def run_trial(
         record.figures |= {f"derived.{name}": value for name, value in timing_of(trial, family).derived(trial).items()}
         where: dict[str, Any] = {"workers": record.workers} if record.workers else {}
         where |= families.paths(trial.protocol)
+        where["code_version"] = collect([trial.protocol]).version
         return assess(trial, record, family, provenance(None if visit is None else visit.command) | where)
 
     if (real := real_system(trial.protocol)) is not None:

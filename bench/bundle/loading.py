@@ -68,7 +68,7 @@ def provide(sources: Iterable[Source]) -> None:
 
 
 def _taken(source: Source) -> bool:
-    """A file that is merely mentioned may have the name of a module that must stay."""
+    """A user's file may have the name of a module that must stay."""
     return source.top in (*SOURCES, "__main__") or source.top in sys.stdlib_module_names
 
 

@@ -20,8 +20,10 @@ from pathlib import Path
 from types import ModuleType
 from typing import Any
 
-from ..provenance import SOURCES
+from ..provenance import ROOT, SOURCES
 
+SENT: dict[Source, bytes] = {}
+"""In a worker, the texts that came from the driver. They apply even if a file is edited during a sweep."""
 _imported: dict[Source, tuple[object, bytes, bool]] = {}
 """Of each imported file: the module's spec, which a reload replaces; its text; whether that was read too late."""
 
@@ -76,7 +78,7 @@ class Source:
     @property
     def is_library(self) -> bool:
         """Whether it belongs to quorumbench, to Python or to an installed distribution."""
-        return self.top in SOURCES or holds_libraries(self.folder)
+        return self.top in SOURCES or self.folder.is_relative_to(ROOT / "bench") or holds_libraries(self.folder)
 
     def loaded(self) -> ModuleType | None:
         """Its module, if this process has imported it."""
@@ -88,16 +90,19 @@ class Source:
         """The code that this process runs: later edits do not change a module that is imported."""
         module = self.loaded()
         if module is None:
-            return self.path.read_bytes()
+            return self._latest()
         if self not in _imported or _imported[self][0] is not module.__spec__:
-            _imported[self] = (module.__spec__, self.path.read_bytes(), self._newer_than_bytecode(module))
+            _imported[self] = (module.__spec__, self._latest(), self._newer_than_bytecode(module))
         return _imported[self][1]
 
     def edited(self) -> bool:
         """Whether the file has changed since this process imported it."""
         if self.loaded() is None or not self.path.is_file():
             return False
-        return self.text() != self.path.read_bytes() or _imported[self][2]
+        return self.text() != self._latest() or _imported[self][2]
+
+    def _latest(self) -> bytes:
+        return SENT[self] if self in SENT else self.path.read_bytes()
 
     def _newer_than_bytecode(self, module: ModuleType) -> bool:
         """An import leaves the time and size of the source in the header of the bytecode (PEP 552)."""
@@ -148,7 +153,8 @@ def _used_by(source: Source, own: Collection[str]) -> Iterator[Source]:
     for text in strings:
         if text.endswith(".py") and not os.path.isabs(text) and ".." not in text:
             if os.path.isfile(path := source.path.parent / text):
-                yield Source.at(source.folder, path)
+                file = path.relative_to(source.folder).as_posix()  # loaded by its path, so it takes no module's name
+                yield Source(source.folder, file, f"mentioned_{path.stem}")
         elif dynamic and all(map(str.isidentifier, text.rstrip(".").split("."))) and not source.is_library:
             yield from _along(source.folder, text.rstrip("."))
             if text.endswith("."):  # as in f"models.{name}"
@@ -175,7 +181,9 @@ def mentions(text: bytes) -> tuple[set[str], set[str], bool]:
             strings.add(node.value)
         elif isinstance(node, ast.Call):
             called = getattr(node.func, "attr", None) or getattr(node.func, "id", None)
-            dynamic |= called in ("import_module", "__import__", "beside")
+            dynamic |= called in ("import_module", "__import__")
+            if called == "beside":  # of bench.questions
+                strings.update(f"{each.value}.py" for each in node.args if isinstance(each, ast.Constant))
     return imports, strings, dynamic
 
 

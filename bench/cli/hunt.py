@@ -10,6 +10,8 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from ..bundle import families
+from ..bundle.contents import collect
 from ..errors import HarnessError
 from ..run import run_trial
 from ..trial import Result, Trial
@@ -49,7 +51,7 @@ def default_pool() -> Pool:
     from ..sweep.pools import Here, Processes  # most runs do not hunt, and need not import sweeps
 
     cores = len(os.sched_getaffinity(0))
-    return Here() if cores == 1 else Processes(cores)
+    return Here() if cores == 1 else Processes(cores, bundle=collect(families.FILES))
 
 
 def hunt(

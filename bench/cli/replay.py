@@ -45,7 +45,6 @@ def command(
 ) -> int:
     """Load, run, compare, show."""
     from ..errors import EXIT_HARNESS, UsageError
-    from ..provenance import code_version
     from ..run import run_trial
     from . import Interrupted, store
     from .command import command_of
@@ -98,8 +97,8 @@ def command(
         return result.exit_code()
     out.print(f"different: trace hash {result.trace_hash}, recorded was {expected}")
     before = recorded.result.provenance.get("code_version") if recorded.result is not None else None
-    if before != code_version():
-        out.print(f"the code has changed since: it was version {before}, this is {code_version()}")
+    if before != (now := result.provenance.get("code_version")):
+        out.print(f"the code has changed since: it was version {before}, this is {now}")
     return EXIT_HARNESS
 
 

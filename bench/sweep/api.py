@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Any
 import msgspec
 
 from .. import limits
+from ..bundle.functions import name_of
 from ..durations import FromFile
 from ..durations.settings import echo, given, read_lines
 from ..errors import (
@@ -51,7 +52,6 @@ from .computed import trial_of
 from .dryrun import dry_run
 from .explain import refusal
 from .faults import with_faults
-from .functions import name_of
 from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by
 from .runner import Runner, stop_on_sigterm
 from .runtimes import as_asked, check_live
@@ -90,7 +90,7 @@ class Sweep:
         biases: sentences on what could mislead, for the report.
         entry: the function that runs a trial, as ``module:function``.
         measure: further metrics of each trial, from its result and its record: columns like any other, so a metric, a
-            threshold or a panel may name them. A function at the top of the script.
+            threshold or a panel may name them.
         compute: instead of ``trial``, where nothing runs: the metrics of a cell, called with its values and ``seed`` by
             name.
         where: which combinations of the grid are cells, called with one value of each axis by name; None: all.
@@ -164,9 +164,6 @@ class Sweep:
             raise UsageError("a sweep has a trial, or compute: one of them, and not both")
         if self.faults and self.compute is not None:
             raise self._computed("--fault does not apply to this sweep")
-        for function in (self.measure, self.compute):
-            if function is not None and function.__qualname__ != function.__name__:
-                raise UsageError(f"{function.__qualname__} must be at the top of its script, for workers to find it")
         for name in (*self.named, *self.files, *self.axes):
             if name not in self.grid:
                 raise unknown_name("axis", name, self.grid)
@@ -350,7 +347,7 @@ class Sweep:
             from ..run import find_cluster
 
             find_cluster(options.address)  # before anything is written
-        return Runner(description, cells, options, entry=self.runs, at=at).run()
+        return Runner(description, cells, options, entry=self.runs, at=at, build=self.trial).run()
 
     def _precision(self, options: Options) -> Precision | None:
         """What is asked for this time; a number of seeds that was asked for is just that."""

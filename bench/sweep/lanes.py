@@ -17,11 +17,14 @@ from typing import Any
 
 import msgspec
 
+from ..bundle.contents import Bundle
 from ..errors import HarnessError
+from ..runtime import receiving
 from ..trial import Trial
+from .hosts import connected
 from .live import live_session, no_session
-from .pools import RETRIES, Done, Tag, _no_main, connect
-from .worker import ENTRY, start_worker
+from .pools import RETRIES, Done, Tag, _no_main
+from .worker import ENTRY, bundle_of, signed, start_worker
 
 SHARED_FROM = 10
 """Servers above which ten share a process; see :class:`bench.trial.Trial`."""
@@ -63,23 +66,18 @@ def survey(address: str | None, trials: Sequence[Trial]) -> list[list[str]]:
         return []
     import ray
 
-    ours = not ray.is_initialized()
-    if ours:
-        connect(address)
-    try:
+    with connected(address):
         alive = [node for node in ray.nodes() if node["Alive"] and node["Resources"].get("CPU", 0) > 0]  # type: ignore[no-untyped-call]
-    finally:
-        if ours:
-            ray.shutdown()
     if any(name.startswith(ZONE) for node in alive for name in node["Resources"]):
         return []
     machines = sorted((node["NodeManagerAddress"], node["NodeID"]) for node in alive)
     return divide([name for _, name in machines], max(map(processes, trials)))
 
 
-def _lane(pipe: Connection, address: str | None, besides: Sequence[str], entry: str) -> None:
+def _lane(pipe: Connection, address: str | None, besides: Sequence[str], entry: str, bundle: bytes) -> None:
     """A process that runs live trials on its machines until the other end is closed."""
     start_worker()
+    receiving.install(bundle)
     with no_session(entry) if address is None else live_session(address, besides, entry) as run_live:
         pipe.send_bytes(b"")
         while True:
@@ -88,13 +86,15 @@ def _lane(pipe: Connection, address: str | None, besides: Sequence[str], entry: 
             except EOFError:
                 return
             result = run_live(msgspec.json.decode(trial, type=Trial))
-            pipe.send_bytes(msgspec.json.encode(result))
+            pipe.send_bytes(signed(result))
 
 
 class Lanes:
     """Runs live trials, one a lane at a time; a :class:`bench.sweep.pools.Pool`."""
 
-    def __init__(self, address: str | None, groups: Sequence[Sequence[str]], entry: str = ENTRY) -> None:
+    def __init__(
+        self, address: str | None, groups: Sequence[Sequence[str]], entry: str = ENTRY, bundle: Bundle | None = None
+    ) -> None:
         """Start a process a group; each begins its session while the first trials wait.
 
         Without an address the groups are empty, and the lanes run real systems on this machine.
@@ -103,6 +103,7 @@ class Lanes:
         self.workers = len(groups)
         self._address = address
         self._entry = entry
+        self._bundle = (bundle or bundle_of(entry)).packed
         self._groups = [list(group) for group in groups]
         self._waiting: deque[tuple[Tag, bytes, int]] = deque()
         self._busy: dict[Connection, tuple[Tag, bytes, int]] = {}
@@ -117,7 +118,7 @@ class Lanes:
         context = multiprocessing.get_context("spawn")
         ours, theirs = context.Pipe()
         with _no_main():
-            process = context.Process(target=_lane, args=(theirs, self._address, besides, self._entry))
+            process = context.Process(target=_lane, args=(theirs, self._address, besides, self._entry, self._bundle))
             process.start()
         theirs.close()
         self._lanes[ours] = (process, number, time.monotonic())

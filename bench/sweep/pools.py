@@ -12,13 +12,18 @@ from collections.abc import Callable, Hashable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import contextmanager
+from functools import partial
 from types import ModuleType
 from typing import Any, Protocol
 
+from ..bundle.contents import Bundle
 from ..errors import HarnessError, UsageError
-from ..runtime import ownray
-from ..runtime.embedded import start_forkserver, unbroken
-from .worker import ENTRY, run_encoded, start_worker
+from ..runtime import ownray, receiving
+from ..runtime.embedded import start_forkserver
+from ..runtime.sending import Sender, first_line
+from .hosts import check_simulation, has_cluster
+from .hosts import connect as connect
+from .worker import ENTRY, bundle_of, run_encoded, start_worker
 
 RETRIES = 2
 """A trial whose worker died is tried again this often before it becomes a failed row."""
@@ -111,11 +116,18 @@ def _no_main() -> Iterator[None]:
         sys.modules["__main__"] = main
 
 
+def _named(work: Work) -> str:
+    """A worker imports it only after it has the code."""
+    return f"{work.__module__}:{work.__qualname__}"
+
+
 class Processes:
     """A pool of processes on this machine; survives the death of workers."""
 
-    def __init__(self, workers: int, entry: str = ENTRY, work: Work = run_encoded) -> None:
-        self.work = work
+    def __init__(
+        self, workers: int, entry: str = ENTRY, work: Work = run_encoded, bundle: Bundle | None = None
+    ) -> None:
+        self.work = partial(receiving.work, (bundle or bundle_of(entry)).packed, _named(work))
         self.name = f"{workers} processes"
         self.workers = workers
         self.entry = entry
@@ -151,6 +163,8 @@ class Processes:
             tag, trial, tries = self.running.pop(future)
             try:
                 done.append((tag, future.result()))
+            except HarnessError as error:
+                raise HarnessError(f"a worker process cannot run the code: {error}") from None
             except Exception as error:
                 # A dead worker breaks the whole pool: its innocent neighbours are tried again, and so, up to a limit,
                 # is the trial that may have killed it.
@@ -189,26 +203,39 @@ class RayTasks:
     machine take over.
     """
 
-    def __init__(self, address: str | None = None, jobs: int | None = None, entry: str = ENTRY) -> None:
+    def __init__(
+        self,
+        address: str | None = None,
+        jobs: int | None = None,
+        entry: str = ENTRY,
+        work: Work = run_encoded,
+        bundle: Bundle | None = None,
+    ) -> None:
         import ray
 
         self.ray: Any = ray
         self.address = address
         self.jobs = jobs
         self.entry = entry
+        self.work = work
+        self.bundle = bundle or bundle_of(entry)
         self.owned = not ray.is_initialized()
         self.deaths = 0
         self.running: dict[Any, tuple[Tag, bytes]] = {}
         self._fallen_back: Processes | None = None
         self._remarks: list[str] = []
         self._checked = 0.0
-        self._start()
+        try:
+            self._start()
+        except BaseException:
+            self.close()
+            raise
 
     def _start(self) -> None:
         """Connect, where that is ours to do.
 
         Raises:
-            UsageError, HarnessError: there is no Ray to run on.
+            UsageError, HarnessError: there is no Ray to run on, or one of its machines cannot run the code.
         """
         if self.owned:
             connect(self.address)
@@ -217,7 +244,10 @@ class RayTasks:
             raise HarnessError("the Ray cluster has no CPU to run tasks on")
         self.workers = min(self.jobs, cores) if self.jobs else cores
         self.name = f"Ray tasks on {self.workers} cores"
-        self.task: Any = self.ray.remote(num_cpus=1, max_retries=RETRIES)(run_encoded)
+        embedded = self.owned and self.address is None
+        self.sender = Sender(self.bundle, embedded=embedded, retries=RETRIES)
+        if not embedded:
+            check_simulation(self.sender)
 
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Pool`."""
@@ -225,7 +255,7 @@ class RayTasks:
             self._fallen_back.submit(tag, trial)
             return
         try:
-            self.running[self.task.remote(trial, self.entry)] = (tag, trial)
+            self.running[self.sender.submit(_named(self.work), trial, self.entry)] = (tag, trial)
         except Exception as error:
             if self._alive():
                 raise
@@ -254,12 +284,15 @@ class RayTasks:
         for reference in ready:
             tag = self.running[reference][0]
             try:
-                done.append((tag, self.ray.get(reference, timeout=FETCH_S)))
+                answer = self.ray.get(reference, timeout=FETCH_S)
             except Exception as error:
                 if not self._alive():
                     self._revive(error, [])  # this one too is handed out again
                     break
-                done.append((tag, f"its Ray task died ({str(error).strip().splitlines()[0]})"))
+                answer = f"its Ray task died ({first_line(error)})"
+            if isinstance(answer, tuple):  # a machine that joined later, and would fail every trial at once
+                raise HarnessError(f"{answer[0]} cannot run the code: {answer[1]}")
+            done.append((tag, answer))
             self.running.pop(reference)
         return done
 
@@ -302,7 +335,7 @@ class RayTasks:
                 raise HarnessError(
                     f"the Ray cluster at {self.address} is gone{why}, and does not come back: {problem}"
                 ) from None
-            self._fallen_back = Processes(self.workers, self.entry)
+            self._fallen_back = Processes(self.workers, self.entry, self.work, self.bundle)
             self.name = self._fallen_back.name
         self._remarks.append(
             f"Ray died under the simulation; {len(lost)} trials that it was running run again, in {self.name}."
@@ -328,52 +361,31 @@ class RayTasks:
             ownray.stop()
 
 
-def connect(address: str | None) -> None:
-    """Connect to the Ray cluster at ``address`` (``auto``: one on this machine), or start an embedded one for None.
-
-    Raises:
-        UsageError: no cluster answers there within 2 s (``ray.init`` itself would wait for minutes).
-        HarnessError: an embedded one does not start.
-    """
-    os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
-    os.environ.setdefault("RAY_worker_niceness", "0")
-    import logging
-
-    import ray
-
-    quiet: dict[str, Any] = {"log_to_driver": False, "logging_level": logging.ERROR}
-    if address is None:
-        try:
-            ownray.start()
-        except Exception as error:  # a bare one, where a busy machine lets it time out
-            ownray.stop()
-            raise HarnessError(f"Ray does not start: {str(error).strip().splitlines()[0]}") from error
-        return
-    from .. import run
-
-    address = run.find_cluster(address)
-    try:
-        with unbroken():
-            ray.init(address, **quiet)
-    except ConnectionError:
-        raise UsageError(f"no Ray cluster answers at {address}: start one with ray start --head") from None
+def on_cluster(address: str | None, jobs: int | None) -> bool:
+    """Whether simulated trials go to the user's cluster. Only without an address does one job mean this process."""
+    return address is not None or (jobs != 1 and has_cluster(None))
 
 
-def choose(trials: int | None, *, address: str | None, jobs: int | None, entry: str = ENTRY) -> Pool:
+def choose(
+    trials: int | None,
+    *,
+    address: str | None,
+    jobs: int | None,
+    entry: str = ENTRY,
+    work: Work = run_encoded,
+    bundle: Bundle | None = None,
+) -> Pool:
     """The pool for ``trials`` simulated trials (None: as many as time allows).
 
     Ray, on all cores of its cluster, where there is one to connect to or enough to do; else processes of this machine;
     else, for one job or hardly any trials, this process.
     """
-    ray = sys.modules.get("ray")  # half a second to import: not for a handful of trials
-    connected = ray is not None and ray.is_initialized()
-    cores = len(os.sched_getaffinity(0))
+    if on_cluster(address, jobs):
+        return RayTasks(address, jobs, entry, work, bundle)
     if jobs == 1 or (trials is not None and trials <= 2):
-        return Here(entry)
-    many = trials is None or trials >= WORTH_RAY
-    if address is not None or connected:
-        return RayTasks(address, jobs, entry)
-    if many and jobs is None:
+        return Here(entry, work)
+    if jobs is None and (trials is None or trials >= WORTH_RAY):
         with contextlib.suppress(HarnessError):  # a machine too busy for Ray is not too busy for trials
-            return RayTasks(None, jobs, entry)
-    return Processes(min(jobs or cores, trials or cores), entry)
+            return RayTasks(None, jobs, entry, work, bundle)
+    cores = len(os.sched_getaffinity(0))
+    return Processes(min(jobs or cores, trials or cores), entry, work, bundle)

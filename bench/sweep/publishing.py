@@ -19,7 +19,7 @@ from ..errors import UsageError
 from ..provenance import ROOT
 from ..report.results.conclusions import concluded
 from ..report.results.grid import Cell, Point, calibrated, describe, expand
-from ..report.results.result import Options, SweepResult
+from ..report.results.result import ENDED_EARLY, Options, SweepResult
 from ..report.results.store import Description, Row, RunFolder
 from .digests import grid_digest, script_digest
 from .published import PROVENANCE, RESULTS, Published, Ran, sample, write_reference
@@ -121,7 +121,8 @@ def finished(sweep: Sweep, options: Options) -> SweepResult | None:
         return None
     result = SweepResult.load(options.out)
     _cells(sweep, options, result.description)
-    return result
+    lost = any(row.result.error for row in result.rows) or any(note.startswith(ENDED_EARLY) for note in before.notes)
+    return None if lost else result
 
 
 def cell_at(sweep: Sweep, point: Point, index: int) -> Cell:
@@ -157,7 +158,7 @@ def _trials(result: SweepResult, cells: Sequence[Cell]) -> dict[tuple[int, str],
 
 def _size(ran: Description, cells: Sequence[Cell], trials: dict[tuple[int, str], list[Row]]) -> list[str]:
     """The options that run these trials again. Drops the last pass over the cells if a budget cut it short."""
-    if any(note.startswith("Live trials ended early") for note in ran.notes):
+    if any(note.startswith(ENDED_EARLY) for note in ran.notes):
         raise UsageError("nothing is published, as the live trials ended early: resume the run without --publish")
     for cell in cells:
         simulated = ran.seeds and not only_live(cell)

@@ -6,27 +6,28 @@ import signal
 import threading
 import time
 from collections.abc import Callable, Sequence
+from contextlib import ExitStack
 from dataclasses import replace
 
 import msgspec
 
-from ..bundle import families
+from ..bundle import families, loading
 from ..errors import UsageError
-from ..provenance import code_version, provenance
-from ..report.results.grid import Cell, Point, same
-from ..report.results.result import Options, SweepResult
+from ..provenance import provenance
+from ..report.results.grid import Build, Cell, Point, same
+from ..report.results.result import ENDED_EARLY, Options, SweepResult
 from ..report.results.store import Description, Row, RunFolder, alone
 from ..stats.assess import failed
 from ..stats.knee import Saturation
 from ..stats.looks import Precision
 from ..trial import Result, Trial
 from ..units import plural
-from . import lanes, live
+from . import hosts, lanes, live
 from .plan import Fixed, Plan, Saturating, UntilNarrow
-from .pools import Pool, choose
+from .pools import Pool, choose, on_cluster
 from .preparing import default_folder, estimate_live_s
 from .progress import Board, Mean, Progress, make_progress
-from .worker import ENTRY, THEN, run_one
+from .worker import ENTRY, THEN, bundle_of, run_one
 
 FIRST_LOOK_S = 6.0
 FIRST_SHARE = 0.05
@@ -47,6 +48,7 @@ class Runner:
         entry: the function that runs a trial, by name.
         progress: makes the display for a board.
         at: the cell at a point that is not of the grid: a search for a knee goes to such points.
+        build: the function that made the cells' trials. Its script enters the code version.
     """
 
     def __init__(
@@ -58,12 +60,14 @@ class Runner:
         entry: str = ENTRY,
         progress: Callable[[Board], Progress] | None = None,
         at: Callable[[Point], Cell] | None = None,
+        build: Build | None = None,
     ) -> None:
         self.cells = list(cells)
         self._at = at
         self.options = options
         self.entry = entry
-        self.code = code_version()
+        self.bundle = bundle_of(entry, (cell.template for cell in cells), [build])
+        self.code = self.bundle.version
         self.folder = RunFolder(options.out or default_folder(description.name))
         self.description = description
         self.seeds, self.live = description.seeds, description.live
@@ -88,11 +92,35 @@ class Runner:
         """Everything that is not done yet; what finishes is kept, also when interrupted.
 
         Raises:
-            UsageError: a trial cannot be, the folder holds another sweep or is in use, or no cluster answers at the
-                address.
+            UsageError: a trial cannot be, the folder holds another sweep or is in use, no cluster answers at the
+                address, or one of its machines cannot run the code.
         """
-        with alone(self.folder.path):
-            return self._run()
+        with loading.unchanging(), ExitStack() as stack:
+            loading.hold(self.bundle.texts)
+            stack.callback(self._close_pool)
+            self._check_hosts()
+            with alone(self.folder.path):
+                return self._run()
+
+    def _check_hosts(self) -> None:
+        """Before anything is run or written. A pool on a cluster checks its machines when it starts."""
+        if self.seeds and on_cluster(self.options.address, self.options.jobs):
+            self._open_pool(None)
+        if self.live:
+            hosts.check_live(self.options.address, (cell.template for cell in self.cells if cell.lives))
+            self._close_pool()  # live trials come first, with a connection of their own
+
+    def _open_pool(self, trials: int | None) -> Pool:
+        address, jobs = self.options.address, self.options.jobs
+        self._pool = choose(trials, address=address, jobs=jobs, entry=self.entry, bundle=self.bundle)
+        self.workers = self._pool.workers
+        stop_on_sigterm()
+        return self._pool
+
+    def _close_pool(self) -> None:
+        if self._pool is not None:
+            self._pool.close()
+            self._pool = None
 
     def _run(self) -> SweepResult:
         self._open()
@@ -124,8 +152,7 @@ class Runner:
             interrupted = True
             self.notes.append("It was stopped before its end.")
         finally:
-            if self._pool is not None:
-                self._pool.close()
+            self._close_pool()
             self.progress.close()
         self.folder.compact()
         self._describe(finished=not interrupted)
@@ -137,11 +164,12 @@ class Runner:
             raise UsageError(f"{self.folder.path} holds the sweep {before.name}: give another folder with --out")
         self.folder.create()
         sittings = () if before is None else before.sittings
+        files = families.paths(*(cell.template.protocol for cell in self.cells))
         self.description = msgspec.structs.replace(
             self.description,
             points=self._points(before),
             code_version=self.code,
-            sittings=(*sittings, provenance() | families.paths(*(cell.template.protocol for cell in self.cells))),
+            sittings=(*sittings, provenance() | files | {"code_version": self.code}),
         )
         self._describe(finished=False)
 
@@ -170,7 +198,7 @@ class Runner:
         self.folder.describe(self.description)
 
     def _restore(self) -> None:
-        """Take note of what earlier sittings finished."""
+        """Take note of what earlier sittings finished. A trial that failed runs again, and its row is replaced."""
         self.done = self.folder.keys()
         for part in self.folder.damaged():
             self.progress.note(f"{part} cannot be read (a loss of power does that): its trials run again")
@@ -178,17 +206,23 @@ class Runner:
             return
         points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
         decides = self.precision is not None or self.saturation is not None
-        kept = 0
+        kept = lost = 0
         for row in self.folder.rows():
             cell = points.get(repr(sorted(row.point.items())))
-            if cell is not None and row.code_version == self.code:
-                kept += 1
-                if decides:
-                    self.known[row.key] = row.result
-                self.board.tallies[cell.index].add(row.result, self.board.metric)
+            if cell is None or row.code_version != self.code:
+                continue
+            if row.result.error is not None:
+                lost += 1
+                self.done.remove(row.key)
+                continue
+            kept += 1
+            if decides:
+                self.known[row.key] = row.result
+            self.board.tallies[cell.index].add(row.result, self.board.metric)
+        again = f"; repeating {plural(lost, 'failed trial')}" if lost else ""
         left = len(self.done) - kept
         ignored = f"; {left} of other code or other cells are left out" if left else ""
-        self.progress.note(f"resuming {self.folder.path}: {kept} trials are done{ignored}")
+        self.progress.note(f"resuming {self.folder.path}: {kept} trials are done{again}{ignored}")
 
     # --- bookkeeping -------------------------------------------------------------------------------------------------
 
@@ -204,10 +238,10 @@ class Runner:
             Row(
                 key=key,
                 point=cell.point,
-                code_version=self.code,
+                code_version=result.provenance.get("code_version", self.code),  # a worker says which it ran
                 sitting=len(self.description.sittings),
                 finished=time.time(),
-                result=result,
+                result=msgspec.structs.replace(result, provenance={}),
             )
             for key, cell, result in batch
         ]
@@ -243,7 +277,7 @@ class Runner:
 
     def _first_look(self) -> None:
         """One seed of each cell in this process: something to read at once, and bad parameters end here."""
-        if not self.seeds:
+        if not self.seeds or on_cluster(self.options.address, self.options.jobs):
             return
         until = time.monotonic() + FIRST_LOOK_S + FIRST_SHARE * (self.options.budget_s or 0.0)
         self.progress.phase("simulating one seed per cell")
@@ -267,7 +301,7 @@ class Runner:
         """Trials of real systems that mostly wait, several at once on this machine."""
         if (following := self._following(plan, "ray")) is None:
             return
-        pool = lanes.Lanes(None, [()] * (self.options.jobs or lanes.WAITING), self._live_entry)
+        pool = lanes.Lanes(None, [()] * (self.options.jobs or lanes.WAITING), self._live_entry, self.bundle)
         try:
             stop_on_sigterm()
             self.progress.phase(pool.name)
@@ -287,7 +321,7 @@ class Runner:
         try:
             groups = lanes.survey(address, [cell.template for cell in self.cells])
             if groups and address is not None:
-                side_by_side = lanes.Lanes(address, groups, entry)
+                side_by_side = lanes.Lanes(address, groups, entry, self.bundle)
                 try:
                     self.progress.phase(side_by_side.name)
                     self._drain(side_by_side, plan, following, "ray")
@@ -317,7 +351,7 @@ class Runner:
         except UsageError:
             raise
         except Exception as error:  # the cluster, not a trial: those never raise
-            self._remark(f"Live trials ended early: {type(error).__name__}: {error}")
+            self._remark(f"{ENDED_EARLY}: {type(error).__name__}: {error}")
 
     def _remark(self, text: str) -> None:
         self.notes.append(text)
@@ -367,14 +401,7 @@ class Runner:
         if self._pool is None:
             self.progress.phase("starting workers for the simulation")
             left = plan.wanted() if isinstance(plan, Fixed) and self.saturation is None else None
-            self._pool = choose(
-                None if left is None else left + 1,
-                address=self.options.address,
-                jobs=self.options.jobs,
-                entry=self.entry,
-            )
-            self.workers = self._pool.workers
-            stop_on_sigterm()
+            self._pool = self._open_pool(None if left is None else left + 1)
         verb = "searching for the knee" if isinstance(plan, Saturating) else "simulating"
         self.progress.phase(f"{verb}, {self._pool.name}")
         self._drain(self._pool, plan, following)

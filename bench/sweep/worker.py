@@ -7,7 +7,7 @@ import os
 import signal
 import threading
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from multiprocessing import connection, parent_process
 from typing import Any
 
@@ -15,10 +15,12 @@ import msgspec
 
 from protocols.registry import MODULES
 
+from ..bundle.contents import Bundle, collect
+from ..bundle.functions import find
 from ..errors import UsageError
+from ..runtime import receiving
 from ..stats.assess import failed
 from ..trial import Result, Trial
-from .functions import find
 
 ENTRY = "bench.run:run_trial"
 """The function that runs a trial, by name, so that a worker imports it itself."""
@@ -33,6 +35,13 @@ def load_entry(entry: str) -> Callable[..., tuple[Result, Any]]:
     module, _, name = entry.partition(":")
     function: Callable[..., tuple[Result, Any]] = getattr(importlib.import_module(module), name)
     return function
+
+
+def bundle_of(entry: str, trials: Iterable[Trial] = (), scripts_of: Iterable[Callable[..., Any] | None] = ()) -> Bundle:
+    """The user's code that runs trials such as these; ``scripts_of`` are the functions that made them."""
+    runs, _, measure = entry.partition(THEN)
+    names = {name for trial in trials for name in (trial.protocol, *trial.measure)}
+    return collect(names, [measure] if measure else [], [runs.partition(":")[0]], scripts_of)
 
 
 def run_one(trial: Trial, entry: str = ENTRY, **keywords: Any) -> Result:
@@ -69,7 +78,13 @@ def measured(result: Result, figures: Mapping[str, float | None]) -> Result:
 
 def run_encoded(trial: bytes, entry: str = ENTRY) -> bytes:
     """As :func:`run_one`, from and to JSON."""
-    return msgspec.json.encode(run_one(msgspec.json.decode(trial, type=Trial), entry))
+    return signed(run_one(msgspec.json.decode(trial, type=Trial), entry))
+
+
+def signed(result: Result) -> bytes:
+    """The JSON of a result. A worker adds the version of the code that it has loaded."""
+    version = receiving.version()
+    return msgspec.json.encode(msgspec.structs.replace(result, provenance={"code_version": version} if version else {}))
 
 
 def start_worker() -> None:

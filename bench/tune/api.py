@@ -9,6 +9,7 @@ from pathlib import Path
 
 import msgspec
 
+from ..bundle.loading import unchanging
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
 from ..literal import escaped_output
 from ..provenance import provenance
@@ -60,7 +61,7 @@ class Tuning:
         Raises:
             UsageError: the folder cannot be used.
         """
-        with alone(self.folder):
+        with alone(self.folder), unchanging():
             return self._run()
 
     def _run(self) -> StudyResult:

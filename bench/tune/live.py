@@ -20,11 +20,12 @@ from ..trial import Result
 from ..units import plural
 from .advice import text_of
 from .log import Log, Measurement, Number, harm_of, read, same_point, sample, written
-from .measuring import measurement, script_hash
+from .measuring import measurement
 from .outcome import Finalist, StudyResult
 from .progress import Progress
 from .search import broken_flags
 from .study import FRESH, Study
+from .versions import script_hash
 
 FILE = "live.json"
 FOLDER = "live"
@@ -141,6 +142,7 @@ def _measure(
     address: str | None,
 ) -> dict[str, list[Measurement]]:
     """Finalist -> its live measurements. A round takes each once: what drifts on a machine hits all of them alike."""
+    from ..sweep.hosts import check_live
     from ..sweep.live import live_session, needs_ray, no_session
 
     identity = f"{code_version()} {script_hash(study)}"
@@ -153,6 +155,7 @@ def _measure(
     todo = [one for one in order if one[2] not in log.kept]
     progress.phase(f"measuring {len(chosen)} finalists and defaults live, {plural(trials, 'trial')} each", len(todo))
     if todo:
+        check_live(address, (trial for _, trial, _ in todo))
         ray = needs_ray(address, (trial for _, trial, _ in todo))
         with live_session(address, entry=study.runs) if ray else no_session(study.runs) as run_live:
             for each, trial, key in todo:

@@ -2,54 +2,34 @@
 
 from __future__ import annotations
 
-import ast
-import inspect
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
-from pathlib import Path
 from typing import Any
 
 import msgspec
 import xxhash
 
-from ..errors import unknown_name
+from ..bundle import families, loading
+from ..errors import UsageError, unknown_name
 from ..provenance import code_version
 from ..report.results.figure import figure_of
 from ..report.results.harmed import unchecked
 from ..report.results.store import Row, RunFolder
 from ..stats.assess import failed
+from ..sweep.hosts import check_live
 from ..sweep.live import RunLive, live_session, needs_ray
-from ..sweep.pools import Here, Pool, Processes, choose
+from ..sweep.pools import Here, Pool, choose, on_cluster
 from ..sweep.runner import stop_on_sigterm
-from ..sweep.worker import run_one
+from ..sweep.worker import THEN, run_one
 from ..trial import Result, Trial, promises
 from .log import Log, Measurement, written
 from .study import Point, Study
-from .worker import Call, call_encoded, name_of
+from .versions import bundle_for, samples, script_hash
+from .worker import Call, call_encoded
 
 Wanted = tuple[Point, int]
 """(candidate, seed)."""
-
-
-def script_hash(study: Study) -> str:
-    """Of the code that makes trials and figures: an edit of it makes earlier measurements another study's.
-
-    Comments and layout do not count; what is in a file that a setting names does.
-    """
-    functions = [study.trial or study.function, *(each for each in study.figures.values() if callable(each))]
-    files = sorted({inspect.getsourcefile(each) or "" for each in functions if each is not None})
-    digest = xxhash.xxh3_128()
-    for file in files:
-        if file and Path(file).is_file():
-            digest.update(ast.dump(ast.parse(Path(file).read_text())).encode())
-    for value in study.settings.values():
-        if isinstance(value, str) and Path(value).is_file():
-            digest.update(Path(value).read_bytes())
-    # The script that names the figures may be another file than that of the trial.
-    for name, figure in sorted(study.figures.items()):
-        digest.update(f"{name}: {getattr(figure, '__qualname__', figure)}\n".encode())
-    return digest.hexdigest()[:16]
 
 
 class Measuring:
@@ -80,7 +60,11 @@ class Measuring:
         self.log = log
         self.jobs, self.address = jobs, address
         self.finished, self.keep = finished, keep
-        self.identity = f"{code_version()} {script_hash(study)}"
+        self.bundle = bundle_for(study)
+        loading.hold(self.bundle.texts)
+        # The names from the bundle, since a function that keeps state gets another name once it has run.
+        self.entry = THEN.join([study.entry] * (study.function is None) + list(self.bundle.functions))
+        self.identity = f"{code_version()} {script_hash(study, self.bundle)}"
         self.pool: Pool | None = None
         self.sitting = sitting
         self.results = RunFolder(log.path.parent)
@@ -106,10 +90,14 @@ class Measuring:
         study = self.study
         if study.function is not None:
             given = {**study.settings, **point}
-            blob = msgspec.json.encode([name_of(study.function).rpartition("/")[2], given, seed], order="deterministic")
+            blob = msgspec.json.encode([given, seed], order="deterministic")
             key = xxhash.xxh3_128_hexdigest(blob + self.identity.encode())
             return key, Call(key=key, point=point, given=given, seed=seed)
         trial = study.build(point, seed)
+        if trial.protocol in families.FILES and trial.protocol not in self.bundle.protocols:
+            raise UsageError(
+                f"only some candidates use the protocol {trial.protocol}: select it by a Choice of its own"
+            )
         return trial.key(self.identity), trial
 
     def unknown(self, wanted: Sequence[Wanted]) -> int:
@@ -134,16 +122,19 @@ class Measuring:
         """The pool, started when it is first needed: resuming a finished study starts none."""
         if self.pool is None:
             if self.study.function is not None:
-                entry = name_of(self.study.function)
-                few = self.jobs == 1 or trials <= 2
-                workers = self.jobs or max(1, _cores())
-                self.pool = Here(entry, call_encoded) if few else Processes(workers, entry, call_encoded)
+                # Local calls are too short to start a Ray for, which a given number of jobs prevents.
+                jobs = self.jobs if on_cluster(self.address, self.jobs) else self.jobs or _cores()
+                expected = trials if trials <= 2 else None
+                self.pool = choose(
+                    expected, address=self.address, jobs=jobs, entry=self.entry, work=call_encoded, bundle=self.bundle
+                )
             elif isinstance(first, Trial) and first.runtime == "ray":
-                self.pool = Here(self.study.runs, self._live)  # one at a time: each has the machine to itself
+                check_live(self.address, samples(self.study))
+                self.pool = Here(self.entry, self._live)  # one at a time: each has the machine to itself
             else:
                 # More generations follow than this first batch: it is the study that is worth starting Ray for.
                 expected = max(trials, self.study.candidates * self.study.looks[0])
-                self.pool = choose(expected, address=self.address, jobs=self.jobs, entry=self.study.runs)
+                self.pool = choose(expected, address=self.address, jobs=self.jobs, entry=self.entry, bundle=self.bundle)
             stop_on_sigterm()
         return self.pool
 
@@ -191,12 +182,13 @@ class Measuring:
             )
         result = msgspec.json.decode(answer, type=Result) if isinstance(answer, bytes) else failed(task, answer, {})
         found = measurement(key, point, seed, result, self.study)
-        version = self.identity.split()[0]
+        version = result.provenance.get("code_version", self.bundle.version)  # a worker says which it ran
         self._rows.append(
             Row(key=key, point=point, code_version=version, sitting=self.sitting, finished=time.time(), result=result)
         )
         if found.unsafe:
-            self.keep(result)
+            origin = {"code_version": version, **families.paths(result.protocol)}
+            self.keep(msgspec.structs.replace(result, provenance=origin))
         return found
 
     def _named(self, found: Measurement) -> Measurement:

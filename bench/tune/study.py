@@ -9,11 +9,11 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, Literal
 
 from .. import limits
+from ..bundle.functions import name_of
 from ..errors import UsageError, unknown_name
 from ..report.results.figure import Figure
 from ..report.results.figure import figure_of as figure_of
 from ..report.results.grid import axis_title, show
-from ..sweep.functions import name_of
 from ..sweep.worker import ENTRY, THEN
 from ..trial import Result, Trial
 

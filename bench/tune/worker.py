@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from ..sweep.functions import find, name_of
+from ..bundle.functions import find, name_of
 from .log import Measurement, written
 
 __all__ = ["Call", "call_encoded", "call_one", "find", "name_of"]

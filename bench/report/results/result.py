@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...errors import EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
+from ...errors import EXIT_HARNESS, EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
 from ...stats import tradeoffs
 from ...stats.assess import SHORT
 from ...trial import Result
@@ -23,6 +23,9 @@ if TYPE_CHECKING:
 
 UNRECOVERED = "had not recovered when the load ended"
 """What is said of a trial whose outage is only a lower bound."""
+
+ENDED_EARLY = "Live trials ended early"
+"""The start of the note that a sweep gets when its cluster failed."""
 
 
 @dataclass(frozen=True)
@@ -103,8 +106,13 @@ class SweepResult:
         return any(row.result.harmful for row in self.rows)
 
     def exit_code(self, fail_on_harm: bool = False) -> int:
-        """The worst :meth:`bench.trial.Result.exit_code` of its trials; 3 without any, as nothing is known then."""
-        return worst_exit([row.result.exit_code(fail_on_harm) for row in self.rows] or [EXIT_UNKNOWN])
+        """The worst :meth:`bench.trial.Result.exit_code` of its trials; 3 without any, as nothing is known then.
+
+        Live trials that ended early are a failure of the harness.
+        """
+        codes = [row.result.exit_code(fail_on_harm) for row in self.rows]
+        codes += [EXIT_HARNESS for note in self.description.notes if note.startswith(ENDED_EARLY)]
+        return worst_exit(codes or [EXIT_UNKNOWN])
 
     @property
     def axes(self) -> tuple[str, ...]:

@@ -329,7 +329,9 @@ class RunFolder:
         if not whole:
             return
         # parts of an earlier version may lack columns
-        self._write(pa.concat_tables(whole.values(), promote_options="default"))
+        merged = pa.concat_tables(whole.values(), promote_options="default")
+        latest = {key: index for index, key in enumerate(merged.column("key").to_pylist())}  # a failed trial ran again
+        self._write(merged if len(latest) == len(merged) else merged.take(sorted(latest.values())))
         for file in whole:
             file.unlink()
 

@@ -46,6 +46,32 @@ sweep = Sweep(name="own", question="?", grid={"nodes": [3, 5]}, trial=small, mea
     "offset.txt": "100",
     "private.py": "PASSWORD = 'not for workers'\n",
 }
+NOTEBOOK = """
+import functools
+from dataclasses import dataclass
+
+import bench
+from bench.sweep import Sweep
+
+
+@dataclass(frozen=True)
+class Price:
+    each: int = 7
+
+
+@functools.cache
+def cost(nodes):
+    return Price().each + cost(nodes - 1) if nodes else 0
+
+
+def plus(extra):
+    return lambda result, record: {"cost": cost(result.nodes) + extra * (result.runtime in {"sim", "ray", "other"})}
+
+
+sweep = Sweep(name="cell", question="?", grid={"nodes": [3]}, measure=plus(100), seeds=6,
+              trial=lambda nodes: bench.make_trial("abd", nodes=nodes, duration=0.3, rate=100))
+"""
+"""For ``python -c``, where functions have no file, as in a notebook."""
 
 
 def write(folder: Path, files: dict[str, str] = FILES) -> Path:

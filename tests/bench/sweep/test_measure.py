@@ -65,5 +65,3 @@ def test_a_sweep_is_of_trials_or_of_a_function() -> None:
     for given in ({}, {"trial": trial, "compute": balance}):
         with pytest.raises(UsageError, match="a trial, or compute"):
             Sweep(name="x", question="?", grid={"nodes": [3]}, **given).check()  # type: ignore[arg-type]
-    with pytest.raises(UsageError, match="at the top of its script"):
-        Sweep(name="x", question="?", grid={"nodes": [3]}, compute=lambda nodes, seed: {}).check()

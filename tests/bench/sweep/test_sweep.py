@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+import pandas as pd
 import psutil
 import pytest
 
@@ -212,6 +213,22 @@ def test_a_live_cluster_that_does_not_start_leaves_the_simulation(
     result = run(sweep(live=1), tmp_path / "run")
     assert len(result.rows) == 6
     assert result.description.notes == ("Live trials ended early: RuntimeError: no room",)
+    assert result.exit_code() == EXIT_HARNESS
+
+
+def test_resuming_repeats_lost_trials_and_replaces_their_rows(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def loses_one_seed(trial: Trial) -> tuple[Result, None]:
+        if trial.seed == 2:
+            raise HarnessError("a machine was lost")
+        return fake.result(trial), None
+
+    with monkeypatch.context() as patch:
+        patch.setattr(fake, "run_trial", loses_one_seed)
+        assert run(sweep(), tmp_path / "run").exit_code() == EXIT_HARNESS
+    result = run(sweep(), tmp_path / "run")
+    assert result.exit_code() == 0
+    assert Counter((row.result.seed, row.sitting) for row in result.rows) == {(1, 1): 2, (2, 2): 2, (3, 1): 2}
+    assert len(pd.read_parquet(tmp_path / "run" / "trials")) == 6
 
 
 @pytest.mark.alone

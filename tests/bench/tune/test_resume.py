@@ -15,9 +15,11 @@ import pytest
 from bench import make_trial
 from bench.errors import UsageError
 from bench.provenance import ROOT
+from bench.trial import Trial
 from bench.tune import Objective, Real, Study, StudyResult, TuneOptions, tune
 from bench.tune.log import Log
-from bench.tune.measuring import Measuring, script_hash
+from bench.tune.measuring import Measuring
+from bench.tune.versions import script_hash
 
 from . import studies
 
@@ -154,8 +156,11 @@ def test_processes_and_one_process_find_the_same(tmp_path: Path) -> None:
 def test_measurements_of_another_figure_are_not_taken_for_this_one() -> None:
     """Also where the trial is made by another file than the one in which the figures are named."""
 
+    def trial(x: float) -> Trial:
+        return make_trial("raft")
+
     def hashed(figure: str) -> str:
         objective = Objective("latency", figure)
-        return script_hash(Study("s", "?", {"x": Real(0, 1)}, [objective], trial=make_trial))
+        return script_hash(Study("s", "?", {"x": Real(0, 1)}, [objective], trial=trial))
 
     assert hashed("p50_s") == hashed("p50_s") != hashed("p99_s")

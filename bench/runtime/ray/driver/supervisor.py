@@ -13,6 +13,7 @@ import msgspec
 
 from protocols.family import Family
 
+from ....bundle.contents import collect
 from ....errors import HarnessError
 from ....faults.targets import zones_of
 from ....trial import Trial
@@ -64,6 +65,8 @@ class Supervisor(Crew):
         self._signing, self._verifying = make_keys((*self.servers, *self.clients))
         self._version = 1
         self._spares = 0
+        bundle = collect([trial.protocol])
+        self._bundle = bundle.packed if bundle.protocols else b""
         self._early, self._unchecked = early, unchecked
         self.by_ray = trial.restart == "ray"
         # every trial of a session has folders of its own: a slow removal cannot hit its successor
@@ -92,7 +95,8 @@ class Supervisor(Crew):
         else:
             workers = self.pool.take([*machines, *self._spare_machines()])
         warm = {
-            f"process {worker.pid}": worker.actor.warm.remote(trial.protocol, trial.mutant or "") for worker in workers
+            f"process {worker.pid}": worker.actor.warm.remote(trial.protocol, trial.mutant or "", self._bundle)
+            for worker in workers
         }
         self.pool.signals.reach(workers[:count], CREATE_S)
         answers(warm, ANSWER_S, f"to import {trial.protocol}")
@@ -138,7 +142,7 @@ class Supervisor(Crew):
             early=self._early,
             unchecked=self._unchecked,
         )
-        placement.prepared = worker.actor.prepare.remote(_encode(plan))
+        placement.prepared = worker.actor.prepare.remote(_encode(plan), self._bundle)
 
     def _peers(self) -> Peers:
         addresses = []

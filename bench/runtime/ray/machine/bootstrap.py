@@ -15,6 +15,7 @@ import io
 import os
 import re
 import shutil
+import socket
 import stat
 import sys
 import tempfile
@@ -24,6 +25,8 @@ from pathlib import Path
 from typing import Any
 
 SOURCES = ("protocols", "bench")
+USERS = "user-code"
+"""The folder in an archive that holds a user's sources."""
 SUFFIXES = (".py", ".csv")
 """Files that decide what the code does: the same that :func:`bench.provenance.code_version` hashes."""
 DISK = "QUORUMBENCH_DISK"
@@ -54,15 +57,27 @@ def file_system(folder: str, mounts: str = "/proc/mounts") -> str:
 
 def fingerprint(folder: str) -> str:
     """A hash of the code in a folder, by names and contents; empty if there is none."""
+    paths = (path for package in (*SOURCES, USERS) for path in Path(folder, package).rglob("*"))
+    code = [path for path in paths if path.suffix in SUFFIXES and path.is_file()]
+    return hash_of({path.relative_to(folder).as_posix(): path.read_bytes() for path in code}) if code else ""
+
+
+def hash_of(files: dict[str, bytes]) -> str:
+    """The :func:`fingerprint` of a folder with these files."""
     digest = hashlib.sha256()
-    root, found = Path(folder), False
-    for package in SOURCES:
-        for path in sorted((root / package).rglob("*"), key=lambda each: each.relative_to(root).as_posix()):
-            if path.suffix in SUFFIXES and path.is_file():
-                found = True
-                digest.update(path.relative_to(root).as_posix().encode() + b"\0")
-                digest.update(path.read_bytes() + b"\0")
-    return digest.hexdigest()[:32] if found else ""
+    for name in sorted(files):
+        if name.endswith(SUFFIXES):
+            digest.update(name.encode() + b"\0" + files[name] + b"\0")
+    return digest.hexdigest()[:32]
+
+
+def zipped(files: dict[str, bytes]) -> bytes:
+    """An archive without dates, so that the same files give the same bytes."""
+    content = io.BytesIO()
+    with zipfile.ZipFile(content, "w") as archive:
+        for name, text in files.items():
+            archive.writestr(zipfile.ZipInfo(name), text, zipfile.ZIP_DEFLATED)
+    return content.getvalue()
 
 
 def machine_id() -> str:
@@ -100,17 +115,22 @@ def forget_code() -> None:
     importlib.invalidate_caches()
 
 
-def look(packages: tuple[str, ...]) -> dict[str, Any]:
-    """Facts about the machine and the code that this worker would import; imports nothing of quorumbench."""
-    forget_code()  # of an earlier driver
-    folder = ""
+def own_folder() -> str:
+    """The folder from which this worker imports quorumbench; empty if there is none."""
     with contextlib.suppress(ImportError, ValueError):
         spec = importlib.util.find_spec("bench")
         if spec is not None and spec.origin is not None:
-            folder = str(Path(spec.origin).resolve().parents[1])
+            return str(Path(spec.origin).parents[1])
+    return ""
+
+
+def look(packages: tuple[str, ...]) -> dict[str, Any]:
+    """Facts about the machine and the code that this worker would import; imports nothing of quorumbench."""
+    folder = own_folder()
+    code = fingerprint(folder) if folder else ""
     found = {
         "folder": folder,
-        "code": fingerprint(folder) if folder else "",
+        "code": "" if Path(folder).name == code else code,  # a task brought it here: other workers do not have it
         "missing": [name for name in packages if importlib.util.find_spec(name) is None],
         "machine": machine_id(),
         "disk": "",
@@ -159,9 +179,36 @@ def unpack(archive: bytes, code: str) -> str:
 
 def load(folder: str, module: str, name: str) -> Any:
     """A class from the code in ``folder``, whatever this worker would import otherwise."""
-    sys.path.insert(0, folder)
-    forget_code()
+    if own_folder() != folder:
+        sys.path.insert(0, folder)
+        forget_code()
     return getattr(importlib.import_module(module), name)
+
+
+def call(code: str, archive: list[Any], module: str, name: str, *arguments: Any) -> Any:
+    """Call a function of the quorumbench with that fingerprint, which is unpacked first if this worker has another.
+
+    Args:
+        code: the fingerprint; empty for the worker's own quorumbench.
+        archive: holds the reference to it in Ray's object store.
+        module, name, arguments: of the function.
+
+    Returns:
+        Its answer, or the name of this machine and the cause of its failure.
+    """
+    import ray
+
+    try:
+        folder = own_folder()
+        known = getattr(sys.modules.get("bench"), "_fingerprint", "")  # hashing takes longer than a short trial
+        if code and code != (known or (folder and fingerprint(folder))):
+            folder = unpack(ray.get(archive[0]), code)
+        function = load(folder, module, name)
+        vars(sys.modules["bench"])["_fingerprint"] = code
+        return function(*arguments)
+    except Exception as error:
+        kind = "" if type(error).__module__ == "bench.errors" else f"{type(error).__name__}: "
+        return socket.gethostname(), kind + " ".join(str(error).split())
 
 
 def remove(folder: str) -> None:

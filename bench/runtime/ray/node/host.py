@@ -23,6 +23,7 @@ from protocols.node import Drain
 from ....provenance import code_version
 from ....trial.mutation import load_family
 from ....workload.final import Order, Seen
+from ... import receiving
 from ..links.interface import Hub, Nobody
 from ..links.link import Door
 from ..machine.alarm import Alarm
@@ -96,19 +97,23 @@ class Host:
     def _hub(self) -> Hub:
         return Nobody() if self._stage is None else self._stage.wires
 
-    async def warm(self, protocol: str, mutant: str) -> None:
-        """Import a protocol (``mutant`` may be empty) ahead of a trial.
+    async def warm(self, protocol: str, mutant: str, bundle: bytes = b"") -> None:
+        """Import a protocol (``mutant`` may be empty) ahead of a trial; a user's own comes in a ``bundle``.
 
         All objects that exist then stay for good, so the garbage collector skips them from now on: pauses stay short.
         """
+        if bundle:
+            receiving.install(bundle)
         if (protocol, mutant) not in self._warm:
             self._warm.add((protocol, mutant))
             load_family(protocol, mutant or None)
             gc.collect()
             gc.freeze()
 
-    async def prepare(self, order: bytes) -> None:
+    async def prepare(self, order: bytes, bundle: bytes = b"") -> None:
         """Prepare this host's part in a trial: all but opening the streams and booting the nodes."""
+        if bundle:  # a process that replaces a crashed one may not have been warmed
+            receiving.install(bundle)
         plan = _decode(order, type=Plan)
         await self.end(False)
         self._stage = Stage(plan, self._alarm, self._machine)

@@ -11,8 +11,6 @@ from __future__ import annotations
 import functools
 import importlib
 import inspect
-import io
-import zipfile
 from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -29,7 +27,6 @@ PACKAGES = ("cryptography", "msgspec", "numpy", "xxhash")
 LOOK_S = 60.0
 """Seconds that machines may take to answer; most of it is the start of a Python process."""
 REMOVE_S = 5.0
-_EPOCH = (1980, 1, 1, 0, 0, 0)
 
 
 class Place(NamedTuple):
@@ -60,14 +57,19 @@ class Place(NamedTuple):
 
 def pack(root: Path = ROOT) -> tuple[str, bytes]:
     """(fingerprint, archive) of the packages in ``root``; the same sources give the same bytes."""
-    content = io.BytesIO()
-    with zipfile.ZipFile(content, "w", zipfile.ZIP_DEFLATED) as archive:
-        for package in bootstrap.SOURCES:
-            for path in sorted((root / package).rglob("*")):
-                if path.is_file() and "__pycache__" not in path.parts and path.suffix not in (".pyc", ".so"):
-                    name = path.relative_to(root).as_posix()
-                    archive.writestr(zipfile.ZipInfo(name, _EPOCH), path.read_bytes(), zipfile.ZIP_DEFLATED)
-    return bootstrap.fingerprint(str(root)), content.getvalue()
+    files = {
+        path.relative_to(root).as_posix(): path.read_bytes()
+        for package in bootstrap.SOURCES
+        for path in sorted((root / package).rglob("*"))
+        if path.is_file() and "__pycache__" not in path.parts and path.suffix not in (".pyc", ".so")
+    }
+    return bootstrap.hash_of(files), bootstrap.zipped(files)
+
+
+@functools.cache
+def product() -> tuple[str, bytes]:
+    """This quorumbench, packed once, so that a machine that joins after an edit gets what the others got."""
+    return pack()
 
 
 def survey(known: Mapping[str, Place], lost: Collection[str] = ()) -> dict[str, Place]:
@@ -97,7 +99,7 @@ def survey(known: Mapping[str, Place], lost: Collection[str] = ()) -> dict[str, 
         if not answers_http2(alive[node]["NodeManagerAddress"], alive[node]["NodeManagerPort"]):
             port = alive[node]["NodeManagerPort"]
             raise HarnessError(f"the machine {names[node]} does not answer at port {port}: it is gone, or cut off")
-    looks = _everywhere(bootstrap.look, fresh, names, (PACKAGES,), "to describe itself")
+    looks = everywhere(bootstrap.look, fresh, names, (PACKAGES,), "to describe itself")
     for node, seen in looks.items():
         if seen["missing"]:
             lacking = ", ".join(seen["missing"])
@@ -106,10 +108,10 @@ def survey(known: Mapping[str, Place], lost: Collection[str] = ()) -> dict[str, 
             raise UsageError(f"the machine {names[node]} cannot keep state: {seen['problem']}")
     brought: dict[str, str] = {}
     if fresh:
-        code, archive = pack()
+        code, archive = product()
         strange = [node for node in fresh if looks[node]["code"] != code]
         if strange:
-            brought = _everywhere(bootstrap.unpack, strange, names, (ray.put(archive), code), "to unpack the code")
+            brought = everywhere(bootstrap.unpack, strange, names, (ray.put(archive), code), "to unpack the code")
     places = dict(known)
     for node in fresh:
         seen = looks[node]
@@ -144,22 +146,24 @@ def _on(function: Callable[..., Any], node: str) -> Any:
     import ray
     from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
 
-    _by_value()
+    by_value()
     options: dict[str, Any] = {"num_cpus": 0, "max_retries": 0}
     options["scheduling_strategy"] = NodeAffinitySchedulingStrategy(node, soft=False)
     task: Any = ray.remote(**options)
     return task(function)
 
 
-def _by_value() -> None:
+def by_value() -> None:
+    """Have Ray send the functions of :mod:`..machine.bootstrap` themselves, instead of their names."""
     from ray import cloudpickle
 
     cloudpickle.register_pickle_by_value(bootstrap)  # type: ignore[no-untyped-call]
 
 
-def _everywhere(
+def everywhere(
     function: Callable[..., Any], nodes: Iterable[str], names: Mapping[str, str], arguments: tuple[Any, ...], what: str
 ) -> dict[str, Any]:
+    """The answer of a function of :mod:`..machine.bootstrap` on each of these Ray nodes."""
     from .calls import answers
 
     refs = {f"the machine {names[node]}": (node, _on(function, node).remote(*arguments)) for node in nodes}
@@ -173,7 +177,7 @@ def _everywhere(
 @functools.cache
 def shell(module: str, name: str) -> type[Any]:
     """A class that can be sent by value, and that becomes a host of the named class from the code in a folder."""
-    _by_value()
+    by_value()
     host = getattr(importlib.import_module(module), name)
     orders = [order for order, method in vars(host).items() if inspect.iscoroutinefunction(method) and order[0] != "_"]
     return bootstrap.make_shell(module, name, orders)

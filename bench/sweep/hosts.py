@@ -1,0 +1,86 @@
+"""Connects a sweep to Ray, and makes sure before the first trial that the cluster's machines can run its code."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from typing import Any
+
+from protocols.registry import MODULES
+
+from ..bundle.contents import collect
+from ..errors import HarnessError, UsageError
+from ..plugins import protocol_names
+from ..runtime import ownray
+from ..runtime.embedded import unbroken
+from ..runtime.sending import SIMULATION, Sender
+from ..trial import Trial
+
+
+def connect(address: str | None) -> None:
+    """Connect to the Ray cluster at ``address`` (``auto``: one on this machine), or start an embedded one for None.
+
+    Raises:
+        UsageError: no cluster answers there within 2 s (``ray.init`` itself would wait for minutes).
+        HarnessError: an embedded one does not start.
+    """
+    os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
+    os.environ.setdefault("RAY_worker_niceness", "0")
+    import logging
+
+    import ray
+
+    quiet: dict[str, Any] = {"log_to_driver": False, "logging_level": logging.ERROR}
+    if address is None:
+        try:
+            ownray.start()
+        except Exception as error:  # a bare one, where a busy machine lets it time out
+            ownray.stop()
+            raise HarnessError(f"Ray does not start: {str(error).strip().splitlines()[0]}") from error
+        return
+    from .. import run
+
+    address = run.find_cluster(address)
+    try:
+        with unbroken():
+            ray.init(address, **quiet)
+    except ConnectionError:
+        raise UsageError(f"no Ray cluster answers at {address}: start one with ray start --head") from None
+
+
+def has_cluster(address: str | None) -> bool:
+    """Whether the user has named a cluster, or has connected to one with ``ray.init``."""
+    ray = sys.modules.get("ray")  # half a second to import: not for a handful of trials
+    return address is not None or (ray is not None and ray.is_initialized())
+
+
+@contextmanager
+def connected(address: str | None) -> Iterator[None]:
+    """A connection to the cluster. One that was there before stays."""
+    import ray
+
+    if ray.is_initialized():
+        yield
+        return
+    connect(address)
+    try:
+        yield
+    finally:
+        ray.shutdown()
+
+
+def check_simulation(sender: Sender) -> None:
+    """Raise :class:`UsageError` if a machine cannot simulate trials with the sender's code."""
+    sender.check(SIMULATION, ["bench.sweep.worker", "bench.run"])
+
+
+def check_live(address: str | None, trials: Iterable[Trial]) -> None:
+    """Raise :class:`UsageError` if a machine cannot run the nodes of these trials, which the driver measures."""
+    protocols = {trial.protocol for trial in trials}.intersection(protocol_names())
+    if protocols and has_cluster(address):
+        bundle = collect(protocols)
+        built_in = [MODULES[name] for name in protocols if name not in bundle.protocols]
+        with connected(address):
+            Sender(bundle).check(modules=["bench.runtime.ray.node.host", *built_in])
