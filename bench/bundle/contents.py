@@ -137,7 +137,17 @@ def collect(
         found = named(point.module, own=own)
         sources += [*found, *(below(found[0].folder, found[0].folder / found[0].top) if found else ())]
     texts = {source: source.text() for source in (closure(sources, own) if points else sources)}
+    _check_names(texts)
     return Bundle(texts, tuple(protocols), points, tuple(functions))
+
+
+def _check_names(texts: dict[Source, bytes]) -> None:
+    """A process has one module of a name, so protocols from two folders would silently share one of them."""
+    first: dict[str, Source] = {}
+    for source, text in texts.items():
+        other = first.setdefault(source.module, source)
+        if not source.is_script and texts[other] != text:
+            raise UsageError(f"{other.path} and {source.path} are both imported as {source.module}: rename one")
 
 
 def _is_users(protocol: str) -> bool:

@@ -183,7 +183,7 @@ def mentions(text: bytes) -> tuple[set[str], set[str], bool]:
             called = getattr(node.func, "attr", None) or getattr(node.func, "id", None)
             dynamic |= called in ("import_module", "__import__")
             if called == "beside":  # of bench.questions
-                strings.update(f"{each.value}.py" for each in node.args if isinstance(each, ast.Constant))
+                strings.update(f"{each.value!s}.py" for each in node.args if isinstance(each, ast.Constant))
     return imports, strings, dynamic
 
 
@@ -208,7 +208,7 @@ def _folders_of(top: str) -> list[Path]:
         spec = importlib.util.find_spec(top)
     except (ImportError, ValueError):
         return []
-    places = [] if spec is None else spec.submodule_search_locations or [spec.origin]
+    places = [] if spec is None else spec.submodule_search_locations or [spec.origin or ""]
     return [Path(os.path.abspath(place)).parent for place in places if place]
 
 
@@ -220,7 +220,7 @@ def _compiled(package: Path) -> bool:
 
 def _along(folder: Path, module: str) -> list[Source]:
     """The files of a dotted name and of its packages, as far as they exist."""
-    found = []
+    found: list[Source] = []
     path = folder
     for part in module.split(".") if module else ():
         if part == "*":

@@ -95,6 +95,15 @@ def test_a_module_that_was_edited_after_its_import_is_refused(project: Path, mon
     assert list(bench.run_sweep(sweep, jobs=1).frame()["y"]) == [22]
 
 
+def test_two_protocols_cannot_bring_different_modules_of_one_name(project: Path) -> None:
+    other = write(
+        project / "other", {"mine.py": FILES["mine.py"].replace("mine", "yours"), "settings.py": "BASE='zab'"}
+    )
+    names = [bench.make_trial(folder / "mine.py").protocol for folder in (project, other)]
+    with pytest.raises(UsageError, match="are both imported as settings"):
+        collect(names)
+
+
 def test_a_function_that_cannot_be_sent_is_named() -> None:
     lock = threading.Lock()
     with pytest.raises(UsageError, match=r"<lambda> cannot be sent to workers .*lock"):
