@@ -298,7 +298,7 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
             "ruled out"
         )
     if result.failed:
-        print(f"{plural(result.failed, 'trial')} failed; to repeat them, run the same command with --out {folder}")
+        print(f"to repeat the failed trials, run the same command with --out {folder}")
     if result.violations:
         print(f"{result.violations} trials violated a safety property: bench replay {folder}/violations/FILE")
     if result.paste:

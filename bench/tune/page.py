@@ -108,6 +108,8 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     # A recommendation that may break a constraint must not hide that in a folded part.
     doubts = [line for line in lines[1:] if line.startswith(UNSETTLED)]
     said = [line for line in lines if line not in doubts]
+    if result.failed:
+        doubts.append(f"{plural(result.failed, 'trial')} failed, so a better candidate may have been missed.")
     end = next((at for at, line in enumerate(said) if line.startswith(EXTREME)), len(said))  # the table has those
     found = Opening.of(said[:end], Comparison(columns, tuple(rows)), "", doubts)
     found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated)

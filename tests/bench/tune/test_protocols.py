@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import shlex
+import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 
 import bench
 from bench.cli import main
@@ -94,15 +97,14 @@ def test_one_call_leads_to_a_frame_and_skips_invalid_combinations(tmp_path: Path
 
 @pytest.mark.long
 @pytest.mark.live
-def test_a_study_on_actors_is_published_as_a_benchmark(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_study_on_actors_is_published_as_a_benchmark(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
     line = "tune raft latency=1ms,30ms --duration 1 --want p50 --seeds 1 --confirm 2 --note 'One rack.' --out run"
-    assert main([*shlex.split(line), "--publish-as", "mine/latency"]) == 0
+    command = [sys.executable, "-m", "bench", *shlex.split(line), "--publish-as", "mine/latency"]
+    said = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
     folder = tmp_path / "results/mine/latency"
     published = "".join(file.read_text() for file in folder.glob("*.md"))
-    for text in (capsys.readouterr().out, Path("run/report.html").read_text(), published):
+    for text in (said, Path("run/report.html").read_text(), published):
         text = " ".join(text.split())
         assert all(word in text for word in ("throughput", "Ray actors", "One rack.")) and "(simulated)" not in text
-    assert main([*Published.read(folder).words[1:], "--dry-run"]) == 0
+    assert CliRunner().invoke(main, [*Published.read(folder).words[1:], "--dry-run"]).exit_code == 0

@@ -17,6 +17,7 @@ from bench.tune.frames import StudyRun
 from bench.tune.log import Log, Measurement
 from bench.tune.measuring import Wanted
 from bench.tune.outcome import Again, summarise
+from bench.tune.page import opening
 from bench.tune.starts import starts
 
 from . import studies
@@ -74,6 +75,12 @@ def test_one_slow_live_trial_does_not_move_the_estimate() -> None:
     found = tuple(Measurement(key="", point=point, seed=1, figures={"outage": each}) for each in (1, 2, 3, 4, 90))
     (finalist,) = summarise([Again("#1", None, point, found)], resolve(studies.trials(), ACTORS))
     assert (finalist.objectives["outage"].number, finalist.objectives["outage"].bounds) == (3, (1, 90))
+
+
+def test_the_first_screen_says_that_trials_of_the_search_failed(tmp_path: Path) -> None:
+    study = studies.trials(parameters={"speed": Choice((0.105, 0.5))})
+    result, _ = tune(study, TuneOptions(out=tmp_path, jobs=1, plain=True))
+    assert "2 trials failed, so a better candidate may have been missed." in opening(result).warnings
 
 
 def test_resuming_repeats_a_lost_trial_and_keeps_the_runtime(tmp_path: Path) -> None:
