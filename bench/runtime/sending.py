@@ -10,7 +10,6 @@ from ..errors import UsageError
 from . import receiving
 from .ray.machine import bootstrap
 from .ray.workers import shipping
-from .ray.workers.calls import first_line as first_line
 
 SIMULATION = ("mmh3", "pandas", "psutil", "pyarrow", "rustworkx", "scipy")
 """Packages that a simulated trial may import while it runs or is checked."""

@@ -20,7 +20,7 @@ from ..bundle.contents import Bundle
 from ..errors import HarnessError, UsageError
 from ..runtime import ownray, receiving
 from ..runtime.embedded import start_forkserver
-from ..runtime.sending import Sender, first_line
+from ..runtime.sending import Sender
 from .hosts import check_simulation, has_cluster
 from .hosts import connect as connect
 from .worker import ENTRY, bundle_of, run_encoded, start_worker
@@ -289,7 +289,8 @@ class RayTasks:
                 if not self._alive():
                     self._revive(error, [])  # this one too is handed out again
                     break
-                answer = f"its Ray task died ({first_line(error)})"
+                cause = str(getattr(error, "cause", None) or error)  # Ray's wrapper begins with a coloured header
+                answer = f"its Ray task died ({''.join(cause.strip().splitlines()[:1])})"
             if isinstance(answer, tuple):  # a machine that joined later, and would fail every trial at once
                 raise HarnessError(f"{answer[0]} cannot run the code: {answer[1]}")
             done.append((tag, answer))

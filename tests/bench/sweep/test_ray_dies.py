@@ -29,9 +29,6 @@ class Ray:
     def cluster_resources(self) -> dict[str, float]:
         return {"CPU": 2.0}
 
-    def remote(self, **_: Any) -> Any:
-        return lambda work: SimpleNamespace(remote=lambda trial, entry: (trial, object()))
-
     def wait(self, tasks: list[Any], num_returns: int, timeout: float) -> tuple[list[Any], list[Any]]:
         if tasks[0][0] == b"end" and self.deaths:
             self.deaths -= 1
@@ -59,7 +56,9 @@ def fixture_ray(monkeypatch: pytest.MonkeyPatch) -> Ray:
     ray = Ray()
     monkeypatch.setitem(sys.modules, "ray", ray)  # type: ignore[arg-type]
     monkeypatch.setattr(pools, "connect", lambda address: setattr(ray, "up", True))
-    monkeypatch.setattr(pools, "Processes", lambda workers, entry: Here(entry, lambda trial, entry: trial + b" here"))
+    sender = SimpleNamespace(submit=lambda work, trial, entry: (trial, object()))
+    monkeypatch.setattr(pools, "Sender", lambda bundle, **_: sender)
+    monkeypatch.setattr(pools, "Processes", lambda *_: Here(work=lambda trial, entry: trial + b" here"))
     return ray
 
 
