@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import shutil
 from pathlib import Path
 
 import pytest
+
+from bench.sweep import SweepResult
 
 from . import Hosts
 from .cluster import ROOT
@@ -33,3 +36,15 @@ def test_the_workers_have_the_dependencies_but_none_of_our_code(hosts: Hosts, tm
         for package in ("bench", "protocols"):
             done = worker.run(f"PYTHONPATH={ROOT}", "python", "-c", f"import msgspec, {package}")
             assert f"No module named '{package}'" in done.stderr
+
+
+def test_a_users_sweep_runs_live_with_a_crash_on_another_host_and_simulated(hosts: Hosts, tmp_path: Path) -> None:
+    shutil.copytree(Path(__file__).with_name("project"), tmp_path / "project")
+    command = "python -m bench sweep project/script.py --seeds 8 --live 1 --address auto --plain --out run"
+    hosts.head.output(*command.split(), cwd=tmp_path)
+    frame = SweepResult.load(tmp_path / "run").frame()
+    assert list(frame["verdict"]) == ["valid"] * 9
+    assert set(frame["served_while_down"]) == {0} and frame["served_before"].min() > 0
+    (live,) = frame[frame["runtime"] == "ray"].itertuples()
+    assert live.crashed_on == 2
+    assert set(frame[frame["runtime"] == "sim"]["measured_on"]) & {2, 3}
