@@ -117,7 +117,7 @@ def trial_of_sweep(run: str, key: str) -> Recorded:
 
     folder = find(run)
     files = RunFolder(folder)
-    if not folder.is_dir() or (description := files.description()) is None:
+    if not folder.is_dir() or files.description() is None:
         raise UsageError(f"--trial names a trial of a sweep, but {folder} has no sweep.json: leave out --trial")
     rows = [row for row in files.rows() if row.key.startswith(key)]
     if len(rows) != 1:
@@ -128,8 +128,7 @@ def trial_of_sweep(run: str, key: str) -> Recorded:
     (row,) = rows
     if not row.result.protocol:
         raise UsageError(f"{folder} holds values of a function, not trials: there is nothing to replay")
-    sitting = dict(enumerate(description.sittings, 1)).get(row.sitting, {})
-    result = msgspec.structs.replace(row.result, provenance=sitting | {"code_version": row.code_version})
+    result = msgspec.structs.replace(row.result, provenance=row.result.provenance | {"code_version": row.code_version})
     return Recorded(result.spec, result, folder)
 
 

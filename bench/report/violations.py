@@ -14,7 +14,7 @@ from ..checkers.register.linearizability import describe as operation_text
 from ..errors import UsageError
 from ..history.emitted import Events
 from ..history.history import INFO, NEVER, OUTCOMES, History
-from ..plugins import protocol_names
+from ..plugins import protocol_names, real_names
 from ..trial import Result, Trial
 from .downloads import Download, trial_json
 from .model import Cell, Column, Table, figure_cell, world
@@ -117,6 +117,7 @@ def shown(result: SweepResult, *, write: bool = True, again: Again | None = None
 def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None) -> Shown:
     trial = row.result
     simulated = trial.runtime == "sim"
+    installed = trial.protocol in protocol_names() or trial.protocol in real_names()
     name = f"{trial.protocol}-seed{trial.seed}-{row.key[:8]}.json"
     return Shown(
         anchor=f"violation-{number + 1}",
@@ -124,7 +125,7 @@ def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None)
         broken=tuple(_broken(trial)),
         mistake=_mistake(trial),
         command=_replay(row, folder, write) if simulated else "",
-        again=again(trial.spec) if again is not None else "",
+        again=again(trial.spec) if again is not None and installed else "",
         carried=trial_json(name, trial) if simulated and number < CARRIED else None,
         faults=fault_table(trial),
         fired=len(trial.faults),

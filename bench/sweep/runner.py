@@ -164,12 +164,11 @@ class Runner:
             raise UsageError(f"{self.folder.path} holds the sweep {before.name}: give another folder with --out")
         self.folder.create()
         sittings = () if before is None else before.sittings
-        files = families.paths(*(cell.template.protocol for cell in self.cells))
         self.description = msgspec.structs.replace(
             self.description,
             points=self._points(before),
             code_version=self.code,
-            sittings=(*sittings, provenance() | files | {"code_version": self.code}),
+            sittings=(*sittings, provenance() | {"code_version": self.code}),
         )
         self._describe(finished=False)
 
@@ -241,7 +240,7 @@ class Runner:
                 code_version=result.provenance.get("code_version", self.code),  # a worker says which it ran
                 sitting=len(self.description.sittings),
                 finished=time.time(),
-                result=msgspec.structs.replace(result, provenance={}),
+                result=msgspec.structs.replace(result, provenance=families.paths(result.protocol)),
             )
             for key, cell, result in batch
         ]

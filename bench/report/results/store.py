@@ -41,7 +41,7 @@ class Row(msgspec.Struct, frozen=True, kw_only=True):
         code_version: of the code that ran it.
         sitting: which start of the sweep ran it, from 1.
         finished: seconds since the epoch.
-        result: without its provenance, which is stored once a sitting.
+        result: without its provenance, which is stored once a sitting, except for the path of a protocol file.
     """
 
     key: str

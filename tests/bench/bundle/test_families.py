@@ -44,6 +44,19 @@ def test_a_run_of_a_file_is_reported_without_it_and_replayed_with_it(project: Pa
     assert main(["replay", "mine"]) == 2
 
 
+def test_a_violation_in_a_sweep_is_reported_and_replayed_later(project: Path) -> None:
+    with (project / "mine.py").open("a") as file:
+        file.write("class Broken(family.server):\n    def start(self, ctx, durable):\n        raise ValueError\n")
+        file.write("family = replace(family, server=Broken)\n")
+    (row,) = bench.run_sweep(project / "script.py", {"nodes": [3]}, seeds=1, jobs=1, out="run").rows
+    forget()
+    assert main(["report", "run"]) == 0
+    assert main(["replay", "run", "--trial", row.key, "--quiet"]) == 1
+    forget()
+    (stored,) = Path("run", "violations").glob("*.json")
+    assert main(["replay", str(stored), "--quiet"]) == 1
+
+
 def test_a_file_runs_beside_other_protocols(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["run", "project/mine.py", "abd", "--duration", "0.3", "--rate", "100", "--no-store"]) == 0
     assert [line.split()[0] for line in capsys.readouterr().out.splitlines()[1:]] == ["mine", "abd"]
