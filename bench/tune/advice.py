@@ -136,6 +136,8 @@ def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Fi
         lines += _extremes(found, best, study)
     best = mine or best
     lines += _doubts(best)
+    if study.frugal:
+        lines += _no_margin(best, study)
     if passed := [_named(each) for each in found if each.passed_over]:
         more = f" and {len(passed) - 2} more" * (len(passed) > 2)
         named = "; ".join(passed[:2]) + more
@@ -197,6 +199,18 @@ def _doubts(best: Finalist) -> list[str]:
                 f"high as {kept.share.bounds[1]:.1%}, where {kept.tolerated:.0%} is tolerated; {more} settle it."
             )
     return lines
+
+
+def _no_margin(best: Finalist, study: Study) -> list[str]:
+    """A search that closes in on a bound may end just beyond it, and a handful of trials need not show that."""
+    strict = [each.name for each in study.constraints if not (each.tolerated or each.seen or each.computed)]
+    if not strict:
+        return []
+    kept = min((best.constraints[name] for name in strict), key=lambda each: each.trials)
+    return [
+        f"{UNSETTLED} this setting kept its bounds in {plural(kept.trials, 'trial')}, but may still break them in up "
+        f"to {kept.share.bounds[1]:.0%} of runs. Leave a margin, or raise --confirm."
+    ]
 
 
 def _enough(tolerated: float) -> int:

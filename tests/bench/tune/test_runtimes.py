@@ -11,7 +11,7 @@ import pytest
 
 from bench.errors import UsageError
 from bench.trial import Trial
-from bench.tune import Choice, Constraint, TuneOptions, search, tune
+from bench.tune import Choice, Constraint, TuneOptions, advice, search, tune
 from bench.tune.api import check, exit_code, resolve
 from bench.tune.frames import StudyRun
 from bench.tune.log import Log, Measurement
@@ -81,6 +81,14 @@ def test_the_first_screen_says_that_trials_of_the_search_failed(tmp_path: Path) 
     study = studies.trials(parameters={"speed": Choice((0.105, 0.5))})
     result, _ = tune(study, TuneOptions(out=tmp_path, jobs=1, plain=True))
     assert "2 trials failed, so a better candidate may have been missed." in opening(result).warnings
+
+
+def test_five_clean_trials_do_not_settle_a_strict_bound() -> None:
+    point = {"speed": 0.5}
+    found = (Measurement(key="", point=point, seed=1, figures={"outage": 1, "haste": 0}),) * 5
+    study = resolve(studies.trials(constraints=[Constraint("haste", "", at_most=0)]), ACTORS)
+    lines, _, _ = advice.answer(summarise([Again("#1", None, point, found)], study), study)
+    assert lines[-1].startswith(advice.UNSETTLED) and "up to 43% of runs" in lines[-1]
 
 
 def test_resuming_repeats_a_lost_trial_and_keeps_the_runtime(tmp_path: Path) -> None:
