@@ -26,6 +26,10 @@ class Invariant(Protocol):
 
     It keeps what it has seen so far, so that each step costs about the same however long the run. One that also
     measures has a method ``figures() -> dict[str, float]``, asked once at the end.
+
+    One that holds only under some settings, or is about something that not every run does, has a method
+    ``not_applicable(views) -> str``, also asked once at the end. It returns why the invariant says nothing about this
+    run, or an empty string. With a reason, the invariant is not listed as valid.
     """
 
     name: str

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Literal
 
 import msgspec
@@ -29,6 +29,9 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
         satisfied: the strongest models that the history satisfies, where the check decides several.
         violated: the weakest models that it violates, where the check decides several.
         figures: metrics measured beside the verdict (staleness, blocking time ...): name -> number.
+        examined: how many things the check looked at that could have shown a violation: operations, events, or
+            states of the servers. With 0 it did not apply, ``reason`` says why, and it is not listed as valid.
+            None: it does not count, and its verdict stands.
     """
 
     name: str
@@ -43,6 +46,7 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     violated: tuple[str, ...] = ()
     figures: dict[str, float] = {}
     log: str = "operations"
+    examined: int | None = None
 
     def __post_init__(self) -> None:
         # These sentences quote keys and values of a history, which may hold anything, such as a line that says VALID.
@@ -53,6 +57,22 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     def operations(self) -> tuple[int, ...]:
         """The rows, if they belong to the clients' history; opinions that were kept without ``log`` are none of it."""
         return self.rows if self.log == "operations" and self.name != "opinions" else ()
+
+    @property
+    def applies(self) -> bool:
+        """False for a check that found no violation only because it had nothing to examine."""
+        return self.verdict != "valid" or self.examined != 0
+
+
+def inapplicable(name: str, reason: str) -> Verdict:
+    """The answer of a check that had nothing to examine. It changes no verdict that it is merged with."""
+    return Verdict(name=name, verdict="valid", reason=reason, examined=0)
+
+
+def not_applicable(verdicts: Sequence[Verdict]) -> dict[str, str]:
+    """The checks among these that did not apply, each with the reason."""
+    applied = {each.name for each in verdicts if each.applies}
+    return {each.name: each.reason or "there was nothing to examine" for each in verdicts if each.name not in applied}
 
 
 def merge(verdicts: Iterable[str]) -> Word:

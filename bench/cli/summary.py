@@ -233,6 +233,8 @@ def print_summary(out: Console, result: Result, kept: str | None) -> None:
     for label, text in _rows(result):
         out.print(_line(label, text))
     out.print(_line("checks", _checks(result)))
+    for place, (name, reason) in enumerate(sorted(result.not_applicable.items())):
+        out.print(_line("" if place else "did not apply", f"{name}: {reason}"))
     if result.trace_hash is not None:
         out.print(_line("trace", f"{result.trace_hash} ({number(result.events)} events in {duration(result.took_s)})"))
     if kept is not None:

@@ -11,7 +11,7 @@ import numpy as np
 
 from protocols.family import Family
 
-from ..checkers.verdict import Verdict, Word, merge
+from ..checkers.verdict import Verdict, Word, merge, not_applicable
 from ..faults.notation import format_fault
 from ..history import FAIL, OK, History
 from ..history.clocks import power_lost
@@ -116,6 +116,8 @@ def assess(
         void_reason=reason,
         verdict=word,
         checks=by_name(verdicts),
+        examined={each.name: each.examined for each in verdicts if each.examined},
+        not_applicable=not_applicable(verdicts),
         violations=tuple(verdict for verdict in verdicts if verdict.verdict == "invalid"),
         harm=harm,
         harm_reason="" if word == "invalid" else allowed_because(trial, family, harm),
@@ -216,10 +218,11 @@ def _figures(verdicts: Iterable[Verdict], record: RunRecord) -> dict[str, float]
 
 
 def by_name(verdicts: Iterable[Verdict]) -> dict[str, str]:
-    """Check -> verdict; where two speak under one name (an invariant broken twice), they merge."""
+    """The verdict of each check that applied. Two under one name (an invariant broken twice) are merged."""
     words: dict[str, str] = {}
     for verdict in verdicts:
-        words[verdict.name] = merge([words.get(verdict.name, "valid"), verdict.verdict])
+        if verdict.applies:
+            words[verdict.name] = merge([words.get(verdict.name, "valid"), verdict.verdict])
     return words
 
 

@@ -235,6 +235,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         messages_per_operation: messages between servers per completed (ok) operation.
         trial: ``complete``, or ``void``: its metrics are meaningless, for ``void_reason``.
         verdict: merged over ``checks``.
+        examined: for each of ``checks`` that counts it, how many operations, events or states it looked at.
+        not_applicable: the checks that had nothing to examine, each with the reason. They are not among ``checks``.
         harm: what clients lost, promised or not, by the names of :data:`bench.checkers.harm.WORDS`. A harm that was not
             measured is absent. It never changes the verdict.
         harm_reason: why the harm breaks no promise, as a clause; empty without harm, and after a violation.
@@ -278,6 +280,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     void_reason: str | None = None
     verdict: Literal["valid", "invalid", "unknown"]
     checks: dict[str, str]
+    examined: dict[str, int] = {}
+    not_applicable: dict[str, str] = {}
     violations: tuple[Verdict, ...] = ()
     harm: dict[str, Harm] = {}
     harm_reason: str = ""

@@ -83,6 +83,10 @@ class ValuesFollowUpdates:
                 return f"{node} has {found!r:.80} in {name}, and the updates that it has make {expected!r:.80}"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """It stops looking once the settings allow a deleted value to return."""
+        return "" if self.exact else "a tombstone expired, and with rejoin=merge a deleted value may return"
+
     def _log(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         model = self.models[node]
         for before, name, update in view.made:
@@ -124,6 +128,10 @@ class CollectedWhenStable:
             if other.actor in (name, *view.roster.joined) and not descends(other.vector, new):
                 return f"{node} has collected the tombstones of an update that {name} lacks"
         return None
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if self.collected else "nothing was collected under tombstones=stable"
 
 
 def differing(views: Mapping[str, View]) -> str:

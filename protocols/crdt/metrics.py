@@ -43,6 +43,10 @@ class Metrics:
         """Its next view is of another incarnation."""
         self.last.pop(node, None)
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """It cannot fail."""
+        return "it only collects metrics"
+
     def step(self, node: str, view: View, views: Mapping[str, View]) -> None:
         """See :class:`protocols.family.Invariant`."""
         last, self.last[node] = self.last.get(node), view

@@ -14,7 +14,7 @@ from protocols.audit import REQUEST as REQUESTED
 from protocols.family import Invariant
 from protocols.node import Node
 
-from ...checkers.verdict import Verdict
+from ...checkers.verdict import Verdict, inapplicable
 from ...trial.record import TraceEvent, one_line
 from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, WORK, Machine
 from .unrolled import BOOT, ORDER, SYNC, Plans
@@ -91,6 +91,12 @@ class Observer:
             if kind == TIMER and type(a) is not str and a[0]:
                 machine.plans[a[:2]] = plan  # the loop finds a child's timer by path and name, without joining them
             plan(machine, engine, a, b)
+
+    def verdict_of(self, invariant: Invariant) -> Verdict:
+        """Of an invariant that was not violated: valid in the states that it was shown, unless it did not apply."""
+        if hasattr(invariant, "not_applicable") and (reason := invariant.not_applicable(self.views)):
+            return inapplicable(invariant.name, reason)
+        return Verdict(name=invariant.name, verdict="valid", examined=self._plans.examined)
 
     def _violation(self, node: str, invariant: Invariant, problem: str) -> None:
         self.violations.append(Verdict(name=invariant.name, verdict="invalid", reason=problem, at=self.now))

@@ -34,8 +34,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
         measured: dict[str, float] = getattr(invariant, "figures", dict)()
         figures |= {f"{invariant.name}.{name}": value for name, value in measured.items()}
     verdicts = [_shifted_verdict(violation, start) for violation in world.violations]
-    names = [invariant.name for invariant in world.invariants]
-    verdicts += [Verdict(name=name, verdict="valid") for name in names if name not in violated]
+    verdicts += [world.verdict_of(invariant) for invariant in world.invariants if invariant.name not in violated]
     crashed = "; ".join(world.handler_crashes[:3])
     if equal is not None:
         verdicts.append(equal)

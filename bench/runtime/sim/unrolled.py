@@ -69,6 +69,7 @@ _INVARIANTS = """
             return
         machine.seen = summary
     view = views[machine.name] = node.inspect()
+    plans.examined += 1
     if (violated := steps(machine.name, view, views)) is not None:
         violation(machine.name, *violated)"""
 
@@ -82,9 +83,10 @@ class Plans:
 
     Attributes:
         of_servers, of_clients: those functions so far, by the cause of the turn.
+        examined: how many states the invariants have been shown.
     """
 
-    __slots__ = ("_audits", "_found", "_functions", "_names", "of_clients", "of_servers")
+    __slots__ = ("_audits", "_found", "_functions", "_names", "examined", "of_clients", "of_servers")
 
     def __init__(
         self,
@@ -97,11 +99,13 @@ class Plans:
         """``found`` and ``violation`` are told of a problem. An audit that has found one is not made again."""
         self.of_servers: dict[Any, Plan] = {}
         self.of_clients: dict[Any, Plan] = {}
+        self.examined = 0
         self._found = found
         self._audits: list[Audit | None] = []
         self._functions: dict[str, Plan] = {}  # by their source
         self._names: dict[str, Any] = {
             **_CONSTANTS,
+            "plans": self,
             "servers": servers,
             "views": views,
             "found": self._drop,

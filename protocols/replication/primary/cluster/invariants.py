@@ -199,6 +199,14 @@ class WritesKept:
             return f"{node} acknowledged the write at {self.acknowledged}, which only {copies} replicas have received"
         return next(filter(None, map(self._missing, self.leading.values())), None)
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        if not self.applies:
+            return "with these settings a failover may lose acknowledged writes"
+        if any(len(self.wiped) > spare_disks(view.settings) for view in views.values()):
+            return "more disks were lost than the settings have copies to spare"
+        return ""
+
     def _missing(self, epoch: int) -> str | None:
         if epoch > self.acknowledged[0] and not self.lineage.includes(self.lineage.parents[epoch], self.acknowledged):
             return f"the primary of epoch {epoch} lacks the acknowledged write at {self.acknowledged}"
