@@ -415,7 +415,7 @@ def history_frame(history: History) -> pd.DataFrame:
 
 def check_history(
     history: History | str | Path, model: str = "register", budget_s: float = 20.0, *, format: str | None = None,
-    encoding: str | None = None, time_unit: str | None = None, **options: Any
+    encoding: str | None = None, time_unit: str | None = None, lock_value: str | None = None, **options: Any
 ) -> list[Verdict]:  # fmt: skip
     """Judge a history: one in memory, or any file or folder that ``bench check`` reads.
 
@@ -429,6 +429,7 @@ def check_history(
         format: the file's format; None: detected from its content.
         encoding: the file's text encoding; None: detected from its first bytes, else UTF-8.
         time_unit: unit of its timestamps: ns, us, ms or s.
+        lock_value: whether the value of a lock call in the file is the lock's ``"name"`` or its ``"owner"``.
         options: of the model, named as for ``bench check``: ``lease=30``, ``reentrant=True``, ``initial=0``.
 
     Raises:
@@ -445,7 +446,8 @@ def check_history(
     told = options_from(options)
     if isinstance(history, History):
         return judge(history, model_of(history) if model == AUTO else model, budget_s, told)
-    request = Request(None if model == AUTO else model, told, budget_s, format, encoding, time_unit, with_harm=False)
+    named = None if model == AUTO else model
+    request = Request(named, told, budget_s, format, encoding, time_unit, with_harm=False, lock_value=lock_value)
     found = check(str(history), request, lambda note: logging.getLogger("bench").warning("%s: %s", history, note)).found
     void = [Verdict(name="trial", verdict="unknown", reason=found.unproven)] if found.unproven else []
     return [*found.verdicts, *found.recorded, *void]

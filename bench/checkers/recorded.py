@@ -20,7 +20,7 @@ from .guessing import model_of
 from .judging import judge
 from .options import Options, flag, refuse_idle
 from .table import MODELS, Model, model_named
-from .verdict import Verdict
+from .verdict import Verdict, merge
 
 AUTO = "auto"
 """In place of the name of a model: detect it."""
@@ -80,6 +80,13 @@ def judge_recorded(
         options = replace(options, level=recorded.level)
         notes.append(f"the level is {recorded.level}, which the test asked for in jepsen.log; --level changes it")
     verdicts = judge(recorded.history, name, budget_s, options, format=recorded.format, path=path)
+    word = merge(each.verdict for each in verdicts)
+    for reading in recorded.readings if word != "unknown" else ():
+        others = judge(reading.operations, name, budget_s, options, format=recorded.format, path=path)
+        if merge(each.verdict for each in others) != word:
+            reason = f"the verdict depends on {reading.doubt}"
+            verdicts = [Verdict(name=each.name, verdict="unknown", reason=reason) for each in verdicts]
+            break
     if timed and not unit_given:
         verdicts = _in_known_unit(verdicts, recorded, operations, timed, notes)
     if recorded.may_be_keys and any(each.verdict == "invalid" for each in verdicts):

@@ -120,6 +120,12 @@ class CheckCommand(SectionedCommand):
 @option("Model", "--total", type=int, metavar="N", help="Sum of all bank balances.  [default: what most reads saw]")
 @option("Model", "--group-size", type=int, metavar="N", help="Keys per read of a long-fork test.  [default: any]")
 @option("Model", "--lease", type=NUMBER, metavar="S", help="Seconds after which a lock expires.  [default: never]")
+@option(
+    "Model",
+    "--lock-value",
+    metavar="WORD",
+    help="Whether the value of a lock call identifies the lock (name) or its holder (owner).  [default: inferred]",
+)
 @option("Model", "--reentrant", is_flag=True, default=None, help="The owner of a lock may acquire it again.")
 @option(
     "Model", "--stale-s", type=NUMBER, metavar="S", help="Seconds that a read may be stale.  [default: only measured]"
@@ -140,7 +146,8 @@ class CheckCommand(SectionedCommand):
 )
 def command(
     history: str, model: str | None, format_: str | None, encoding: str | None, time_unit: str | None, budget: float,
-    as_json: bool, html: str | None, fail_on_harm: bool = False, more: tuple[str, ...] = (), **told: Any
+    as_json: bool, html: str | None, fail_on_harm: bool = False, more: tuple[str, ...] = (),
+    lock_value: str | None = None, **told: Any
 ) -> int:  # fmt: skip
     """Read each history, run the checks of the model, and say what came out."""
     from ..checkers.options import options_from, refuse_idle
@@ -159,7 +166,9 @@ def command(
         refuse_idle(given, model)
     if "initial" in given:
         given["initial"] = _value(given["initial"])
-    request = Request(model, options_from(given), budget, format_, encoding, time_unit, fail_on_harm)
+    request = Request(
+        model, options_from(given), budget, format_, encoding, time_unit, fail_on_harm, lock_value=lock_value
+    )
     if more:
         if html is not None:
             raise UsageError(f"--html draws one history, and {len(more) + 1} were given")

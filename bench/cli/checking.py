@@ -33,6 +33,7 @@ class Request:
     time_unit: str | None = None
     fail_on_harm: bool = False
     with_harm: bool = True
+    lock_value: str | None = None
 
 
 @dataclass(frozen=True)
@@ -75,7 +76,10 @@ def check(name: str, request: Request, note: Callable[[str], None]) -> Outcome:
     foreign = Path(name).is_file() or _is_foreign(name)
     path = Path(name) if foreign else store.find_events(name) if of_events else store.find_history(name)
     with _without_collector():
-        recorded = read(path, request.format, encoding=request.encoding, time_unit=request.time_unit, packed=True)
+        recorded = read(
+            path, request.format, encoding=request.encoding, time_unit=request.time_unit, packed=True,
+            lock_value=request.lock_value,
+        )  # fmt: skip
     for each in recorded.notes:
         note(each)
     if model is not None and not request.with_harm:

@@ -20,7 +20,7 @@ from ..emitted import Events
 from ..history import History
 from ..operations import Operation
 from ..transactions import Transactions
-from .text import COMMENTS, InSeconds, Source
+from .text import COMMENTS, InSeconds, Reading, Source
 
 Read = History | Sequence[Operation] | Transactions
 
@@ -65,6 +65,7 @@ class Recorded:
             may be right.
         test: the name of the Jepsen test in whose folder it lies, which in Maelstrom is the workload; else empty.
         level: the consistency model that this test was asked to check; else empty.
+        readings: other ways to read the file; a verdict holds only if they agree with it.
     """
 
     history: Read | Events
@@ -76,6 +77,7 @@ class Recorded:
     may_be_keys: tuple[str, ...] = ()
     test: str = ""
     level: str = ""
+    readings: tuple[Reading, ...] = ()
 
     def transactions(self) -> Recorded:
         """The same with its operations as transactions.
@@ -97,6 +99,7 @@ def read(
     encoding: str | None = None,
     time_unit: str | None = None,
     packed: bool = False,
+    lock_value: str | None = None,
 ) -> Recorded:
     """Read a history.
 
@@ -107,6 +110,7 @@ def read(
         time_unit: of its times: ns, us, ms or s; None: ns, or as the names of its columns say.
         packed: where it is possible, keep the operations in columns (:mod:`..packed`) and not in a list. For a long
             history this takes a fraction of the time and the memory.
+        lock_value: whether the bare value of a lock call is the lock's ``name`` or its ``owner``; None: inferred.
 
     Raises:
         UsageError: there is no such file or format, or it is not a history in that format.
@@ -125,7 +129,7 @@ def read(
         elif inside := folders.locate(found) if found.is_dir() else folders.beside(found):
             notes += [] if inside == found else [f"read from {inside}"]
             found = inside
-        source = Source(found, encoding, time_unit)
+        source = Source(found, encoding, time_unit, lock_value)
         if found.is_dir() and folders.clients(found):
             if format not in (None, "etcd-report", "operations"):
                 raise UsageError(f"{found} is a report of etcd's robustness tests, and not in the format {format}")
@@ -136,8 +140,8 @@ def read(
             raise UsageError(f"{found}, line 1: the file is empty")
         chosen = format or _guess(source)
         if chosen == "parquet":
-            if encoding or time_unit:
-                raise UsageError(f"{found} was recorded here: --encoding and --time-unit say nothing to it")
+            if encoding or time_unit or lock_value:
+                raise UsageError(f"{found} was recorded here: --encoding, --time-unit and --lock-value do not apply")
             return Recorded(read_history(found), chosen, found)
         reader = importlib.import_module(f"{__name__}.{chosen.replace('-', '_')}")
         history: Any
@@ -163,13 +167,16 @@ def read(
         raise limits.OPERATIONS.exceeded(f"{found} has {len(history):,} operations")
     if time_unit is not None and not clock:
         raise UsageError(f"{found} has no times: --time-unit does not apply to it")
+    if lock_value is not None and not source.has_locks:
+        raise UsageError(f"{found} is not a history of locks: --lock-value does not apply to it")
     run = folders.run_of(found)
     notes += source.notes
     if run.verdict:
         notes.append(f"the test's own verdict in results.edn, of all its checkers together, is {run.verdict}")
     return Recorded(
-        history, chosen, found, clock, tuple(notes), source.names_clients, source.may_be_keys, run.test, run.level
-    )
+        history, chosen, found, clock, tuple(notes), source.names_clients, source.may_be_keys, run.test, run.level,
+        tuple(source.readings),
+    )  # fmt: skip
 
 
 def guess(path: Path) -> str:

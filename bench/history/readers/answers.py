@@ -12,9 +12,9 @@ from .text import Source
 _GRANTS: Final = names.OK_WORDS | {
     "t", "y", "granted", "acquired", "obtained", "got", "won", "released", "unlocked", "renewed", "extended",
 }  # fmt: skip
-_REFUSALS: Final = frozenset({"f", "false", "0", "no", "n", "nil", "null", "none", "409", "412", "423"})
+_REFUSALS: Final = frozenset({"f", "false", "0", "no", "nope", "n", "nil", "null", "none", "409", "412", "423"})
 _REFUSAL: Final = re.compile(
-    r"busy|denied|declined|refused|rejected|conflict|contend|wouldblock|^e?again$|^miss|^fail$|^already|^skip|"
+    r"busy|denied|declined|refused|rejected|conflict|contend|wouldblock|^e?again$|^miss|^fail$|^already|^skip|^inuse|"
     r"(?:held|locked|owned|taken)by|^(?:lock)?not(?:acquired|granted|obtained|available|locked|held|owner)"
 )
 
@@ -66,16 +66,25 @@ def gather(source: Source, records: list[tuple[int, dict[str, Any]]], *, calls: 
         if releases and granted(status) is False and names.plain(str(status)) in names.DOUBTFUL:
             fields["status"] = "info"  # success=false does not say that the lock is still held
     values = [(fields.get("value"), fields.get("process")) for fields in rows if fields.get("value") is not None]
-    if not calls or not values:
+    if not calls or not values or source.lock_value is not None:
         return
     if all(value == process for value, process in values):
         for fields in rows:
             fields.pop("value", None)
     elif all(granted(value) is not None for value, _ in values) and all(each.get("result") is None for each in rows):
         if all(type(value) is int for value, _ in values):
+            if _are_labels(rows):
+                return
             source.notes.append("its values are taken as answers, 0 for a refusal; if they name locks, call them lock")
         for fields in rows:
             fields["result"] = fields.pop("value", None)
+
+
+def _are_labels(rows: list[dict[str, Any]]) -> bool:
+    """Whether 0 and 1 number locks or owners: each client keeps to one of them, and both are released."""
+    used = {(each.get("process"), each.get("value")) for each in rows}
+    releases = [each for each in rows if names.lock_function(str(each.get("function", each.get("type")))) == "release"]
+    return len(used) == len(dict(used)) and {each.get("value") for each in releases} == {0, 1}
 
 
 def _refuse_number(source: Source, line: int, fields: dict[str, Any]) -> None:

@@ -2,7 +2,7 @@
 
 Recorders put these into columns, fields, maps or bare values. Afterwards the key is the lock, the argument is the owner
 (None: the process), a refused call has failed, and a token is the extra field ``token``. Whatever had to be inferred is
-said in a note.
+said in a note. Where a guess could hide a violation, the other reading is kept too, so that both are judged.
 """
 
 from __future__ import annotations
@@ -11,18 +11,21 @@ import re
 import unicodedata
 from collections import Counter
 from collections.abc import Hashable
-from dataclasses import dataclass, field
+from contextlib import suppress
+from copy import copy
 from typing import Any, Final
 
 from msgspec.structs import replace
 
+from ...errors import UsageError
 from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
 from . import names
 from .answers import granted, is_error
 from .decimals import whole
 from .events import shown
-from .text import Source
+from .lock_values import Call, place_values
+from .text import Reading, Source
 
 _FIELDS: Final = {
     "name": "lock lockname lockid lockkey lockpath mutex mutexname leasename lockfile name path resourcename",
@@ -37,35 +40,6 @@ _MAY_BE_TOKENS: Final = frozenset({"epoch", "generation", "term", "version", "re
 """These may also stay the same from one holder to the next, so the user has to say that they are fencing tokens."""
 _NODES: Final = ("node", "nodeid", "host", "hostname", "instance", "instanceid", "pod")
 _SHARED: Final = frozenset({"shared", "share", "read", "readlock", "s", "r", "sh"})
-_OWNER: Final = re.compile(r"(?:node|client|worker|pod|proc|process|owner|holder|host|thread|[ncpw])(?:[-_ ]\w+|\d+)")
-
-
-@dataclass
-class _Call:
-    """An operation taken apart. ``value`` and ``told`` are its bare argument and result, whose meaning is open."""
-
-    operation: Operation
-    acquires: bool
-    outcome: int
-    name: Hashable = None
-    owner: Hashable = None
-    token: Any = None
-    value: Any = None
-    told: Any = None
-    answers: dict[str, Any] = field(default_factory=dict)
-    rest: dict[str, Any] = field(default_factory=dict)
-
-    @property
-    def client(self) -> int:
-        return self.operation.process if self.operation.client is None else self.operation.client
-
-    @property
-    def holder(self) -> Hashable:
-        return self.name, self.client if self.owner is None else self.owner
-
-    @property
-    def refused(self) -> bool:
-        return self.outcome == FAIL or any(granted(each) is False for each in self.answers.values())
 
 
 def as_locks(source: Source, operations: list[Operation]) -> list[Operation]:
@@ -77,28 +51,48 @@ def as_locks(source: Source, operations: list[Operation]) -> list[Operation]:
     functions = [names.lock_function(each.function) for each in operations]
     if not all(functions) or set(functions) <= {"renew"}:
         return operations
+    source.has_locks = True
+    found, about_values, about_answers = _read(source, operations)
+    others = [(about_values, "owner", False), (about_answers, source.lock_value, True)]
+    if about_answers:
+        others.append((about_values, "owner", True))
+    for doubt, lock_value, unknown_grants in others:
+        if doubt:
+            other = copy(source)
+            other.notes, other.lock_value = [], lock_value
+            with suppress(UsageError):  # then the file cannot be meant in that way
+                source.readings.append(Reading(_read(other, operations, unknown_grants=unknown_grants)[0], doubt))
+    return found
+
+
+def _read(
+    source: Source, operations: list[Operation], *, unknown_grants: bool = False
+) -> tuple[list[Operation], str, str]:
+    """One reading of the calls, with its doubts about their values and about their answers."""
     every = [_taken_apart(source, each) for each in operations]
     _name_owners_by_node(source, every)
-    calls = [call for call, function in zip(every, functions, strict=True) if function != "renew"]
+    calls = [call for call in every if names.lock_function(call.operation.function) != "renew"]
     _check_tokens(source, calls)
     _place_results(source, calls)
-    _place_values(source, calls)
+    about_values = place_values(source, calls)
     _refuse_other_spellings(source, calls)
     _complete_releases(calls)
     _complete_owners(calls)
     _read_exit_codes(source, calls)
-    _decide(source, calls)
-    return _with_renewals(every, dict(zip(map(id, calls), _operations(calls), strict=True)))
+    about_answers = _decide(source, calls, unknown_grants=unknown_grants)
+    found = _with_renewals(every, dict(zip(map(id, calls), _operations(calls), strict=True)))
+    return found, about_values, about_answers
 
 
-def _taken_apart(source: Source, operation: Operation) -> _Call:
-    call = _Call(operation, names.lock_function(operation.function) == "acquire", operation.outcome, operation.key)
+def _taken_apart(source: Source, operation: Operation) -> Call:
+    call = Call(operation, names.lock_function(operation.function) == "acquire", operation.outcome, operation.key)
     fields = dict(operation.extra)
     bare = [operation.argument, None if operation.result is MISSING else operation.result]
     for place, value in enumerate(bare):
         if _is_map(value):
             fields, bare[place] = fields | dict(value), None
         elif type(value) is tuple and len(value) == 2 and (value[0] == call.name or (not place and call.name is None)):
+            call.paired |= call.name is None
             call.name, bare[place] = value
     call.value, call.told = bare[0], bare[1] if whole(bare[1]) is None else whole(bare[1])
     for name, value in fields.items():
@@ -125,7 +119,7 @@ def _is_map(value: Any) -> bool:
     return pairs and all(isinstance(name, str) for name, _ in value)
 
 
-def _name_owners_by_node(source: Source, calls: list[_Call]) -> None:
+def _name_owners_by_node(source: Source, calls: list[Call]) -> None:
     """A table without clients and owners may say on which node each call was made."""
     if source.names_clients or any(each.owner is not None for each in calls):
         return
@@ -137,7 +131,7 @@ def _name_owners_by_node(source: Source, calls: list[_Call]) -> None:
             return
 
 
-def _check_tokens(source: Source, calls: list[_Call]) -> None:
+def _check_tokens(source: Source, calls: list[Call]) -> None:
     """Random strings are no fencing tokens, and are left out. But a rounded number must not hide a violation."""
     notes: dict[str, str] = {}
     fenced = any(each.token is not None for each in calls)
@@ -154,7 +148,7 @@ def _check_tokens(source: Source, calls: list[_Call]) -> None:
     source.notes.extend(notes.values())
 
 
-def _refuse_other_spellings(source: Source, calls: list[_Call]) -> None:
+def _refuse_other_spellings(source: Source, calls: list[Call]) -> None:
     """A lock that is only released, beside one that is spelled nearly the same, is a slip of the recorder."""
 
     def folded(name: Hashable) -> str:
@@ -169,7 +163,7 @@ def _refuse_other_spellings(source: Source, calls: list[_Call]) -> None:
             source.refuse(call.operation.line, f"{words}: write both in one way")
 
 
-def _place_results(source: Source, calls: list[_Call]) -> None:
+def _place_results(source: Source, calls: list[Call]) -> None:
     """A bare result is an answer, unless grants return numbers that differ: those are fencing tokens."""
     numbers = {each.told for each in calls if each.acquires and type(each.told) is int and each.told > 0}
     tokens = len(numbers) > 1 and any(granted(each) is None for each in numbers)
@@ -185,50 +179,9 @@ def _place_results(source: Source, calls: list[_Call]) -> None:
             call.answers["the result"] = call.told
 
 
-def _place_values(source: Source, calls: list[_Call]) -> None:
-    """A bare argument names the lock or its owner."""
-    given = [each for each in calls if each.value is not None]
-    if not given:
-        return
-    role = _role_of_values(given, any(each.name is not None for each in calls), any(each.owner for each in calls))
-    for call in given:
-        if role == "other":
-            call.rest["value"] = call.value
-        else:
-            setattr(call, role, call.value)
-    if role == "name" and not _is_shared(given) and len({each.value for each in given}) > 1:
-        words = f"values such as {shown(given[0].value)!r} are taken as names of locks, and no two clients use the same"
-        source.notes.append(f"{words}; if they name the owner or a fencing token, call the field owner or token")
-    elif role == "owner" and all(type(each.value) is int and each.value != each.client for each in given):
-        source.notes.append("its values are taken as owners; if they are fencing tokens, call the field token")
-
-
-def _role_of_values(given: list[_Call], named: bool, owned: bool) -> str:
-    uses = Counter(each.value for each in given)
-    if len(uses) == len(given) and not all(each.acquires for each in given):
-        return "other"  # no release repeats the value of an acquire: ids of requests
-    if named:
-        return "other" if owned or len(uses) == 1 else "owner"
-    if owned:
-        return "name"
-    steady = len({(each.client, each.value) for each in given}) == len({each.client for each in given})
-    if all(each.value == each.client for each in given):
-        return "owner"
-    if steady and all(_OWNER.fullmatch(str(each).lower()) for each in uses):
-        return "owner"
-    # A lock that only one client ever asks for is never refused.
-    return "owner" if not _is_shared(given) and any(each.acquires and each.refused for each in given) else "name"
-
-
-def _is_shared(given: list[_Call]) -> bool:
-    """Whether two clients ask for the same value."""
-    asked = {(each.value, each.client) for each in given if each.acquires}
-    return len(asked) > len({value for value, _ in asked})
-
-
-def _complete_releases(calls: list[_Call]) -> None:
+def _complete_releases(calls: list[Call]) -> None:
     """A release that names no lock, or no owner, is for what its client acquired last."""
-    held: dict[int, list[_Call]] = {}
+    held: dict[int, list[Call]] = {}
     for call in calls:
         own = held.setdefault(call.client, [])
         if call.acquires:
@@ -242,7 +195,7 @@ def _complete_releases(calls: list[_Call]) -> None:
                 del own[place]
 
 
-def _complete_owners(calls: list[_Call]) -> None:
+def _complete_owners(calls: list[Call]) -> None:
     """Where only answers name the owner, a call without one has the owner of its process, or of its Jepsen thread.
 
     After a crash, a thread of Jepsen goes on as the process whose number is higher by the number of threads.
@@ -259,13 +212,13 @@ def _complete_owners(calls: list[_Call]) -> None:
             return
 
 
-def _read_exit_codes(source: Source, calls: list[_Call]) -> None:
+def _read_exit_codes(source: Source, calls: list[Call]) -> None:
     """``flock`` and ``pthread_mutex_trylock`` answer 0 for success; then every release is answered 0.
 
     Only a negative answer, as of ``flock`` or ``sp_getapplock``, shows that 0 is no refusal.
     """
 
-    def zero(call: _Call) -> bool:
+    def zero(call: Call) -> bool:
         return any(whole(each) == 0 for each in call.answers.values())
 
     releases = [each for each in calls if not each.acquires and each.answers]
@@ -279,19 +232,23 @@ def _read_exit_codes(source: Source, calls: list[_Call]) -> None:
             call.answers = {name: whole(each) == 0 or each for name, each in call.answers.items()}
 
 
-def _decide(source: Source, calls: list[_Call]) -> None:
-    """Turn the answers into outcomes.
+def _decide(source: Source, calls: list[Call], *, unknown_grants: bool) -> str:
+    """Turn the answers into outcomes. Returns a doubt if a word was taken as a refusal without evidence.
 
     An acquire with an unknown word for an answer, or with none where others have one, was granted if its owner goes on
-    to release the lock, as after the same word elsewhere.
+    to release the lock, as after the same word elsewhere. A word after which an owner tries again is a refusal. For
+    the remaining words, ``unknown_grants`` decides.
     """
     grants = [each for each in calls if each.acquires and each.outcome == OK]
     telling = {name for each in grants for name, answer in each.answers.items() if granted(answer) is not False}
     fenced = any((each.token or 0) > 0 for each in grants)
-    released = _followed_by_release(calls)
+    following = _next_calls(calls)
+    released = {before for before, call in following.items() if not call.acquires and not call.refused}
+    retried = {before for before, call in following.items() if call.acquires}
     words = {answer for each in grants for answer in each.answers.values()}
     good = {answer for each in grants if id(each) in released for answer in each.answers.values()}
-    unclear = []
+    bad = {answer for each in grants if id(each) in retried for answer in each.answers.values()}
+    unclear, doubt = [], ""
     for call in calls:
         if call.outcome != OK:
             continue
@@ -302,7 +259,12 @@ def _decide(source: Source, calls: list[_Call]) -> None:
             call.outcome = INFO
         elif call.acquires and id(call) not in released and (call.token or 0) <= 0:
             blank = any(call.answers.get(name) is None for name in telling) or (fenced and not answers)
-            strange = len(words) > 1 and any(_is_strange(each, call) and each not in good for each in answers)
+            strange = [each for each in answers if len(words) > 1 and _is_strange(each, call) and each not in good]
+            if strange and bad.isdisjoint(strange):
+                if unknown_grants:
+                    continue
+                what = f"the answer {shown(strange[0])!r} in line {call.operation.line}"
+                doubt = doubt or f"whether {what} grants the lock: write granted or refused"
             counts_from_zero = call is grants[0] and call.token == 0
             if (blank or strange) and not counts_from_zero:
                 call.outcome = FAIL
@@ -313,27 +275,28 @@ def _decide(source: Source, calls: list[_Call]) -> None:
         where = f"the acquire in line {unclear[0].operation.line}{more}"
         source.notes.append(f"{where} is taken as refused: its answer is {answer}, and no release follows")
     _drop_idle_releases(calls)
+    return doubt
 
 
-def _is_strange(answer: Any, call: _Call) -> bool:
+def _is_strange(answer: Any, call: Call) -> bool:
     """Whether it is an unknown word, and not a handle, a number or the name of the owner or the lock."""
     if not isinstance(answer, str) or granted(answer) or answer in (call.owner, call.name):
         return False
     return " " in answer or not any(map(str.isdigit, answer))
 
 
-def _followed_by_release(calls: list[_Call]) -> set[int]:
-    """The identities of the acquires after which the next call of that owner for that lock is a successful release."""
-    found, last = set(), dict[Hashable, _Call]()
+def _next_calls(calls: list[Call]) -> dict[int, Call]:
+    """The identity of each acquire -> the next call of that owner for that lock."""
+    found, last = {}, dict[Hashable, Call]()
     for call in calls:
         before = last.get(call.holder)
-        if before is not None and before.acquires and not call.acquires and not call.refused:
-            found.add(id(before))
+        if before is not None and before.acquires:
+            found[id(before)] = call
         last[call.holder] = call
     return found
 
 
-def _drop_idle_releases(calls: list[_Call]) -> None:
+def _drop_idle_releases(calls: list[Call]) -> None:
     """Clients unlock in a ``finally`` even after a refusal. That released nothing, unless its result says so."""
     depth: Counter[Hashable] = Counter()
     refused: dict[Hashable, bool] = {}
@@ -348,7 +311,7 @@ def _drop_idle_releases(calls: list[_Call]) -> None:
             call.outcome = FAIL
 
 
-def _with_renewals(calls: list[_Call], others: dict[int, Operation]) -> list[Operation]:
+def _with_renewals(calls: list[Call], others: dict[int, Operation]) -> list[Operation]:
     """All calls as operations. A renewal is for the lock that it names, or that its owner was granted last.
 
     One that is not clearly a success counts as failed, which only shortens the hold.
@@ -379,7 +342,7 @@ def _with_renewals(calls: list[_Call], others: dict[int, Operation]) -> list[Ope
     return found
 
 
-def _operations(calls: list[_Call]) -> list[Operation]:
+def _operations(calls: list[Call]) -> list[Operation]:
     """A client gets a new process after a timeout, but what it holds stays with the process that acquired it."""
     depth: Counter[Hashable] = Counter()
     process: dict[Hashable, int] = {}

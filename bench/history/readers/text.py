@@ -7,15 +7,18 @@ import re
 from collections.abc import Iterator
 from functools import cached_property
 from pathlib import Path
-from typing import Final, NoReturn
+from typing import Final, NamedTuple, NoReturn
 
 from ...errors import UsageError, unknown_name
 from ...limits import check_nesting
 from ...literal import one_line
+from ..operations import Operation
 from ..unpacking import PIECE, content
 
 UNITS: Final = {"ns": 1, "us": 1_000, "ms": 1_000_000, "s": 1_000_000_000}
 """Of time, in ns."""
+LOCK_VALUES: Final = ("name", "owner")
+"""What the bare value of a lock call may be."""
 
 _MARKS: Final = (  # longest first: the mark of UTF-32 begins with that of UTF-16
     (codecs.BOM_UTF32_LE, "utf-32"), (codecs.BOM_UTF32_BE, "utf-32"), (codecs.BOM_UTF8, "utf-8-sig"),
@@ -37,6 +40,16 @@ class InSeconds(Exception):
     """A time is seconds since 1970, and the file was read as if its times were ns: to be read again."""
 
 
+class Reading(NamedTuple):
+    """Another way to read a file, which its content does not rule out.
+
+    ``doubt`` completes the sentence "The verdict depends on", and says how to settle the question.
+    """
+
+    operations: list[Operation]
+    doubt: str
+
+
 class Source:
     """A file of a history, what the user said about it, and what is to be said to the user.
 
@@ -47,15 +60,20 @@ class Source:
         in_seconds: then its times are seconds since 1970, as its fractions show; a whole number among them too.
         names_clients: whether it says who did what.
         may_be_keys: columns that were left out, and may say which object something was done to.
+        lock_value: one of :data:`LOCK_VALUES`; None if nobody said.
+        has_locks: whether it was read as a history of locks.
+        readings: the other ways to read it.
         notes: a sentence each about what was not as expected, and how it was read.
         advice: what to do about a text in an unknown encoding.
     """
 
-    def __init__(self, path: Path, encoding: str | None = None, time_unit: str | None = None) -> None:
+    def __init__(
+        self, path: Path, encoding: str | None = None, time_unit: str | None = None, lock_value: str | None = None
+    ) -> None:
         """``time_unit``: one of :data:`UNITS`.
 
         Raises:
-            UsageError: there is no such encoding or unit.
+            UsageError: there is no such encoding, unit or meaning of a value.
         """
         if encoding is not None:
             try:
@@ -65,12 +83,17 @@ class Source:
                 raise UsageError(words) from None
         if time_unit is not None and time_unit not in UNITS:
             raise unknown_name("unit of time", time_unit, UNITS)
+        if lock_value is not None and lock_value not in LOCK_VALUES:
+            raise unknown_name("--lock-value", str(lock_value), LOCK_VALUES)
         self.path = path
         self.encoding = encoding
         self.unit = None if time_unit is None else UNITS[time_unit]
         self.in_seconds = False
         self.names_clients = True
         self.may_be_keys: tuple[str, ...] = ()
+        self.lock_value = lock_value
+        self.has_locks = False
+        self.readings: list[Reading] = []
         self.notes: list[str] = []
         self.advice = "say which (--encoding cp1252, for example), or save it as UTF-8"
 

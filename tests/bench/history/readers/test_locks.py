@@ -79,14 +79,14 @@ def test_exit_codes_are_not_guessed_at(tmp_path: Path) -> None:
         checked(tmp_path, table("status", "a,lock,0", "b,lock,1", "a,unlock,0"))
 
 
-@pytest.mark.parametrize("column", ["lock", "lock_name", "LockId", "name", "resource", "value"])
+@pytest.mark.parametrize("column", ["lock", "lock_name", "LockId", "name", "resource"])
 def test_names_in_a_column(tmp_path: Path, column: str) -> None:
     for second, expected in (("reports", "valid"), ("invoices", "invalid")):
         rows = ("a,acquire,invoices", f"b,acquire,{second}", "a,release,invoices", f"b,release,{second}")
         assert checked(tmp_path, table(column, *rows)).verdict == expected
 
 
-@pytest.mark.parametrize("form", [lambda name, who: name, lambda name, who: {"lock": name}, lambda *both: both])
+@pytest.mark.parametrize("form", [lambda name, who: {"lock": name}, lambda *both: both])
 def test_names_in_values(tmp_path: Path, form: Any) -> None:
     for second, expected in (("reports", "valid"), ("invoices", "invalid")):
         one, two = form("invoices", "alice"), form(second, "bob")
@@ -97,9 +97,66 @@ def test_names_in_values(tmp_path: Path, form: Any) -> None:
 def test_values_that_name_owners(tmp_path: Path) -> None:
     assert checked(tmp_path, events((0, "acquire", "n1", None), (1, "acquire", "n2", None))).verdict == "invalid"
     both = [(0, "acquire", "alice", None), (1, "acquire", "bob", None)]
-    assert "taken as names of locks" in recorded(tmp_path, events(*both)).notes[0]
     assert checked(tmp_path, events(*both, (2, "acquire", "carol", None, "fail"))).verdict == "invalid"
     assert checked(tmp_path, table("value", "alice,acquire,alice", "bob,acquire,bob")).verdict == "invalid"
+
+
+def calls_of(text: str) -> str:
+    """Events from words such as ``0+x`` (process 0 acquires x), ``0-x`` (releases it) and ``0!x`` (is refused)."""
+    kinds = {"+": ("acquire", "ok"), "-": ("release", "ok"), "!": ("acquire", "fail"), "?": ("release", "info")}
+    return events(*((int(who), kinds[kind][0], value, value, kinds[kind][1]) for who, kind, value in text.split()))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        calls_of("0+a 1+b 0-a 1-b"),
+        calls_of("0+a 0-a 0+b 1+c 0-b 1-c"),
+        calls_of("0+a 0?a 2+a 1+b 2-a 1-b"),
+        table("value", "a,acquire,invoices", "b,acquire,reports"),
+        table("value", "a,acquire,1", "b,acquire,0", "a,release,1", "b,release,0"),
+        table("owner,value", "a,acquire,alice,7f3a", "b,acquire,bob,c04e"),
+        events((0, "acquire", ["alice", "job"], None), (1, "acquire", ["bob", "job"], None)),
+    ],
+    ids=["one each", "one per acquire", "new process", "table", "0 and 1", "beside an owner", "pairs"],
+)
+def test_values_that_may_be_names_or_owners(tmp_path: Path, text: str) -> None:
+    found = checked(tmp_path, text)
+    assert (found.verdict, "--lock-value" in found.reason) == ("unknown", True)
+    assert checked(tmp_path, text, lock_value="name").verdict == "valid"
+    assert checked(tmp_path, text, lock_value="owner").verdict == "invalid"
+
+
+@pytest.mark.parametrize(
+    ("text", "expected"),
+    [
+        ("0+a 0-a 1+b 1-b", "valid"),
+        ("0+a 1+b 0-a 1-b 0+b", "valid"),
+        ("0+a 1+b 2!a 0-a", "valid"),
+        ("0+a 0+b 0-b 0-a", "valid"),
+        ("0+a 1+a", "invalid"),
+        ("0+a 2+b 1+a", "invalid"),
+    ],
+)
+def test_values_whose_meaning_is_settled_or_does_not_matter(tmp_path: Path, text: str, expected: str) -> None:
+    assert checked(tmp_path, calls_of(text)).verdict == expected
+
+
+def test_a_lock_value_that_does_not_apply(tmp_path: Path) -> None:
+    for text, value, message in (
+        (calls_of("0+a"), "ownr", "owner"),
+        (table("value", "a,write,1"), "owner", "not a history of locks"),
+        (table("lock,value", "a,acquire,job,x"), "name", "a field names the lock"),
+    ):
+        with pytest.raises(UsageError, match=message):
+            checked(tmp_path, text, lock_value=value)
+
+
+def test_an_unknown_answer_hides_no_second_holder(tmp_path: Path) -> None:
+    rows = ("a,acquire,granted", "b,acquire,taken", "a,release,ok")
+    found = checked(tmp_path, table("result", *rows))
+    assert (found.verdict, "'taken' in line 3" in found.reason) == ("unknown", True)
+    assert checked(tmp_path, table("result", *rows, "b,acquire,granted")).verdict == "valid"
 
 
 def test_a_column_that_may_name_the_lock(tmp_path: Path) -> None:
