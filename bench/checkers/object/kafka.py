@@ -62,6 +62,8 @@ def check(history: Sequence[Operation], budget_s: float = 20.0, *, closed: bool 
     if stranger := next((each for each in logs.polled if each.identity not in logs.senders), None):
         words = f"{logs.findings.who(stranger.row)} polled {stranger}, which nobody sent here"
         return logs.findings.verdict("unknown", f"{words}; with --complete that is a violation", figures)
+    if not acknowledged and not logs.seen:
+        return logs.findings.verdict("unknown", "no message was acknowledged or polled, so nothing was tested", figures)
     reason = "no message was lost, duplicated, skipped or reordered"
     if unseen:
         reason += f"; {plural(unseen, 'message')} after the last that was polled cannot be judged without final polls"
@@ -81,6 +83,12 @@ def _messages(operation: Operation, row: int, kind: str) -> Iterator[Message]:
             yield Message(str(step[1]), offset, value, row)
         elif step[0] == kind == "poll" and len(step) > 1:
             yield from (Message(str(key), at, value, row) for key, pairs in step[1] or () for at, value in pairs or ())
+
+
+def _has_result(poll: Operation) -> bool:
+    """Whether it says what it returned. Maelstrom's final polls may end as they began, as ``[[:poll]]``."""
+    steps = poll.result if poll.result is not MISSING and are_log_steps(poll.result) else ()
+    return any(step[0] == "poll" and len(step) > 1 and step[1] is not None for step in steps)
 
 
 def _by_key(messages: Sequence[Message]) -> dict[str, list[Message]]:
@@ -261,7 +269,7 @@ class _Logs:
         history = self.history
         quiet = max((history[each.row].invoked for each in self.sent), default=0)
         assigned: dict[int, Sequence[Any]] = {}
-        found: dict[str, int] = {}
+        found: dict[tuple[int, str], int] = {}
         crashed = False
         for row in self.order:
             each = history[row]
@@ -271,8 +279,8 @@ class _Logs:
             if each.function == "assign" and each.outcome == OK and (crashed or is_marked(each, "seektobeginning")):
                 assigned[each.process] = each.argument or ()
             elif each.function == "poll" and each.outcome == OK:
-                found |= dict.fromkeys(map(str, assigned.get(each.process, ())), row)
-        return found
+                found |= {(each.process, str(key)): row for key in assigned.get(each.process, ())}
+        return {key: row for (_, key), row in found.items() if _has_result(history[row])}
 
     def check_cycles(self) -> None:
         """No transactions each polled what the next one sent."""

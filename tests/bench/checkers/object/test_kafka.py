@@ -56,6 +56,9 @@ REBALANCED = {"rebalance-log": [{"keys": ["a"]}]}
         ([*THREE, poll((0, 10)), poll(), poll((2, 11), (5, 12))], ""),
         ([*THREE, poll((0, 10))], ""),
         ([*THREE, REWIND, poll((0, 10))], "unseen"),
+        ([*THREE, REWIND, poll() | {"value": [["poll", {}]]}], "unseen"),
+        ([*THREE, poll((0, 10)), REWIND, poll() | {"value": [["poll"]]}], ""),
+        ([*THREE, REWIND, poll((0, 10)), poll() | {"value": [["poll"]]}], ""),
         ([*THREE, poll((2, 11), (5, 12))], "lost-write"),
         ([*THREE, ALL, poll((0, 10)), poll((5, 12))], "poll-skip"),
         ([*THREE, ALL, poll((0, 10), (5, 12))], "int-poll-skip"),
@@ -86,6 +89,11 @@ REBALANCED = {"rebalance-log": [{"keys": ["a"]}]}
 def test_anomalies(tmp_path: Path, calls: list[Call], anomalies: str) -> None:
     found = checked(tmp_path, calls)
     assert (found.verdict, " ".join(found.anomalies)) == ("invalid" if anomalies else "valid", anomalies)
+
+
+@pytest.mark.parametrize("ended", ["info", "fail"])
+def test_without_any_message_nothing_was_tested(tmp_path: Path, ended: str) -> None:
+    assert checked(tmp_path, [call("assign", "a"), send(None, 10, ended=ended), poll()]).verdict == "unknown"
 
 
 def test_a_message_that_nobody_sent(tmp_path: Path) -> None:
