@@ -6,6 +6,7 @@ isolation and its kin the order of unseen appends matters, and is searched (:mod
 
 ``rw-register``: what reads and the declared assumptions tell (:mod:`.registers`), then a serial order found by
 simulation (:mod:`.witness`), which proves the strongest levels at once, or the same search: exact within its budget.
+Long histories with times are searched by :mod:`.repairing`, which is exact too.
 Elle's own answer to such a history is *valid* where it found nothing; here that is *unknown*.
 
 References are in :mod:`.lists`, :mod:`.registers`, :mod:`.cycles`, :mod:`.orders` and :mod:`.levels`.
@@ -29,7 +30,7 @@ from ...history.transactions import Transactions
 from ...units import plural
 from ..sources import Ints, settle, sources_of, with_values
 from ..verdict import Verdict, Word
-from . import lists, orders, registers
+from . import lists, orders, registers, repairing
 from .cycles import Cycle, Cycles, Late
 from .graph import DATA, PROCESS, REALTIME, WW, Graph, components, ints, without_adjacent
 from .levels import (
@@ -53,6 +54,10 @@ KINDS = ("list-append", "rw-register")
 Unwritten = Literal["ignored", "unknown"]
 EVIDENCE_S = 4.0
 """Seconds that making cycles small may take, beyond deciding."""
+LONG = 500
+"""Transactions above which :mod:`.repairing` is tried first, if their times tell it where to begin."""
+OTHER_LEVELS_S = 4.0
+"""Seconds that it may spend on other levels once the asked one is decided."""
 
 _SEARCHED: tuple[tuple[str, orders.Mode, int], ...] = (
     ("strict-serializable", "serializable", PROCESS | REALTIME),
@@ -281,10 +286,37 @@ class _Levels:
         analysis.satisfied |= {level for level in open_ if level.endswith(("committed", "uncommitted"))}
         if open_ <= analysis.satisfied:
             return
+        if self.realtime and self.graph.transactions > LONG:
+            self._repair()
+            if self._is_decided(self.level) or monotonic() > self.deadline:
+                return
         guessed = self._guess()
         if guessed is not None:
             analysis.satisfied |= closed_down([guessed]) - analysis.violated
         self._search()
+
+    def _is_decided(self, level: str) -> bool:
+        return level in self.analysis.violated or level in self.analysis.satisfied
+
+    def _repair(self) -> None:
+        """First the levels that imply the asked one, and of these the ones in which real time narrows the search."""
+        analysis, found = self.analysis, self.found
+        t, deadline = analysis.columns.transactions, self.deadline
+        todo = sorted(_SEARCHED, key=lambda each: (each[0] not in STRONGER[self.level], -each[2]))
+        for name, mode, extra in todo:
+            now = monotonic()
+            if self._is_decided(self.level):
+                deadline = min(deadline, now + OTHER_LEVELS_S, (now + self.deadline) / 2)
+            if self._is_decided(name) or mode == orders.PARALLEL or now > deadline:
+                continue
+            last_resort = name == self.level and self.graph.nodes > orders.MAX_NODES
+            until = deadline if last_resort or self._is_decided(self.level) else now + (deadline - now) * 0.7
+            graph = self.graph.of_kinds(DATA | extra)
+            answer = repairing.decide(t, graph, found.unordered, found.readers, until, snapshot=mode == orders.SNAPSHOT)
+            if answer.word == "violated" and self.level not in analysis.violated:
+                # What refuted a stronger level is no evidence against this one.
+                analysis.evidence = [each for each in analysis.evidence if each.anomaly != "no-version-order"]
+            self._record(name, extra, answer)
 
     def _search(self) -> None:
         """Each level that is still open, the asked one first, then from the strongest."""
@@ -295,7 +327,7 @@ class _Levels:
         t = analysis.columns.transactions
         times: list[int] = np.where(t.outcome == OK, t.completed, t.invoked).tolist()
         for name, mode, extra in todo:
-            if name in analysis.violated or name in analysis.satisfied:
+            if self._is_decided(name):
                 continue
             if analysis.lists and mode == orders.SNAPSHOT and self._fits(extra):
                 analysis.satisfied |= closed_down([name]) - analysis.violated
@@ -305,18 +337,22 @@ class _Levels:
             answer = orders.decide(
                 self.graph.of_kinds(DATA | extra), self.found.unordered, self.found.readers, mode, until, times
             )
-            if answer.word == "satisfied":
-                analysis.satisfied |= closed_down([name]) - analysis.violated
-            elif answer.word == "violated":
-                # Any such cycle is one of item anti-dependencies, which repeatable read forbids; plain ones, that is.
-                names = {name} | ({"repeatable-read"} if not extra else set())
-                if name == "parallel-snapshot-isolation":
-                    names.add("consistent-view")
-                if not names <= analysis.violated:
-                    analysis.violated |= closed_up(names)
-                    self._note(name, answer)
-            else:
-                analysis.undecided[name] = answer.why
+            self._record(name, extra, answer)
+
+    def _record(self, name: str, extra: int, answer: orders.Answer) -> None:
+        analysis = self.analysis
+        if answer.word == "satisfied":
+            analysis.satisfied |= closed_down([name]) - analysis.violated
+        elif answer.word == "violated":
+            # Any such cycle is one of item anti-dependencies, which repeatable read forbids; plain ones, that is.
+            names = {name} | ({"repeatable-read"} if not extra else set())
+            if name == "parallel-snapshot-isolation":
+                names.add("consistent-view")
+            if not names <= analysis.violated:
+                analysis.violated |= closed_up(names)
+                self._note(name, answer)
+        else:
+            analysis.undecided[name] = answer.why
 
     def _note(self, level: str, answer: orders.Answer) -> None:
         c, count = self.analysis.columns, self.graph.transactions

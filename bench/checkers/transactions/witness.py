@@ -112,7 +112,7 @@ class _Run:
         """Runs them; whether it got to the end."""
         ran = 0
         while ran < self.nodes:
-            if not self.heap and not self._let_through():
+            if not self.heap and (monotonic() > deadline or not self._let_through()):
                 return False
             _, node = heappop(self.heap)
             if node < self.count and not self._run(node):
