@@ -22,6 +22,7 @@ from .clocks import in_every_clock
 from .columns import column_checks
 from .doubts import doubted, nil_was_read, nothing_told
 from .guessing import model_of
+from .initial import with_hint
 from .options import DEFAULT, Options, flag, refuse_idle
 from .preparing import by_key
 from .shapes import REGISTER, SESSIONS, refuse_misshapen
@@ -70,10 +71,15 @@ def judge(
     history = _unpacked(history, chosen)
     if chosen.kind == "plug-in":
         history = shaped(history, model, path)
+    assumes_initial = "initial" in chosen.options and told.initial is DEFAULT and not isinstance(history, History)
     told = replace(told, initial=apart(told.initial))
     verdicts = _judged(history, chosen, budget_s, told.of_format(format), path)
     if "nil_reads" in chosen.options and told.nil_reads is None:
         verdicts = [nil_was_read(verdict, history) for verdict in verdicts]
+    if assumes_initial and any(verdict.verdict != "valid" for verdict in verdicts):
+        seen = shaped(history, model, path)
+        assert not isinstance(seen, History)
+        verdicts = [verdict if verdict.verdict == "valid" else with_hint(verdict, seen) for verdict in verdicts]
     return [doubted(verdict, history) for verdict in verdicts] or list(nothing_told(history))
 
 
