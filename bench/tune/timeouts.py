@@ -48,9 +48,8 @@ def etcd_flags(keys: Mapping[str, object]) -> str:
 
 
 def etcd_params(timeout_ms: int, heartbeat_ms: int) -> dict[str, float]:
-    """The adapter's settings. It takes exactly 0.1 s for its default, a tenth of the timeout; 1 µs more is 100 ms."""
-    mistaken = heartbeat_ms == 100 and timeout_ms != 1000
-    return {"election_timeout_s": timeout_ms / 1e3, "heartbeat_s": heartbeat_ms / 1e3 + 1e-6 * mistaken}
+    """The adapter's settings."""
+    return {"election_timeout_s": timeout_ms / 1e3, "heartbeat_s": heartbeat_ms / 1e3}
 
 
 def etcd(timeout_ms: int, heartbeat_ms: int) -> Setting:

@@ -7,10 +7,13 @@ from contextlib import suppress
 from functools import partial
 from typing import Any, Literal
 
+from msgspec.structs import force_setattr
+
 from protocols.requests import Cas, Inspect, Read, Update, Write
 
 from ...errors import UsageError
 from .declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, adapter_of
+from .declared.defaults import DefaultFloat
 from .declared.settings import LockSettings
 from .existing.etcd import Channels, ExistingEtcd
 from .members.holders import LOCK_ALLOWS, Library, lock_promises
@@ -45,18 +48,21 @@ class EtcdSettings(LockSettings, frozen=True, kw_only=True):
     """
 
     election_timeout_s: float = 1.0
-    heartbeat_s: float = HEARTBEAT_S
+    heartbeat_s: float = DefaultFloat(HEARTBEAT_S)
     pre_vote: bool = True
     reads: Literal["linearizable", "serializable"] = "linearizable"
     lock_ttl_s: float = 2.0
     lock_recheck: bool = True
     short_path: bool = True
 
+    def __post_init__(self) -> None:
+        if isinstance(self.heartbeat_s, DefaultFloat):
+            force_setattr(self, "heartbeat_s", self.election_timeout_s / HEARTBEATS)
+
     @property
     def heartbeat_ms(self) -> int:
         """The interval that members get; etcd counts in milliseconds."""
-        derived = self.heartbeat_s == HEARTBEAT_S
-        return max(1, round(1e3 * (self.election_timeout_s / HEARTBEATS if derived else self.heartbeat_s)))
+        return max(1, round(1e3 * self.heartbeat_s))
 
     def validate(self, nodes: int) -> None:
         """Refuse what etcd would refuse."""

@@ -19,6 +19,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from protocols.requests import Cas, Inspect, Read, Update, Write
 
 from ...errors import UsageError
+from .declared.defaults import was_given
 from .interface import Asked, Group
 from .members.groups import LocalGroup, check_choices, settings_of
 from .members.guarded import Guarded
@@ -112,7 +113,7 @@ class ZooKeeper:
 
     def failover_s(self, settings: Any) -> float:
         """See :class:`.interface.Asked`. A silent leader is missed after ``syncLimit`` ticks."""
-        if settings.election_timeout_s != self.defaults["election_timeout_s"]:
+        if was_given(settings.election_timeout_s, self.defaults["election_timeout_s"]):
             return float(settings.election_timeout_s)
         return float(settings.tickTime * settings.syncLimit / 1e3)
 

@@ -13,6 +13,7 @@ from protocols.requests import EXECUTABLE, Cas, Read, Write
 from ....workload.generator import ANOTHER
 from ..interface import Asked, Client, Group, Refused, System
 from ..members.groups import LocalGroup, check_choices
+from .defaults import marked, was_given
 from .description import Capabilities, Contacts, Description, Started, Surroundings
 from .layout import Layout
 
@@ -66,7 +67,7 @@ def _settings_type(system: System) -> type[msgspec.Struct]:
         if hasattr(system, "check"):
             system.check(nodes, _given(system, self))
 
-    fields = [(name, type(value), value) for name, value in system.defaults.items()]
+    fields = [(name, type(value), marked(value)) for name, value in system.defaults.items()]
     known, default = getattr(system, "explains", {}), f"of {system.name}, as its own documentation has it"
     told = "".join(f"        {name}: {known.get(name, default)}.\n" for name, _, _ in fields)
     return msgspec.defstruct(
@@ -81,8 +82,9 @@ def _settings_type(system: System) -> type[msgspec.Struct]:
 
 
 def _given(system: System, settings: msgspec.Struct) -> dict[str, Any]:
-    """The settings that differ from the adapter's defaults, some of which follow from others."""
-    return {name: value for name, value in msgspec.structs.asdict(settings).items() if value != system.defaults[name]}
+    """The settings that were given. An adapter may derive the others from them."""
+    values = msgspec.structs.asdict(settings)
+    return {name: value for name, value in values.items() if was_given(value, system.defaults[name])}
 
 
 @dataclass(frozen=True, kw_only=True)
