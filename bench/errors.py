@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import difflib
+import errno
+import os
+import sys
 from collections.abc import Iterable
 from typing import Any
 
@@ -30,6 +33,27 @@ class HarnessError(Exception):
     def __init__(self, sentence: str, history: Any = None) -> None:
         super().__init__(sentence)
         self.history = history
+
+
+def storage_failure(error: BaseException) -> str | None:
+    """One sentence if the error means that a disk is full, read-only or closed to this user; otherwise None."""
+    if not isinstance(error, OSError):
+        return None
+    if error.errno in (errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EROFS):
+        what = f"{error.filename or 'the results'} could not be written"
+    elif error.errno == errno.EACCES and error.filename:
+        what = f"{error.filename} could not be opened"
+    else:
+        return None
+    return f"{what} ({os.strerror(error.errno)}); what was stored before is kept"
+
+
+def storage_exit(error: OSError) -> int:
+    """Print the sentence of a :func:`storage_failure` and return the exit code; any other error is raised again."""
+    if (sentence := storage_failure(error)) is None:
+        raise error
+    print(f"bench: {sentence}", file=sys.stderr)
+    return EXIT_HARNESS
 
 
 def unknown_name(what: str, name: str, known: Iterable[str], *, cutoff: float = 0.5) -> UsageError:

@@ -15,7 +15,7 @@ from typing import Any
 
 import click
 
-from ..errors import EXIT_HARNESS, EXIT_USAGE, HarnessError, UsageError, unknown_name
+from ..errors import EXIT_HARNESS, EXIT_USAGE, HarnessError, UsageError, storage_failure, unknown_name
 from ..literal import escaped_output, one_line
 from ..version import __version__
 
@@ -130,6 +130,8 @@ class Bench(click.Group):
         except MemoryError:
             code = _say("out of memory: this input is within the limits, but too large for this machine", EXIT_HARNESS)
         except Exception as error:
+            if sentence := storage_failure(error):
+                return _say(sentence, EXIT_HARNESS)
             traceback.print_exc()
             code = _say(f"the harness failed: {type(error).__name__}: {error}", EXIT_HARNESS)
         return code or 0

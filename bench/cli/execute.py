@@ -120,8 +120,6 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
                 folder = begin(trial)  # what clients see is kept there while the trial goes
             history = None if folder is None else folder / HISTORY
             result, record = run_trial(trial, address=address, progress=say, history=history, visit=visit)
-            if output.store and address is None and record.floor is not None:
-                keep_floor(record.floor)
     except HarnessError as error:
         kept = None if folder is None else keep_partial(folder, error.history)
         if kept is None:
@@ -135,22 +133,35 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
         if folder is not None:
             keep_partial(folder, None)
         raise
-    result, folder = keep(result, record.history, folder, record) if output.store else (result, None)
-    if output.json_to == "-":
-        print_json(_json(result))
-    elif output.json_path is not None:
-        output.json_path.write_bytes(_json(result))
-    _show(result, found, output, folder, options)
-    if output.shrink and result.violations and folder is not None:
+    stored = None
+    try:
+        if output.store:
+            result, stored = keep(result, record.history, folder, record)
+    finally:  # a full disk must not cost the verdict
+        _deliver(result, found, output, stored, options)
+    if output.store and address is None and record.floor is not None:
+        keep_floor(record.floor)
+    if output.shrink and result.violations and stored is not None:
         from .shrinking import shrink_and_write
 
-        shrink_and_write(trial, result.violations[0].name, folder / "scenario.py", 60.0, output.quiet)
+        shrink_and_write(trial, result.violations[0].name, stored / "scenario.py", 60.0, output.quiet)
     codes = [each.exit_code(output.fail_on_harm) for each in (result, *(found.results if found is not None else ()))]
     if output.baseline is not None:
         codes.append(_against(result, output))
         if codes[-1] == EXIT_USAGE:
             return EXIT_USAGE
     return worst_exit(codes)
+
+
+def _deliver(result: Result, found: Found | None, output: Output, folder: Path | None, options: RunOptions) -> None:
+    """Write the JSON that was asked for, and show the result even if that fails."""
+    try:
+        if output.json_to == "-":
+            print_json(_json(result))
+        elif output.json_path is not None:
+            output.json_path.write_bytes(_json(result))
+    finally:
+        _show(result, found, output, folder, options)
 
 
 def _json(result: Result) -> bytes:

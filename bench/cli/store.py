@@ -107,10 +107,19 @@ def keep(
         write_events(events_of(record).rows, folder / STORED)
     if record is not None and (traced := spans_of(record)):
         spans.write_spans(traced, folder / spans.STORED)
-    (folder / OBSERVED).write_bytes(msgspec.json.encode(observed(result)) + b"\n")
-    (folder / RESULT).write_bytes(encode(result))
+    _write_whole(folder / OBSERVED, msgspec.json.encode(observed(result)) + b"\n")
+    _write_whole(folder / RESULT, encode(result))
     (folder / (HISTORY + UNFINISHED)).unlink(missing_ok=True)
     return result, folder
+
+
+def _write_whole(path: Path, data: bytes) -> None:
+    """Write a file or leave none: half of it would make the rest of the run unreadable."""
+    try:
+        path.write_bytes(data)
+    except OSError:
+        path.unlink(missing_ok=True)
+        raise
 
 
 def keep_partial(folder: Path, history: History | None) -> Path | None:

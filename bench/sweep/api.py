@@ -23,6 +23,7 @@ from ..errors import (
     EXIT_VALID,
     HarnessError,
     UsageError,
+    storage_exit,
     unknown_name,
     worst_exit,
 )
@@ -392,6 +393,8 @@ def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None 
         print(f"bench: {error}", file=sys.stderr)
         print("finished trials are stored; to resume, run the same command with --out and the folder of the run")
         return EXIT_HARNESS
+    except OSError as error:
+        return storage_exit(error)
 
 
 def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> int:

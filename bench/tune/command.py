@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from ..errors import UsageError
+from ..errors import UsageError, storage_exit
 from ..literal import escaped_output
 from ..options import SectionedCommand, tune_options
 from ..sweep.preparing import script_name
@@ -63,4 +63,6 @@ def main(study: Study, argv: Sequence[str] | None = None) -> int:
         print(f"bench: {error.format_message()}", file=sys.stderr)
     except UsageError as error:
         print(f"bench: {error}", file=sys.stderr)
+    except OSError as error:
+        return storage_exit(error)
     return 2
