@@ -84,7 +84,7 @@ def assess(
         gap = summary.followed_to_its_end(gap, history, end, faults, boots)
     if trial.workload.script and trial.workload.kind == "lock":
         gap = None  # the time between a few scripted holds is their work, not an outage
-    word = _verdict(verdicts, unproven=reason is not None or _unproven(trial, history, family))
+    word = _verdict(verdicts, unproven=reason is not None or not counted.ok or _unproven(trial, history, family))
     harm = harm_of(trial, family, history, lambda: events_of(record))
     return Result(
         protocol=trial.protocol,

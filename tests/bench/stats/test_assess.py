@@ -112,7 +112,9 @@ def test_a_system_that_never_served_is_complete_with_an_outage_as_long_as_the_wi
     assert (result.unavailable_s, result.unavailable_censored, result.operations.ok) == (3.0, True, 0)
     assert (result.verdict, result.exit_code()) == ("unknown", EXIT_UNKNOWN)
     assert judge(run(history(rows)), trial, word="invalid").exit_code() == EXIT_VIOLATION
-    assert judge(run(history(rows)), trial, model="none").exit_code() == EXIT_VALID
+    assert judge(run(history(rows)), trial, model="none").exit_code() == EXIT_UNKNOWN
+    late = judge(run(history(rows + steady(5 * S, 6 * S, 10 * MS))), trial)
+    assert (late.operations.ok, late.verdict) == (0, "unknown"), "answers after the load do not test it"
     if workload.rate:
         assert (result.latency_s.p50, result.latency_s.censored) == (None, 1.0)
 
