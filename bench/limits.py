@@ -139,7 +139,9 @@ OPERATIONS: Final = Limit(
 )
 NODES: Final = Limit("nodes", 100_000, "nodes", "Servers of a trial.")
 CLIENTS: Final = Limit("clients", 100_000, "clients", "Client nodes of a trial.")
-LINKS: Final = Limit("links", 100_000_000, "links", "Clients times nodes.")
+LINKS: Final = Limit(
+    "links", 100_000_000, "links", "Clients times nodes; also nodes squared, if each sends to all others, as in Raft."
+)
 THREADS: Final = Limit("threads", 1_000_000, "threads", "Threads of all clients together.")
 KEYS: Final = Limit("keys", 10_000_000, "keys", "Keys of a workload. Each takes about 100 bytes from the start.")
 VALUE_BYTES: Final = Limit("value_bytes", 64 * MIB, "bytes", "Size of one value.")

@@ -213,6 +213,8 @@ class Family:
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
         audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
+        all_to_all: whether every server may send to all others at once, as in an election. Memory then grows with the
+            square of their number, and a trial with too many links is refused.
         stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
             ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
         external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
@@ -275,6 +277,7 @@ class Family:
     weights: Mapping[str, int] = field(default_factory=dict)
     weighs: bool = False
     fills_without_disk: bool = False
+    all_to_all: bool = False
 
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,

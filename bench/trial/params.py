@@ -19,6 +19,7 @@ import msgspec
 
 from protocols.family import Family
 
+from .. import limits
 from ..errors import UsageError, unknown_name
 from ..units import check_seconds, parse_duration, seconds
 
@@ -262,6 +263,9 @@ def build_configs(family: Family, params: Mapping[str, Any], nodes: int) -> tupl
     Raises:
         UsageError: no such parameter, a value of another type, or out of range.
     """
+    if family.all_to_all:
+        parts = f"{nodes:,} nodes of {family.name}, each of which sends to all others,"
+        limits.LINKS.check_total(nodes * (nodes - 1), parts)
     for name, value in params.items():
         field = _field(family, name)
         _check_type(field, value)

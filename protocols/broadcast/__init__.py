@@ -16,6 +16,7 @@ family = Family(
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,
+    all_to_all=True,
     invariants=lambda: [Stability()],
     mutants=MUTANTS,
     model="none",

@@ -50,6 +50,8 @@ def refusal(*arguments) -> str:
     ("options", "limit"),
     [
         ("--nodes 100001", limits.NODES),
+        ("--nodes 100000", limits.LINKS),
+        ("--torture --nodes 20000", limits.LINKS),
         ("--clients 10000000", limits.CLIENTS),
         (f"--clients {10**400}", limits.CLIENTS),
         ("--clients 50000 --nodes 50000", limits.LINKS),

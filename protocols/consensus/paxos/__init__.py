@@ -24,6 +24,7 @@ family = Family(
     client=Client,
     server_config=PaxosConfig,
     client_config=ClientConfig,
+    all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
     kinds=REPLICATED,

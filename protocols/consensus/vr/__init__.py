@@ -20,6 +20,7 @@ family = Family(
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,
+    all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
     kinds=REPLICATED,

@@ -18,6 +18,7 @@ family = Family(
     client=Client,
     server_config=DetectorConfig,
     client_config=ClientConfig,
+    all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
     model="none",

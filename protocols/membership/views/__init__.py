@@ -27,6 +27,7 @@ family = Family(
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,
+    all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
     model=lambda server, client, nodes: (*(("register",) if server.delivery == "safe" else ()), AMONG_MEMBERS),

@@ -41,6 +41,7 @@ family = Family(
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,
+    all_to_all=True,
     invariants=invariants,
     mutants=MUTANTS,
     model=of_registers,

@@ -30,6 +30,7 @@ family = Family(
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,
+    all_to_all=True,
     invariants=lambda: [SameWritesSameValues()],
     mutants=MUTANTS,
     model="sequential",
