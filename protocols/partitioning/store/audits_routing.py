@@ -69,12 +69,12 @@ class Routing:
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Judge what was asked and what was learned."""
         node, config, message = self.node, self.node.config, turn.message
-        for to, ask in turn.sends:
+        for place, (to, ask) in enumerate(turn.sends):
             if type(ask.request) is not Read and not ask.session:
                 return f"sends operation {ask.operation} without a session"
             if config.routing == "client":
                 owner = node.table.find(position(ask.request.key, config.placement, config.partitions)).server
-                right = to == owner and not ask.hops
+                right = (to == owner) == (place == 0) and not ask.hops  # a retry may go to another server too
             else:
                 right = ask.hops > 0 and (config.routing == "any" or to == node.proxy)
             if not right:

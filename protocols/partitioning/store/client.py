@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Any, ClassVar
 
 import msgspec
@@ -37,6 +38,8 @@ class Client(Node):
         self.idle: list[str] = []
         self.sequences: dict[str, int] = {}
         self.numbering = Numbering()
+        self.answers: Counter[str] = Counter()  # by server
+        self.waiting: dict[int, tuple[str, int]] = {}  # operation -> the owner it waits for, and its answers until then
 
     # --- asking ------------------------------------------------------------------------------------------------------
 
@@ -63,6 +66,7 @@ class Client(Node):
         elif config.routing == "client":
             known = self.table.find(position(ask.request.key, config.placement, config.partitions))
             server, hops, partition, epoch = known.server, 0, known.partition, known.epoch
+            self.waiting[operation] = server, self.answers[server]
         ctx.attempt(operation)
         ctx.send(server, msgspec.structs.replace(ask, partition=partition, epoch=epoch, hops=hops))
         ctx.set_timer("again", round(self.config.ask_again_s * SECOND), operation)
@@ -72,6 +76,7 @@ class Client(Node):
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:
         """It took effect once, however often it was asked for."""
+        self._heard(source, message.operation)
         ask = self.pending.pop(message.operation, None)
         if message.entry is not None:
             self._learn(message.entry)
@@ -86,6 +91,7 @@ class Client(Node):
     @on(Evicted)
     def evicted(self, ctx: Context, source: str, message: Evicted) -> None:
         """The partition cannot tell whether it has carried the command out. Its session is abandoned."""
+        self._heard(source, message.number)
         ask = self.pending.pop(message.number, None)
         if ask is not None:
             self.sequences.pop(ask.session, None)
@@ -96,6 +102,7 @@ class Client(Node):
     @on(Elsewhere)
     def elsewhere(self, ctx: Context, source: str, message: Elsewhere) -> None:
         """Ask there at once, if that is news; else in a moment, when the move may be over."""
+        self._heard(source, message.operation)
         if message.operation not in self.pending:
             return
         if message.entry is not None and self._learn(message.entry):
@@ -103,6 +110,10 @@ class Client(Node):
             return
         backoff = self.config.backoff_s * (1 + ctx.rng.random())
         ctx.set_timer("again", round(backoff * SECOND), message.operation)
+
+    def _heard(self, server: str, operation: int) -> None:
+        self.answers[server] += 1
+        self.waiting.pop(operation, None)
 
     def _learn(self, entry: Entry) -> bool:
         """Whether it is news."""
@@ -113,12 +124,22 @@ class Client(Node):
     @on_timer("again")
     def again(self, ctx: Context, operation: int) -> None:
         """Lost, or its owner is down, or between two owners."""
+        before = self.waiting.get(operation)
         self._try(ctx, operation)
+        if before is not None and before == self.waiting[operation]:
+            self._ask_another(ctx, operation, before[0])
+
+    def _ask_another(self, ctx: Context, operation: int, silent: str) -> None:
+        """A former owner that is down cannot redirect, so ask the other servers too, one per retry."""
+        if others := [name for name in self.servers if name != silent]:
+            ctx.attempt(operation)
+            ctx.send(ctx.rng.choice(others), self.pending[operation])
 
     @on_timer("give_up")
     def give_up(self, ctx: Context, operation: int) -> None:
         """Too long. Its session is abandoned with it, for the command may still be carried out."""
         ask = self.pending.pop(operation)
+        self.waiting.pop(operation, None)
         self.sequences.pop(ask.session, None)
         ctx.cancel_timer("again", operation)
         ctx.reply(operation, Fail("no answer in time"))

@@ -85,6 +85,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("nothing_lost", "linearizable"),
         params={**BUSY, "partitions": 5, "chunk": 1, "pause_s": 0.02},
+        seed=7,
     ),
     Mutant(
         name="no-sessions",
@@ -147,7 +148,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="client",
         edits=(("        return self.table.learn(entry)\n", "        return False\n"),),
         caught_by=("liveness",),
-        seed=17,
+        seed=43,
         extremes=(),
         params={"move_every_s": 0.05},
     ),

@@ -8,6 +8,7 @@ from typing import Any
 import msgspec
 import pytest
 
+from bench.faults.notation import parse_fault
 from bench.faults.spec import Crash
 from bench.hunt.torture import torture
 from bench.network import Constant, Network
@@ -44,6 +45,17 @@ def test_newcomers_get_their_due_and_nobody_else_moves() -> None:
     assert len(moves) == 32 and {to for _, to in moves} == {"n3", "n4"}
     after = dict(owners) | dict(moves)
     assert set(Counter(after.values()).values()) == {16}
+
+
+@pytest.mark.parametrize("routing", ["client", "any"])
+def test_clients_find_the_new_owner_although_the_old_one_is_gone(routing: str) -> None:
+    faults = ("idle at 0.1s for 1.5s", "remove n3 via n1 at 0.2s", "crash n3 at 1.5s for 10s")
+    load = Workload(clients=4, keys=200, rate=50.0)
+    params = {"routing": routing, "partitions": 6}
+    wanted = trial(duration=5000 * MS, workload=load, params=params, faults=tuple(map(parse_fault, faults)))
+    result, record = run_trial(wanted)
+    assert result.verdict == "valid"
+    assert record.history.completed[record.history.invoked < 3000 * MS].max() < 5000 * MS
 
 
 def test_it_serves_while_everything_moves() -> None:
