@@ -8,9 +8,10 @@ from typing import Any
 from rich.table import Table
 
 from ..errors import UsageError, worst_exit
+from ..report.outages import outages_text
 from ..run import run_trial
 from ..trial import Result, Trial
-from ..trial.record import writes_again
+from ..trial.outages import writes_back
 from .build import RunOptions, build_trial
 from .execute import Output
 from .progress import progress
@@ -56,11 +57,13 @@ def run_beside(names: Sequence[str], given: dict[str, Any], output: Output) -> i
             result, record = run_trial(trial, progress=lambda text, trial=trial: say(f"{trial.protocol}: {text}"))  # type: ignore[misc]
         if output.store:
             result, _ = keep(result, record.history, None, record)
-        results.append((result, writes_again(record.history, (fault.start for fault in result.faults))))
+        results.append((result, writes_back(record.history, result.faults, trial.duration)))
     out, table = console(), _table(results)
     out.width = max(out.width, out.measure(table, options=out.options.update_width(1000)).maximum)  # cut no verdict off
     out.print(table)
     for result, _ in results:
+        if longer := outages_text(result, duration):
+            out.print(f"{result.protocol}: longest outage of one client: {longer}", markup=False)
         for violation in result.violations:
             out.print(f"{result.protocol}: {violation.name}: {violation.reason}", markup=False)
         if result.harmful and result.verdict != "invalid":
@@ -69,7 +72,7 @@ def run_beside(names: Sequence[str], given: dict[str, Any], output: Output) -> i
 
 
 def _table(results: Sequence[tuple[Result, float | None]]) -> Table:
-    """A row each; ``writes again``: from the first fault to the end of the first write that began after it."""
+    """A row each; ``writes again``: from the first fault to the end of the outage of writes that followed it."""
     table = Table(box=None, pad_edge=False)
     for name in COLUMNS:
         table.add_column(name, justify="left" if name in ("", "verdict") else "right", no_wrap=True)

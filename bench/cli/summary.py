@@ -13,6 +13,7 @@ from ..checkers import harm
 from ..console import Console
 from ..faults.notation import exact_duration
 from ..report.matters import beyond_clock_bound, matters
+from ..report.outages import outages_text
 from ..run import real_system
 from ..stats.bias import doubts
 from ..trial import ClockReport, Latency, Result, Trial
@@ -134,6 +135,8 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
     if queue is not None and response is not None and queue > 0.1 * response:
         yield "of it queueing", _quantiles(result.queue_s)
     yield "unavailable", _outage(result)
+    if longer := outages_text(result, duration):
+        yield "", f"longest outage of one client: {longer}"
     per_operation = result.messages_per_operation
     rate = "-" if per_operation is None else f"{per_operation:.3g}"
     lost = result.messages.overflowed

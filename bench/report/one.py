@@ -9,6 +9,7 @@ from ..history.history import History
 from ..trial import Result, promises
 from .matters import matters
 from .model import Cell, Column, Table, figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
+from .outages import longer_outages, outages_text
 from .results.result import UNRECOVERED, SweepResult
 
 CLEAN = "No violation was found."
@@ -69,15 +70,17 @@ def answer(result: Result) -> str:
         served += f", 99 of 100 within {seconds_text(latency.p99)}"
     elif latency.censored:
         served += f"; {latency.censored:.1%} were never acknowledged"
-    outage = ""
+    outage, longer = "", outages_text(result, seconds_text)
     if result.unavailable_s is None:
         pass
     elif result.unavailable_censored:
         outage = f" It {UNRECOVERED}, after an outage of {seconds_text(result.unavailable_s)}."
-    elif result.unavailable_s > 0:
+    elif result.unavailable_s > 0 and not longer:
         outage = f" Its longest outage lasted {seconds_text(result.unavailable_s)}."
-    elif result.faults:
+    elif result.faults and not longer:
         outage = " No outage was detected."
+    if longer:
+        outage += f" The longest outage of one client: {longer}."
     found = CLEAN if result.verdict == "valid" else "Whether it is correct could not be decided."
     if result.verdict == "valid" and promises.caveat(result.harm, result.harm_reason, result.checks):
         return f"{served}.{outage}"  # the headline has the verdict, which must not be repeated without its caveat
@@ -105,6 +108,10 @@ def key_figures(result: Result) -> Table:
     listed.append(
         ("unavailable", outage_cell(result), "longest gap between acknowledgements, if longer than expected by chance")
     )
+    for name, each in longer_outages(result).items():
+        cell = Cell("over " * each.censored + seconds_text(each.length_s), each.length_s, "number")
+        about = f"longest time without service for one client: {each.client}, from {seconds_text(each.at_s)}"
+        listed.append((f"outage of {name}", cell, about))
     for name, value, about in (
         ("detect", recovery.detect, "fault to first suspicion"),
         ("elect", recovery.elect, "first suspicion to the election that lasted"),

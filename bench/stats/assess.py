@@ -22,6 +22,7 @@ from ..trial import ClockReport, Floor, Latency, Messages, Operations, Recovery,
 from ..trial.claims import allowed_because
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
+from ..trial.outages import client_outages
 from ..trial.record import RunRecord, events_of
 from ..units import seconds, were
 from ..workload.loads import answered, beyond, figures, kind_of
@@ -84,6 +85,7 @@ def assess(
         gap = summary.followed_to_its_end(gap, history, end, faults, boots)
     if trial.workload.script and trial.workload.kind == "lock":
         gap = None  # the time between a few scripted holds is their work, not an outage
+    write_outage, read_outage = (None, None) if gap is None else client_outages(history, warmup, end, faults)
     word = _verdict(verdicts, unproven=reason is not None or not counted.ok or _unproven(trial, history, family))
     harm = harm_of(trial, family, history, lambda: events_of(record))
     return Result(
@@ -102,6 +104,8 @@ def assess(
         unavailable_s=gap.unavailable if gap is not None else None,
         unavailable_resolution_s=gap.threshold if gap is not None else None,
         unavailable_censored=gap is not None and gap.censored,
+        write_outage=write_outage,
+        read_outage=read_outage,
         recovery_s=recovery.recovery(record.marks, faults, record.leaders, family.recovery, history),
         recoveries=recovery.recoveries(record.marks, faults, record.leaders, family.recovery, history, warmup, end),
         steady_s=_steady(history, min([end, *(fault.start for fault in faults)])),

@@ -14,6 +14,7 @@ from ..faults.notation import parse_fault
 from ..faults.spec import DrainRestart, FaultRecord, Partition, RollingRestart
 from ..history import NEVER, OK, History
 from ..trial import FaultRecovery, Recovery
+from ..trial.outages import Waits, idle_periods
 from ..units import seconds
 
 if TYPE_CHECKING:
@@ -191,9 +192,14 @@ def recoveries(
     parts = {id(hit.fault): found for hit, found in outages(marks, ordered, leaders, names, history)}
     found = []
     responses = _Responses.of(history, warmup, end, ordered[0].start) if ordered else None
+    waits = None
+    if responses is not None:
+        waits = Waits.of(history, np.arange(len(history)), warmup, end, idle_periods(history, ordered))
     for place, fault in enumerate(ordered):
         limit = min([end, *(other.start for other in ordered[place + 1 :] if other.start > fault.start)])
         begins = max((each.at for each in silencings(fault)), default=fault.start)
+        if waits is not None and (late := waits.late_outage(fault, limit)) is not None:
+            begins = max(begins, int(waits.starts[late]))
         part = parts.get(id(fault), Recovery())
         found.append(
             FaultRecovery(

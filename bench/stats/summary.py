@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 from ..faults.spec import FaultRecord
 from ..history import FAIL, INFO, NEVER, OK, History
 from ..trial import Latency, Operations
+from ..trial.outages import idle_periods, lengths_outside
 from ..units import seconds
 
 IntArray = NDArray[np.int64]
@@ -217,7 +218,8 @@ def unavailability(
     where the threshold is what the longest of n exponential gaps exceeds once in twenty trials
     (:func:`maximal_gap_quantile`), and no less than a usual response (the 99th percentile before the first fault):
     answers of a closed loop come in groups, and between two of them nothing is wrong. It only decides whether there was
-    an outage; how long it was does not depend on how many gaps lie around it.
+    an outage; how long it was does not depend on how many gaps lie around it. Time in which an ``idle`` fault kept the
+    clients from asking is no part of a gap.
 
     With ``bursts``, those of a replayed trace, no fault says when the calm ended, and the 99th percentile may be the
     outage itself: a usual response is then at most :data:`USUAL_MEDIANS` times the median.
@@ -233,8 +235,10 @@ def unavailability(
         return Unavailability(
             longest=window, starts=warmup, threshold=None, unavailable=window, rate=0.0, censored=True
         )
+    faults = tuple(faults)
     first_fault = min((fault.start for fault in faults), default=None)
     gaps, starts = _gaps(times, warmup, load_end)
+    gaps = lengths_outside(idle_periods(history, faults), starts, starts + gaps)
     at = int(np.argmax(gaps))
     longest = seconds(int(gaps[at]))
     acknowledged = history.completed[measured_ok(history, 0, load_end)].astype(np.int64)
@@ -244,7 +248,8 @@ def unavailability(
         return Unavailability(
             longest=longest, starts=int(starts[at]), threshold=None, unavailable=longest, rate=0.0, censored=last
         )
-    threshold = max(maximal_gap_quantile(len(gaps), rate), _usual_response(history, load_end, first_fault, bursts))
+    usual = _usual_response(history, warmup, load_end if first_fault is None else first_fault, bursts)
+    threshold = max(maximal_gap_quantile(len(gaps), rate), usual)
     later = history.completed[(history.outcome == OK) & (history.completed > load_end)]
     tail = seconds(int(gaps[-1]))
     # What lasted past the end of the load is known whole once something was answered after it: a hiccup of some
@@ -283,6 +288,7 @@ def followed_to_its_end(
     later = acknowledged[acknowledged > load_end]
     if not gap.censored or gap.threshold is None or not len(later):
         return gap
+    faults = tuple(faults)
     began, ended = int(acknowledged[acknowledged <= load_end].max()), int(later.min())
     if (
         any(fault.start <= ended and (fault.end is None or fault.end >= load_end) for fault in faults)
@@ -290,7 +296,8 @@ def followed_to_its_end(
         or seconds(_longest_idle(history, load_end, ended)) > gap.threshold
     ):
         return gap
-    whole = seconds(ended - began)  # the longest gap of the trial, or it would not have been censored
+    (length,) = lengths_outside(idle_periods(history, faults), np.array([began]), np.array([ended]))
+    whole = seconds(int(length))  # the longest gap of the trial, or it would not have been censored
     return replace(gap, longest=whole, starts=began, unavailable=whole - 1 / gap.rate, censored=False)
 
 
@@ -302,10 +309,16 @@ def _longest_idle(history: History, start: int, end: int) -> int:
     return int((history.invoked[rows][order] - busy_until[:-1]).max(initial=0))
 
 
-def _usual_response(history: History, load_end: int, first_fault: int | None, bursts: bool) -> float:
-    """The 99th percentile in seconds of what was answered before the first fault, from invocation; 0 for nothing."""
-    ended = history.completed < (load_end if first_fault is None else first_fault)
-    rows = (history.outcome == OK) & ended
+def _usual_response(history: History, warmup: int, calm_until: int, bursts: bool) -> float:
+    """The 99th percentile in seconds of what was answered before the first fault, from invocation; 0 for nothing.
+
+    Operations that waited for the system to start, and those of the warm-up, count only where too few others do.
+    They would hide every outage that is shorter than the start.
+    """
+    rows = (history.outcome == OK) & (history.completed < calm_until)
+    for since in (int(history.completed[rows].min(initial=calm_until)), warmup):
+        if np.count_nonzero(later := rows & (history.invoked >= since)) >= MINIMUM_FOR_RATE:
+            rows = later
     took = (history.completed[rows] - history.invoked[rows]).astype(np.int64)
     if not len(took):
         return 0.0

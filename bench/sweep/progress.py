@@ -15,7 +15,7 @@ from ..literal import printable
 from ..report.results.grid import Cell, axis_title, show, spaced
 from ..report.results.harmed import unchecked
 from ..report.results.result import LATENCIES, more_is_better
-from ..report.results.store import extra, flat
+from ..report.results.store import CENSORED, extra, flat
 from ..trial import Result, promises
 from ..units import plural
 
@@ -80,7 +80,7 @@ class Tally:
         self.silent += result.unavailable_censored
         value = {**extra(result), **flat(result)}.get(metric)
         unserved = value is None and metric in LATENCIES and result.latency_s.censored > 0
-        if unserved or (metric == "unavailable_s" and result.unavailable_censored):
+        if unserved or (metric in CENSORED and flat(result)[CENSORED[metric]]):
             value = math.inf  # as in bench.sweep.observed
         if value is not None and not math.isnan(value):
             insort(self.metric[result.runtime], float(value))

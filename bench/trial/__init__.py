@@ -18,12 +18,13 @@ from ..faults.spec import Byzantine, FaultRecord, Nemesis, StoredFault
 from ..network.spec import Network
 from ..workload.spec import Workload
 from .existing import Existing
-from .figures import Detection, FaultRecovery, Latency, Messages, Operations, Recovery
+from .figures import ClientOutage, Detection, FaultRecovery, Latency, Messages, Operations, Recovery
 from .harness import Bias, ClockReport, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
 
 __all__ = [
     "SCHEMA_VERSION",
     "Bias",
+    "ClientOutage",
     "ClockReport",
     "DelayError",
     "Detection",
@@ -228,6 +229,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             is not detected. None where there was no rate.
         unavailable_censored: the system had not recovered when the load ended, and the liveness phase does not show
             when it would have: ``unavailable_s`` is what was seen of the outage, a lower bound.
+        write_outage, read_outage: the longest time without service for any one client, which ``unavailable_s`` misses
+            while another is served. It includes the warm-up from the first fault on. None without such operations.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
         recoveries: what each fault did, in their order.
         steady_s: from the start of the load, before the first fault, until response times were steady (MSER-5); None
@@ -271,6 +274,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     unavailable_s: float | None
     unavailable_resolution_s: float | None = None
     unavailable_censored: bool = False
+    write_outage: ClientOutage | None = None
+    read_outage: ClientOutage | None = None
     recovery_s: Recovery
     recoveries: tuple[FaultRecovery, ...] = ()
     steady_s: float | None = None

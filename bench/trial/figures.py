@@ -64,6 +64,22 @@ class FaultRecovery(msgspec.Struct, frozen=True, kw_only=True):
     p99_back: float | None = None
 
 
+class ClientOutage(msgspec.Struct, frozen=True, kw_only=True):
+    """The longest time for which one client asked in vain: for writes, or for reads.
+
+    Attributes:
+        length_s: from a request until the client's next acknowledgement. In a healthy run it is a slow response.
+        at_s: when it began, from the start of the load.
+        client: its name, such as ``c2``.
+        censored: it had not ended with the load, so ``length_s`` is a lower bound.
+    """
+
+    length_s: float
+    at_s: float
+    client: str
+    censored: bool = False
+
+
 class Messages(msgspec.Struct, frozen=True, kw_only=True):
     """Messages sent between servers, and between clients and servers (either way), over the whole run.
 

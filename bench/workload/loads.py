@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
+from functools import cache
 from itertools import accumulate
 from random import Random
 from typing import Any
 
 import msgspec
+import numpy as np
+from numpy.typing import NDArray
 
 from protocols.family import Family
 from protocols.node import Ok, Outcome
@@ -154,18 +157,31 @@ def answered(history: History) -> Counter[str]:
 
 
 def is_write(history: History, row: int) -> bool:
-    """Whether the operation in a row asked for a change.
-
-    A history does not name its kind of workload. It is the one that has the row's function under the row's code.
-    """
+    """Whether the operation in a row asked for a change."""
     code = int(history.function[row])
     if history.details is None:
         return code != READ
     function, argument, _ = history.details[int(history.argument[row])]
+    return _kind_with(code, function).writes(function, argument)
+
+
+def writes_of(history: History) -> NDArray[np.bool_]:
+    """:func:`is_write` of every row."""
+    if history.details is None:
+        return np.asarray(history.function != READ)
+    kind_with, writes = cache(_kind_with), []
+    for code, number in zip(history.function.tolist(), history.argument.tolist(), strict=True):
+        function, argument, _ = history.details[number]
+        writes.append(kind_with(code, function).writes(function, argument))
+    return np.array(writes, np.bool_)
+
+
+def _kind_with(code: int, function: str) -> Kind:
+    """A history does not name its kind of workload. It is the one that has this function under this code."""
     for kind in map(plugins.kind, plugins.kinds()):
         if [kind.names.get(each, each) for each in kind.requests][code : code + 1] == [function]:
-            return kind.writes(function, argument)
-    return Kind().writes(function, argument)
+            return kind
+    return Kind()
 
 
 def figures(history: History, kind: Kind) -> dict[str, float]:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from ...errors import unknown_name
 from ...trial import Result
 from .result import LATENCIES
-from .store import extra, flat
+from .store import CENSORED, extra, flat
 
 Figure = str | Callable[[Result], float | None]
 """A column of :func:`bench.report.results.store.flat` (of a pure function: a key of what it returns), or a function of
@@ -29,7 +29,7 @@ def figure_of(result: Result, figure: Figure) -> float:
     if figure not in columns and "." not in figure:
         raise unknown_name("figure", figure, columns)
     value = columns.get(figure)
-    if figure == "unavailable_s" and result.unavailable_censored:
+    if figure in CENSORED and columns[CENSORED[figure]]:
         return math.inf
     if value is None:
         return math.inf if figure in LATENCIES and result.latency_s.censored > 0 else math.nan

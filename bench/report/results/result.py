@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ...stats.assess import SHORT
 from ...errors import EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
+from ...stats.assess import SHORT
 from ...trial import Result
 from . import harmed
 from .answer import Comparison
-from .store import Description, Row, RunFolder, extra, flat, metrics
+from .store import CENSORED, Description, Row, RunFolder, extra, flat, metrics
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -133,8 +133,8 @@ def observed(frame: pd.DataFrame, metric: str) -> pd.Series[float]:
     if metric not in rows:  # a figure that none of these trials has
         return rows["seed"].astype(float) * math.nan
     values = rows[metric].astype(float)
-    if metric == "unavailable_s":
-        return values.mask(rows["unavailable_censored"].astype(bool), math.inf)
+    if metric in CENSORED:
+        return values.mask(rows[CENSORED[metric]].astype(bool), math.inf)
     if metric in LATENCIES:
         return values.mask(values.isna() & (rows["latency_censored"] > 0), math.inf)
     return values
@@ -151,7 +151,7 @@ def observed_value(result: Result, metric: str) -> float:
         check_metric(metric)
     if result.trial != "complete":
         return math.nan
-    if metric == "unavailable_s" and result.unavailable_censored:
+    if metric in CENSORED and row[CENSORED[metric]]:
         return math.inf
     value = row.get(metric)
     if value is None:

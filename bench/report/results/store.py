@@ -102,6 +102,7 @@ def flat(result: Result) -> dict[str, Any]:
     :func:`bench.report.results.result.observed`. A harm that was not measured is missing, never 0.
     """
     latency, recovery = result.latency_s, result.recovery_s
+    writes, reads = result.write_outage, result.read_outage
     return {
         "protocol": result.protocol,
         "runtime": result.runtime,
@@ -119,6 +120,10 @@ def flat(result: Result) -> dict[str, Any]:
         "unavailable_s": result.unavailable_s,
         "unavailable_resolution_s": result.unavailable_resolution_s,
         "unavailable_censored": result.unavailable_censored,
+        "write_outage_s": writes.length_s if writes else None,
+        "write_outage_censored": writes is not None and writes.censored,
+        "read_outage_s": reads.length_s if reads else None,
+        "read_outage_censored": reads is not None and reads.censored,
         "detect_s": recovery.detect,
         "elect_s": recovery.elect,
         "commit_s": recovery.commit,
@@ -168,7 +173,9 @@ def _mean(values: tuple[float, ...]) -> float | None:
 
 _TEXT = ("protocol", "runtime", "trial", "void_reason", "verdict", "error")
 _WHOLE = ("seed", "ok", "fail", "info", "leader_changes", "events")
-_TRUTH = ("leader_hit", "harness_bound", "unavailable_censored")
+CENSORED = {f"{name}_s": f"{name}_censored" for name in ("unavailable", "write_outage", "read_outage")}
+"""The columns of outages, each with the column that says whether it is only a lower bound."""
+_TRUTH = ("leader_hit", "harness_bound", *CENSORED.values())
 
 
 @functools.cache

@@ -10,7 +10,8 @@ from ....history import OK, HistoryBuilder
 from ....history.details import unpacked
 from ....history.emitted import Emitted, described
 from ....trial import NodeCost
-from ....trial.record import KILLS, RunRecord, writes_again
+from ....trial.outages import writes_back
+from ....trial.record import KILLS, RunRecord
 from ...ray.driver.liverun import bound_by_generator, whole_load
 from ...ray.driver.measured import bias_of
 from ...ray.orders import LoadReport
@@ -39,7 +40,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
     builder.details = {number: told for each in loads for number, told in unpacked(each.details).items()} or None
     history = builder.build()
     faults = run.injector.results()
-    back, needless = writes_again(history, (fault.start for fault in faults)), run.observer.needless_terms
+    back, needless = writes_back(history, faults, run.trial.duration), run.observer.needless_terms
     early = run.observer.terms_before_crash
     died = {name for fault in faults if fault.kind in KILLS for name in fault.targets}
     told, settled = run.group.events()
