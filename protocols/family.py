@@ -52,6 +52,22 @@ class Invariant(Protocol):
         ...
 
 
+class Occasional:
+    """A base for an invariant about something that not every run does, such as taking a snapshot.
+
+    Attributes:
+        occurred: its ``step`` sets this when it sees that thing.
+        otherwise: why it did not apply if it never did.
+    """
+
+    occurred = False
+    otherwise: str
+
+    def not_applicable(self, views: Mapping[str, Any]) -> str:
+        """See :class:`Invariant`."""
+        return "" if self.occurred else self.otherwise
+
+
 @dataclass(frozen=True)
 class Mutant:
     """A classic mistake, as the smallest edit of the real source that makes it.

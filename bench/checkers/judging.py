@@ -21,6 +21,7 @@ from ..history.transactions import APPEND, LIST, Transactions
 from .clocks import in_every_clock
 from .columns import column_checks
 from .doubts import doubted, nil_was_read, nothing_told
+from .examined import counted
 from .guessing import model_of
 from .initial import with_hint
 from .options import DEFAULT, Options, flag, refuse_idle
@@ -80,7 +81,8 @@ def judge(
         seen = shaped(history, model, path)
         assert not isinstance(seen, History)
         verdicts = [verdict if verdict.verdict == "valid" else with_hint(verdict, seen) for verdict in verdicts]
-    return [doubted(verdict, history) for verdict in verdicts] or list(nothing_told(history))
+    verdicts = [counted(doubted(verdict, history), history, chosen, told.of_format(format)) for verdict in verdicts]
+    return verdicts or list(nothing_told(history))
 
 
 def _unpacked(history: Read, model: Model) -> Read:

@@ -16,6 +16,7 @@ from ..history.packed import Packed
 from ..history.readers import Recorded, names
 from ..history.readers.micro import are_micro_operations
 from ..units import format_duration
+from .examined import undecided_if_unread
 from .guessing import model_of
 from .judging import judge
 from .options import Options, flag, refuse_idle
@@ -87,6 +88,7 @@ def judge_recorded(
             reason = f"the verdict depends on {reading.doubt}"
             verdicts = [Verdict(name=each.name, verdict="unknown", reason=reason) for each in verdicts]
             break
+    verdicts = list(map(undecided_if_unread, verdicts))
     if timed and not unit_given:
         verdicts = _in_known_unit(verdicts, recorded, operations, timed, notes)
     if recorded.may_be_keys and any(each.verdict == "invalid" for each in verdicts):

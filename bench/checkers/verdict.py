@@ -10,6 +10,7 @@ import msgspec
 from ..literal import one_line
 
 Word = Literal["valid", "invalid", "unknown"]
+DID_NOT_APPLY = "did not apply"
 
 
 class Verdict(msgspec.Struct, frozen=True, kw_only=True):
@@ -62,6 +63,11 @@ class Verdict(msgspec.Struct, frozen=True, kw_only=True):
     def applies(self) -> bool:
         """False for a check that found no violation only because it had nothing to examine."""
         return self.verdict != "valid" or self.examined != 0
+
+    @property
+    def label(self) -> str:
+        """The verdict as it is shown: ``valid``, ``invalid``, ``unknown`` or ``did not apply``."""
+        return self.verdict if self.applies else DID_NOT_APPLY
 
 
 def inapplicable(name: str, reason: str) -> Verdict:

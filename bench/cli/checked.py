@@ -16,7 +16,7 @@ from .. import literal
 from ..checkers.harm import Harms, lines
 from ..checkers.judging import shaped
 from ..checkers.table import model_named
-from ..checkers.verdict import Verdict
+from ..checkers.verdict import DID_NOT_APPLY, Verdict, inapplicable, not_applicable
 from ..errors import EXIT_USAGE, EXIT_VIOLATION, UsageError, worst_exit
 from ..history.readers import Recorded, read
 from ..trial.promises import caveat
@@ -44,6 +44,7 @@ def drawn(found: Rechecked) -> tuple[str, list[Verdict]]:
     name = next(iter((*failed, *found.by_model)), "none")
     own = found.by_model.get(name, [])
     others = [each for each in (*found.verdicts, *found.recorded) if each not in own]
+    others += [inapplicable(check, reason) for check, reason in found.skipped.items()]
     if found.unproven:
         others.append(Verdict(name="trial", verdict="unknown", reason=found.unproven))
     return name, [*own, *(msgspec.structs.replace(each, rows=()) for each in others)]
@@ -58,7 +59,9 @@ def report(outcome: Outcome) -> dict[str, Any]:
         "models": list(found.by_model),
         "format": recorded.format,
         "verdict": found.word,
-        "checks": found.verdicts,
+        # A model that was named is asked for its metrics too, so it stays even if it only measured.
+        "checks": [each for each in found.verdicts if each.applies or not outcome.as_run],
+        "not_applicable": not_applicable(found.verdicts) | found.skipped,
         "recorded": found.recorded,
         "void_reason": found.unproven or None,
         "harm": outcome.harm,
@@ -135,6 +138,8 @@ def print_all(recorded: Recorded, found: Rechecked, harm: Harms, *, guessed: boo
         click.echo("as recorded, not checked again:")
         for verdict in found.recorded:
             click.echo(f"  {verdict.name}: {verdict.verdict}" + (f": {verdict.reason}" if verdict.reason else ""))
+        for name, reason in found.skipped.items():
+            click.echo(literal.one_line(f"  {name}: {DID_NOT_APPLY}: {reason}"))
     if harm:
         click.echo("harm:")
         for line in lines(harm):
@@ -150,12 +155,12 @@ def last_line(outcome: Outcome) -> str:
         return found.word.upper()
     if not found.verdicts and not of_run:
         return "VALID: this model checks nothing"
-    checks = [each.name for each in (*found.verdicts, *found.recorded)]
-    return "VALID" + caveat(harm, reason, checks if of_run else ["the model that was named"])
+    checks = [each.name for each in (*found.verdicts, *found.recorded) if each.applies]
+    return "VALID" + caveat(harm, reason, checks if of_run or not checks else ["the model that was named"])
 
 
 def _print(verdict: Verdict) -> None:
-    click.echo(f"{verdict.name}: {verdict.verdict}" + (f": {verdict.reason}" if verdict.reason else ""))
+    click.echo(f"{verdict.name}: {verdict.label}" + (f": {verdict.reason}" if verdict.reason else ""))
     for words in verdict.explanations:
         if words != verdict.reason:
             click.echo(f"  {words}")

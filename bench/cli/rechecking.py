@@ -34,11 +34,13 @@ class Rechecked:
         by_model: the verdicts of each model that it was held to, computed now.
         recorded: of the checks that need more than the history and the events, as the run found them.
         unproven: why the run proves nothing although no check failed; empty if it does.
+        skipped: the checks that the run recorded as not applicable, each with the reason, unless computed now.
     """
 
     by_model: dict[str, list[Verdict]]
     recorded: list[Verdict] = field(default_factory=list)
     unproven: str = ""
+    skipped: dict[str, str] = field(default_factory=dict)
 
     @property
     def verdicts(self) -> list[Verdict]:
@@ -111,7 +113,11 @@ class StoredRun:
             unproven = vacuous(self.history, self.family, self.trial.workload) or ""
         else:
             unproven = self.observed.void_reason
-        return Rechecked(by_model, self.recorded_beside(Rechecked(by_model).verdicts), unproven)
+        verdicts = Rechecked(by_model).verdicts
+        skipped = {} if self.observed is None else dict(self.observed.not_applicable)
+        for each in verdicts:
+            skipped.pop(each.name, None)
+        return Rechecked(by_model, self.recorded_beside(verdicts), unproven, skipped)
 
     def recorded_beside(self, verdicts: list[Verdict]) -> list[Verdict]:
         """The recorded verdicts of the checks that are not among these."""

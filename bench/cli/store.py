@@ -33,16 +33,19 @@ class Observed(msgspec.Struct, frozen=True):
 
     checks: list[Verdict]
     void_reason: str = ""
+    not_applicable: dict[str, str] = {}
 
 
 def observed(result: Result) -> Observed:
     """What a result says of its checks."""
     reasons = {each.name: each.reason for each in reversed(result.violations)}
     checks = [
-        Verdict(name=name, verdict=merge([word]), reason=reasons.get(name, "")) for name, word in result.checks.items()
+        Verdict(name=name, verdict=merge([word]), reason=reasons.get(name, ""), examined=result.examined.get(name))
+        for name, word in result.checks.items()
     ]
     idle = result.verdict == "unknown" and all(word == "valid" for word in result.checks.values())
-    return Observed(checks, result.void_reason or "too few operations were acknowledged to reveal a violation" * idle)
+    unproven = result.void_reason or "too few operations were acknowledged to reveal a violation" * idle
+    return Observed(checks, unproven, result.not_applicable)
 
 
 def check_writable(path: Path) -> None:

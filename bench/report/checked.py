@@ -77,9 +77,9 @@ def page(
     page: str = environment().get_template("check.html").render(
         file=recorded.path.name,
         word=word,
-        headline=Headline.of(word, harm or {}, harm_reason, [verdict.name for verdict in verdicts]),
+        headline=Headline.of(word, harm or {}, harm_reason, [each.name for each in verdicts if each.applies]),
         harm=harm_table(harm or {}),
-        sentence=_sentence(model, word),
+        sentence=_sentence(model, word) if not verdicts or verdicts[0].applies else "",
         badges=[
             (f"{len(history):,} {things}", ""),
             (f"format {recorded.format}", ""),
@@ -109,6 +109,8 @@ def _check(recorded: Recorded, model: str, verdict: Verdict, options: Options, b
     return {
         "title": verdict.name,
         "word": verdict.verdict,
+        "label": verdict.label,
+        "skipped": not verdict.applies,
         "reason": verdict.reason,
         "overview": themed(overview_svg(history, rows, clock=clock)),
         "timeline": themed(violation_timeline(history, drawn, clock=clock)) if drawn else "",

@@ -244,7 +244,9 @@ def _count(rows: Sequence[Row]) -> Cell:
 def _checked(results: Sequence[Result], name: str) -> Cell:
     words = Counter(result.checks[name] for result in results if name in result.checks)
     if not words:
-        return Cell("–", 9, "verdict", f"{name}: not checked in this runtime")
+        reason = next(filter(None, (result.not_applicable.get(name) for result in results)), "")
+        title = f"{name} did not apply: {reason}" if reason else f"{name}: not checked in this runtime"
+        return Cell("–", 9, "verdict", title)
     return _worst(words, name)
 
 
@@ -399,6 +401,16 @@ def matrix(result: SweepResult) -> Table:
                     cells[-1] = _all_valid(cells[-1], [row.result for row in result.rows], runtime)
         table.rows.append(cells)
     return table
+
+
+def not_applicable(result: SweepResult) -> Table | None:
+    """The checks that had nothing to examine, with the reason and the number of trials; None if all applied."""
+    counts = Counter(pair for row in result.rows for pair in row.result.not_applicable.items())
+    table = Table([Column("check", numeric=False), Column("trials"), Column("why it did not apply", numeric=False)])
+    for (name, reason), count in sorted(counts.items()):
+        trials = Cell(f"{count:,}", count, "number")
+        table.rows.append([Cell(name.replace("_", " "), name), trials, Cell(reason, reason, "remark")])
+    return table if counts else None
 
 
 def _all_valid(cell: Cell, results: Sequence[Result], runtime: str) -> Cell:

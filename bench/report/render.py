@@ -233,6 +233,7 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
             ran=ran,
             matrix=model.matrix(result) if result.rows and ran else None,
             checks=model.check_matrix(result),
+            not_applicable=model.not_applicable(result),
             violations=broken,
             violations_total=broken_total,
             bound=live.bound_sentence(result.rows),

@@ -185,7 +185,7 @@ def judge(trial: Trial, record: RunRecord, family: Family) -> list[Verdict]:
         for verdict in verdicts:
             if verdict.verdict == word:
                 return [verdict]
-    return verdicts[-1:]
+    return [msgspec.structs.replace(verdicts[-1], examined=len(verdicts) * trial.nodes)]
 
 
 def _placed(log: Opinions, budget_s: float) -> Verdict:

@@ -13,6 +13,7 @@ from typing import Any, Literal, Protocol
 
 from protocols.family import Family
 
+from ..checkers.verdict import Verdict, inapplicable
 from ..faults.spec import Partition
 from ..network.telling import long_delay
 from ..trial import Trial
@@ -112,6 +113,20 @@ def liveness(ground: Ground, trial: Trial, family: Family, server_config: Any) -
     if family.opinions is not None and not ground.stopped:
         ground.settle_opinions()
     return ""
+
+
+def liveness_verdict(trial: Trial, dead: str) -> Verdict:
+    """The verdict for what :func:`liveness` returned. It examined each client, unless it was given no time at all."""
+    if trial.liveness <= 1:
+        return inapplicable("liveness", "the trial has no liveness phase")
+    clients = trial.workload.clients
+    return Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead, examined=clients)
+
+
+def handler_verdict(crashes: Sequence[str], nodes: int) -> Verdict:
+    """The verdict on the exceptions that the handlers of so many nodes raised."""
+    reason = "; ".join(crashes[:3])
+    return Verdict(name="no_handler_crash", verdict="invalid" if crashes else "valid", reason=reason, examined=nodes)
 
 
 def last_rest(trial: Trial, lingers_s: float) -> int:

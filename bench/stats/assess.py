@@ -133,7 +133,7 @@ def assess(
         leader_hit=recovery.leader_hit(faults, record.leaders),
         detection=opinions.quality(record, trial.nodes, warmup, end) if family.opinions is not None else None,
         coverage=dict(sorted(Counter(mark.name for mark in record.marks).items())),
-        measured={model: merge(each.verdict for each in found) for model, found in measured.items()},
+        measured={model: _holds(found) for model, found in measured.items()},
         figures=_figures([*verdicts, *(each for found in measured.values() for each in found)], record)
         | skew_figures(trial, record, family)
         | figures(history, kind_of(trial.workload, family)),
@@ -214,6 +214,11 @@ def _alone(check: Check, history: History, budget_s: float) -> Callable[[], list
 def judged(record: RunRecord, model: str, budget_s: float) -> list[Verdict]:
     """What a model says of a run: of what its clients saw, or of what its nodes emitted."""
     return verdicts_of(record.history, lambda: events_of(record), model, budget_s)
+
+
+def _holds(verdicts: Iterable[Verdict]) -> Word:
+    """Whether a model that is only measured holds. That is unknown if its check had nothing to examine."""
+    return merge(each.verdict if each.applies else "unknown" for each in verdicts)
 
 
 def _figures(verdicts: Iterable[Verdict], record: RunRecord) -> dict[str, float]:

@@ -46,6 +46,10 @@ class Stability:
             "peak": float(max((each.peak for each in self.lives), default=0)),
         }
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if self.stable else "no message was discarded"
+
 
 def converged(views: Mapping[str, View]) -> str:
     """Which member has not delivered all that was broadcast; empty if all have."""

@@ -62,3 +62,7 @@ class SnapshotSafety:
         if found.sessions != self.machine.sessions:
             return f"{node}'s snapshot at {index} has other sessions than the {index} final entries make"
         return None
+
+    def not_applicable(self, views: Mapping[str, Any]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if self.executed else "no snapshot was taken"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from ..family import Invariant
+from ..family import Invariant, Occasional
 
 if TYPE_CHECKING:
     from .messages import Item
@@ -74,10 +74,11 @@ class OneValueAVersion:
         return None
 
 
-class InterestIsLost:
+class InterestIsLost(Occasional):
     """A rumor that was useless k times in a row is not hot any more (section 1.4), or it would be told for ever."""
 
     name = "interest_is_lost"
+    otherwise = "no useless contact was counted for a rumor"
 
     def restarted(self, node: str) -> None:
         """Nothing is remembered."""
@@ -85,6 +86,7 @@ class InterestIsLost:
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Compare each count with k."""
         for key, count in view.counts.items():
+            self.occurred = True
             if count >= view.limit:
                 return f"{node} still tells {key}, which was useless {count} times in a row; k is {view.limit}"
         return None

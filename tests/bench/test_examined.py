@@ -2,12 +2,22 @@
 
 from __future__ import annotations
 
+import json
+from pathlib import Path
 from typing import Any
 
 import pytest
+from click.testing import CliRunner
 
 import bench
+from bench.checkers.examined import counted
+from bench.checkers.judging import judge
+from bench.checkers.options import Options
+from bench.checkers.table import Model
+from bench.checkers.verdict import Verdict
+from bench.cli import main
 from bench.cli.summary import console, print_summary
+from bench.history.operations import Operation
 from bench.trial import Result
 
 
@@ -26,3 +36,68 @@ def test_a_check_that_does_not_apply_is_shown_apart_and_changes_no_verdict(capsy
     assert "replicas" not in result.checks and result.checks["values_follow_updates"] == "valid"
     print_summary(console(), result, None)
     assert "replicas: it only collects metrics" in capsys.readouterr().out.partition("did not apply")[2]
+
+
+@pytest.mark.parametrize(
+    ("protocol", "check", "off", "on"),
+    [
+        ("raft", "lease_safety", {}, {"reads": "lease"}),
+        ("leaderless", "quorums_intersect", {"read_level": "ONE"}, {"read_level": "ALL"}),
+        ("threephase", "one_decision_if_synchronous", {"synchronous": False}, {"synchronous": True}),
+    ],
+)
+def test_an_invariant_is_valid_only_where_it_could_fail(
+    protocol: str, check: str, off: dict[str, Any], on: dict[str, Any]
+) -> None:
+    without = run(protocol, param=off)
+    assert check in without.not_applicable and check not in without.checks
+    assert run(protocol, param=on).checks[check] == "valid"
+
+
+def test_staleness_without_a_bound_is_a_metric_and_no_check() -> None:
+    result = run("crdt", mix="read=0.5,write=0.5")
+    assert "no bound" in result.not_applicable["bounded-staleness"] and "bounded-staleness" not in result.checks
+    assert result.examined["read-consistency"] == result.figures["bounded-staleness.reads"]
+
+
+def operations(*calls: tuple[str, Any, Any]) -> list[Operation]:
+    return [
+        Operation(process=0, function=function, argument=argument, result=result, invoked=2 * at, completed=2 * at + 1)
+        for at, (function, argument, result) in enumerate(calls)
+    ]
+
+
+@pytest.mark.parametrize(
+    ("model", "write", "read"),
+    [
+        ("register", ("write", 1, None), ("read", None, 1)),
+        ("causal", ("write", 1, None), ("read", None, 1)),
+        ("queue", ("enqueue", 1, None), ("dequeue", None, 1)),
+        ("counter", ("add", 1, None), ("read", None, 1)),
+        ("rw-register", ("txn", (("w", 0, 1),), (("w", 0, 1),)), ("txn", (("r", 0, None),), (("r", 0, 1),))),
+    ],
+)
+def test_only_what_could_have_been_wrong_is_counted(model: str, write: Any, read: Any) -> None:
+    assert [each.label for each in judge(operations(write), model)] == ["did not apply"]
+    assert [(each.label, each.examined) for each in judge(operations(write, read), model)] == [("valid", 1)]
+
+
+def test_a_plug_in_that_does_not_count_keeps_its_verdict() -> None:
+    own, model = Verdict(name="own", verdict="valid"), Model("own", "", "plug-in", "operations")
+    assert counted(own, operations(("write", 1, None)), model, Options()).label == "valid"
+
+
+def test_a_file_is_not_valid_by_a_check_that_did_not_apply(tmp_path: Path) -> None:
+    file, page = tmp_path / "history.jsonl", tmp_path / "page.html"
+
+    def check(functions: list[str], *options: str) -> tuple[int, str]:
+        events = [{"process": 0, "type": kind, "f": f, "value": 1} for f in functions for kind in ("invoke", "ok")]
+        file.write_text("\n".join(map(json.dumps, events)))
+        done = CliRunner().invoke(main, ["check", str(file), *options])
+        return done.exit_code, done.stdout
+
+    code, said = check(["write"])
+    assert code == 3 and "nothing was read" in said
+    code, said = check(["write", "read"], "--model", "bounded-staleness", "--html", str(page))
+    assert code == 0 and "bounded-staleness: did not apply" in said and "no safety property was checked" in said
+    assert "did not apply" in page.read_text() and "satisfies" not in page.read_text()

@@ -60,6 +60,7 @@ def _mistakes() -> list[Any]:
 
 def assert_check_agrees(result: Result, record: RunRecord, folder: Path) -> None:
     """With all files; without the result; and with nothing but the trial, the history and the events."""
+    assert {name for name, word in result.checks.items() if word == "valid"} <= result.examined.keys()
     (folder / store.TRIAL).write_bytes(msgspec.json.encode(result.spec))
     store.keep(result, record.history, folder, record)
     for gone in (None, store.RESULT, store.OBSERVED):
@@ -70,10 +71,11 @@ def assert_check_agrees(result: Result, record: RunRecord, folder: Path) -> None
         assert found["harm"] == msgspec.to_builtins(result.harm)
         assert found["models"] == list(promised(result.spec, prepare(result.spec)[0]))
         computed = {each["name"]: each["verdict"] for each in found["checks"]}
-        assert len(found["checks"]) >= len(found["models"])
+        assert len(found["checks"]) + len(found["not_applicable"]) >= len(found["models"])
         assert computed == {name: result.checks[name] for name in computed}
         if gone != store.OBSERVED:
             assert computed | {each["name"]: each["verdict"] for each in found["recorded"]} == result.checks
+            assert found["not_applicable"] == result.not_applicable
             assert (ran.exit_code, found["harm_reason"]) == (result.exit_code(), result.harm_reason)
 
 

@@ -48,7 +48,9 @@ def judge(log: Events, model: str, asked: Sequence[str], budget_s: float, path: 
     reader, kinds = MODELS[model]
     verdict, origin = reader(Told(log, path), tuple(asked), budget_s)
     rows = tuple(sorted({origin[row] for row in verdict.rows}))
-    verdict = msgspec.structs.replace(verdict, name=model, log="events", rows=rows)
+    only_measured = verdict.verdict == "valid" and not verdict.satisfied
+    examined = 0 if only_measured else len(set(origin))
+    verdict = msgspec.structs.replace(verdict, name=model, log="events", rows=rows, examined=examined)
     if verdict.verdict == "valid" and not origin:
         names = ", ".join(kind.__name__ for kind in kinds)
         reason = f"no node said anything that this model judges ({names})"

@@ -67,7 +67,9 @@ def check_complete(history: Sequence[Operation], budget_s: float = 20.0) -> Verd
     began = perf_counter()
     if problems := [_words_of_missed(history, *missed) for missed in missed_records(history)]:
         return _invalid(COMPLETE, problems, began)
-    return Verdict(name=COMPLETE, verdict="valid", took_s=perf_counter() - began)
+    finds = len(_answers(history, "find"))
+    reason = "" if finds else "no look-up was answered"
+    return Verdict(name=COMPLETE, verdict="valid", reason=reason, took_s=perf_counter() - began, examined=finds)
 
 
 def _invalid(name: str, problems: Sequence[Problem], began: float) -> Verdict:

@@ -203,8 +203,9 @@ def _check(s: Sessions, deadline: float, t_s: float | None, k: int | None) -> Ve
             return verdict(judged.verdict, reason, nodes, figures=figures)
     if s.doubt:
         return verdict("unknown", f"{s.doubt}.", figures=figures)
-    return verdict("valid", "" if t_s is not None or k is not None else "measured only: no bound was given.",
-                   figures=figures)  # fmt: skip
+    if t_s is None and k is None:
+        return verdict("valid", "no bound was given, so staleness is only measured", figures=figures, examined=0)
+    return verdict("valid", figures=figures)
 
 
 def _figures(found: Staleness) -> dict[str, float]:

@@ -51,7 +51,7 @@ def converge(run: Simulation) -> Verdict | None:
         return None
     reason = f"after {waited / 1e9:g} s without operations and faults, {apart}" if apart else ""
     reason += remedy(run.trial, run.family) if apart else ""
-    return Verdict(name="convergence", verdict="invalid" if apart else "valid", reason=reason)
+    return Verdict(name="convergence", verdict="invalid" if apart else "valid", reason=reason, examined=len(views))
 
 
 def never_catches_up(run: Simulation) -> str:

@@ -11,6 +11,7 @@ from ...faults.spec import FaultRecord
 from ...history.emitted import Emitted, described
 from ...trial import NodeCost
 from ...trial.record import Mark, RunRecord, TraceEvent
+from ..phases import handler_verdict, liveness_verdict
 from .machine import NEVER
 
 if TYPE_CHECKING:
@@ -35,14 +36,13 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
         figures |= {f"{invariant.name}.{name}": value for name, value in measured.items()}
     verdicts = [_shifted_verdict(violation, start) for violation in world.violations]
     verdicts += [world.verdict_of(invariant) for invariant in world.invariants if invariant.name not in violated]
-    crashed = "; ".join(world.handler_crashes[:3])
     if equal is not None:
         verdicts.append(equal)
-    verdicts.append(Verdict(name="no_handler_crash", verdict="invalid" if crashed else "valid", reason=crashed))
+    verdicts.append(handler_verdict(world.handler_crashes, len(world.machines)))
     if violated:
         verdicts.append(Verdict(name="liveness", verdict="unknown", reason="stopped at a violation"))
     else:
-        verdicts.append(Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead))
+        verdicts.append(liveness_verdict(run.trial, dead))
     verdicts += [_shifted_verdict(finding, start) for finding in world.findings]
     marks = [Mark(mark.at - start, mark.node, mark.name, mark.fields) for mark in world.marks]
     server, client = messages_so_far(world)

@@ -17,7 +17,7 @@ from protocols.events import UNDER_WAY, Pending
 from protocols.family import Family
 from protocols.node import Fail, Info, Node, Ok, Outcome
 
-from ...checkers.verdict import Verdict
+from ...checkers.verdict import Verdict, inapplicable
 from ...faults.nemesis import generate
 from ...faults.skew import first_clocks
 from ...faults.spec import AnyFault, Idle, LoseDisk, Partition
@@ -145,6 +145,7 @@ class Simulation:
         self.load.abandon(self.world.now - self.started)
         record = record_of(self, load_end, "", None, time.perf_counter() - began)
         record.verdicts = [each for each in record.verdicts if each.name != "liveness"]
+        record.verdicts.append(inapplicable("liveness", "more disks were lost than the protocol tolerates"))
         return record
 
     def _pending(self, within: int) -> bool:

@@ -80,6 +80,7 @@ class KeysCluster(Application[KeysSettings]):
                 verdict="invalid" if wrong else "valid",
                 reason=f"{len(wrong)} name a charge that is not theirs, first that to {wrong[0]}" if wrong else "",
                 figures={name: float(count) for name, count in self.counts.items()},
+                examined=len(self.replies),
             )
         ]
 

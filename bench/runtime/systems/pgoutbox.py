@@ -108,7 +108,8 @@ async def _audit(cluster: Outbox) -> list[Verdict]:
     await cluster.clients_done()
     async with session(cluster.one(DATABASE).port) as database:
         # an order that committed is owed downstream, also if its client never learned of that
-        for request, account, version in await database.fetch("SELECT * FROM orders"):
+        orders = await database.fetch("SELECT * FROM orders")
+        for request, account, version in orders:
             cluster.say(cluster.one(DATABASE).name, Attempted(request, "ok"))
             cluster.say(cluster.one(DATABASE).name, Sequenced(request, account, version))
         cluster.settled = await _drained(cluster, database)
@@ -120,6 +121,7 @@ async def _audit(cluster: Outbox) -> list[Verdict]:
             verdict="valid" if cluster.settled else "invalid",
             reason="" if cluster.settled else f"nothing arrived for {STALLED_S:g} s although all members were up",
             figures={"discarded_by_broker": float(discarded)},
+            examined=len(orders),
         )
     ]
 

@@ -224,6 +224,7 @@ def balanced(ledger: Ledger, endings: Mapping[Order, str], supplied: Iterable[Ch
         verdict="invalid" if wrong else "valid",
         reason=f"{len(wrong)} of {len(accounts)} accounts: {wrong[0]}" if wrong else "",
         figures={"sagas": float(len(endings))},
+        examined=len(accounts),
     )
 
 

@@ -131,6 +131,7 @@ class XaCluster(Cluster[XaSettings]):
             verdict="invalid" if left else "valid",
             reason=f"{len(left)} are prepared and locked for ever: {', '.join(left[:3])}" if left else "",
             figures=in_doubt(self.servers.log(self.one(COORDINATOR).name).read_text(), self._deaths),
+            examined=len(self.resources),
         )
         return [branches, await self._receipts()] if self.of(BROKER) and not left else [branches]
 
@@ -196,6 +197,7 @@ def receipts(messages: Sequence[str], held: Mapping[str, int]) -> Verdict:
         verdict="invalid" if wrong else "valid",
         reason=f"{len(wrong)} of {len(owed)} accounts: {wrong[0]}" if wrong else "",
         figures={"receipts": float(len(messages))},
+        examined=len(owed),
     )
 
 

@@ -240,6 +240,10 @@ class KeptForAll:
                 return f"{node} forgot instances up to {view.forgotten}, and {other} has saved those up to {saved}"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if any(map(any, self.forgotten.values())) else "no instance was forgotten"
+
 
 def invariants() -> list[Invariant]:
     """A fresh set, for one run."""

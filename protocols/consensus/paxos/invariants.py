@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ...eviction import EvictingKeyValue
-from ...family import Invariant
+from ...family import Invariant, Occasional
 from ...statemachine import KeyValue
 from .messages import Ballot, Snapshot, Value, Vote
 
@@ -162,10 +162,11 @@ class ChosenStays:
         return None
 
 
-class SnapshotTrue:
+class SnapshotTrue(Occasional):
     """A snapshot is what the values chosen up to its slot make of the state machine, sessions included."""
 
     name = "snapshot_true"
+    otherwise = "no snapshot was taken"
 
     def __init__(self, seen: Seen) -> None:
         self.seen = seen
@@ -180,6 +181,7 @@ class SnapshotTrue:
         snapshot = view.snapshot
         if snapshot is None or self.judged.get(node) is snapshot:
             return None
+        self.occurred = True
         self.judged[node] = snapshot
         if snapshot.slot > len(self.seen.chosen):
             return f"{node} has a snapshot of {snapshot.slot} slots, and nobody has executed the last"

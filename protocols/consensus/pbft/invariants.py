@@ -102,6 +102,10 @@ class StatesAgree:
                 return f"{node} has another state after number {number}"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if any(self.digests) else "no checkpoint was taken"
+
 
 class StableIsHeld:
     """No low watermark passes a checkpoint that was not a quorum's: then nobody might have what was forgotten (4.3).
@@ -134,6 +138,10 @@ class StableIsHeld:
         if 2 * (count + liars) - view.servers <= liars:
             return f"{node} forgot what led to number {view.stable}, whose state {count} replicas held"
         return None
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if self.known else "no checkpoint became stable"
 
 
 def invariants() -> list[Invariant]:

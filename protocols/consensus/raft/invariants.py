@@ -11,7 +11,7 @@ from typing import Any
 from zlib import crc32
 
 from ...audit import Watch
-from ...family import Invariant
+from ...family import Invariant, Occasional
 from .core import Core, View
 from .messages import Entry, Snapshot
 from .sessions import SessionExpired, state_machine
@@ -265,6 +265,10 @@ class SnapshotSafety:
         self.replayed = (index, machine)
         return machine
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if self.right else "no snapshot was taken"
+
 
 class SessionAgreement:
     """Servers that have applied the same entries remember the same sessions, no more than the bound (section 6.3).
@@ -355,7 +359,7 @@ class LeaderCompleteness:
         return place < 0 or (place < len(view.log) and view.log[place] == self.committed[position])
 
 
-class LeaseSafety:
+class LeaseSafety(Occasional):
     """While a leader reads by its lease, no other server leads a later term (section 6.4.1).
 
     What that other has committed, such a read would miss. Clocks that run off by more than ``drift_bound_ppm`` break
@@ -363,6 +367,7 @@ class LeaseSafety:
     """
 
     name = "lease_safety"
+    otherwise = "no read was answered under a lease"
     watch = _WATCH
 
     def __init__(self) -> None:
@@ -377,6 +382,7 @@ class LeaseSafety:
         count = view.leased_reads
         if count == self.answered.get(node, 0):
             return None
+        self.occurred = True
         self.answered[node] = count
         for other, seen in views.items():
             if seen.role == "leader" and seen.term > view.term:

@@ -55,6 +55,10 @@ class NoHangingTransaction:
                         )
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if self.completed else "no producer used transactions"
+
 
 def invariants() -> list[Invariant]:
     """A fresh set for one run."""

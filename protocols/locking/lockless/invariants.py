@@ -25,3 +25,8 @@ class CountedOnce:
 
     def restarted(self, node: str) -> None:
         """Nothing to forget."""
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        applies = any(view.safe for view in views.values())
+        return "" if applies else "these settings do not promise that each update counts once"

@@ -85,6 +85,11 @@ class Patient:
                 return f"{node} waits {peer.wait / SECOND:g} s for {peer.node}, at least {least:g} s are due"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        applies = any(view.config.detector in ("fixed", "phi-normal", "phi-akka") for view in views.values())
+        return "" if applies else "this detector has no shortest timeout"
+
 
 class Timely:
     """No deadline is further away than samples that count could put it, so a crash is noticed within a known time.
@@ -107,6 +112,11 @@ class Timely:
             if peer.wait > longest * SECOND + 2:
                 return f"{node} waits {peer.wait / SECOND:g} s for {peer.node}, at most {longest:g} s are due"
         return None
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        applies = any(view.config.detector not in ("chen", "bertier") for view in views.values())
+        return "" if applies else "this detector has no longest timeout"
 
 
 class NumbersRise:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ...family import Invariant
+from ...family import Invariant, Occasional
 from .server import View
 
 
@@ -49,11 +49,17 @@ class OneActs:
         """Acts of servers that another had replaced, and all acts."""
         return {"double": float(self.double), "acts": float(self.total)}
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        applies = any(view.promises for view in views.values())
+        return "" if applies else "these settings do not promise a single active server"
 
-class OneSide:
+
+class OneSide(Occasional):
     """Of two sides that do not intersect, by the same membership, one at most survives."""
 
     name = "one_side"
+    otherwise = "no side was chosen by its members"
 
     def restarted(self, node: str) -> None:
         """Nothing is remembered."""
@@ -62,6 +68,7 @@ class OneSide:
         """Compare this server's side with the others'."""
         if view.strategy in ("none", "lease-majority") or view.downed or not view.side:
             return None
+        self.occurred = True
         for name, other in views.items():
             if other.downed or not other.side or (other.members, other.oldest) != (view.members, view.oldest):
                 continue
@@ -71,16 +78,18 @@ class OneSide:
         return None
 
 
-class LoserStops:
+class LoserStops(Occasional):
     """Whoever has found its side to have lost has not got the duty."""
 
     name = "loser_stops"
+    otherwise = "no side lost"
 
     def restarted(self, node: str) -> None:
         """Nothing is remembered."""
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Look."""
+        self.occurred |= bool(view.downed)
         return f"{node} has lost and goes on with the duty" if view.downed and view.active else None
 
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from math import log
 from typing import TYPE_CHECKING
 
-from ...family import Invariant
+from ...family import Invariant, Occasional
 from .messages import STATUS
 
 if TYPE_CHECKING:
@@ -73,16 +73,18 @@ class Precedence:
         return None
 
 
-class HelpersAreOthers:
+class HelpersAreOthers(Occasional):
     """Who is asked to ping for a member is neither that member nor the one it cannot reach (section 3.1)."""
 
     name = "helpers_are_others"
+    otherwise = "no indirect ping was sent"
 
     def restarted(self, node: str) -> None:
         """Nothing is remembered."""
 
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Look at the probe under way."""
+        self.occurred |= bool(view.helpers)
         if view.target and view.target in view.helpers:
             return f"{node} asked {view.target} to find out whether {view.target} is up"
         if node in view.helpers:
@@ -117,7 +119,7 @@ class LeastToldFirst:
         return None
 
 
-class TimeToRefute:
+class TimeToRefute(Occasional):
     """No suspect is declared dead before its time is over: it may stand up for itself (4.2).
 
     That is the longest suspicion timeout where one member accuses it, and the less, the more others do (Lifeguard,
@@ -125,6 +127,7 @@ class TimeToRefute:
     """
 
     name = "time_to_refute"
+    otherwise = "no suspect was declared dead"
 
     def restarted(self, node: str) -> None:
         """Nothing is remembered."""
@@ -133,6 +136,7 @@ class TimeToRefute:
         """Look at the last one; a hundredth is for clocks whose speed changes."""
         if view.waited < 0:
             return None
+        self.occurred = True
         others = len(set(view.accusers)) - 1
         # Lifeguard's formula (section IV-B) is stated again, so that a mistake in the members' own shows.
         confirmed = log(others + 1, view.wanted + 1) if others < view.wanted else 1.0

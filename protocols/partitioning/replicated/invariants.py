@@ -52,6 +52,16 @@ class _OfGroups:
                 return f"group {group}: {found}"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """It applied if it did in any group."""
+        reason = "no group was formed"
+        for group, invariants in self.sets.items():
+            own = invariants[self.number]
+            members = {name: each.groups[group] for name, each in views.items() if group in each.groups}
+            if not hasattr(own, "not_applicable") or not (reason := own.not_applicable(members)):
+                return ""
+        return reason
+
 
 def lagging(views: Mapping[str, View]) -> str:
     """Which member of a group is behind the others, if any is."""

@@ -117,6 +117,10 @@ class PreparedEverywhere(_Check):
                 return f"{node} has committed position {view.applier.applied}, which {name} has not prepared"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if any(view.after for view in views.values()) else "the consistency level does not include AFTER"
+
 
 def lagging(views: Mapping[str, View]) -> str:
     """Every server that has its disk joins the group and applies everything."""

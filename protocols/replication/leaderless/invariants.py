@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Any
 
-from ...family import Invariant
+from ...family import Invariant, Occasional
 from . import items, required
 from .items import Context, Item
 from .ledgers import EVENTS, Disks, Ledgers, holds, replicas
@@ -148,7 +148,7 @@ class Acknowledged:
         self.holders = holders
 
 
-class QuorumsIntersect(Deletions):
+class QuorumsIntersect(Deletions, Occasional):
     """R + W > N, none standing in: a read has taken account of every write acknowledged before it began.
 
     This is regularity in terms of versions (Lamport 1986), not linearizability. A write that went with the disks of all
@@ -156,6 +156,7 @@ class QuorumsIntersect(Deletions):
     """
 
     name = "quorums_intersect"
+    otherwise = "no read followed a write with R + W > N"
     watch, kinds = EVENTS, ("kept", "wrote", "began", "read")
 
     def __init__(self) -> None:
@@ -190,7 +191,9 @@ class QuorumsIntersect(Deletions):
             if quorum is None or len(heard) < quorum or self._cleared(view, key):
                 return None
             for each in floors:
-                if each.holders and quorum + each.quorum > n and not holds(how, found, each.item):
+                overlap = bool(each.holders) and quorum + each.quorum > n
+                self.occurred |= overlap
+                if overlap and not holds(how, found, each.item):
                     return (
                         f"{node} read {items.newest(found)} of {key} from {', '.join(heard)}, though "
                         f"{items.newest(each.item)} had been acknowledged by {each.quorum} of {n} before"
@@ -235,6 +238,10 @@ class NothingIsLost(Ledgers):
                     return f"{node} dropped {sibling.version} of {key}, which no client that wrote had seen"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if self.seen else "no write was made with version vectors"
+
 
 class OneValueAVersion(Ledgers):
     """A version, or a dot, names one value for ever: else one of two writes is taken for the other, and gone."""
@@ -255,14 +262,16 @@ class OneValueAVersion(Ledgers):
         return None
 
 
-class HintsExpire(Ledgers):
+class HintsExpire(Ledgers, Occasional):
     """No hint is handed over that is older than a tombstone gets: it could undo a delete that nobody remembers."""
 
     name = "hints_expire"
+    otherwise = "no hint was handed over"
     watch, kinds = EVENTS, ("handed",)
 
     def event(self, node: str, view: View, views: Mapping[str, View], event: tuple[Any, ...]) -> str | None:
         """By the clock of who kept it."""
+        self.occurred |= event[0] == "handed"
         if event[0] == "handed" and event[2] > view.config.hint_life:
             return f"{node} handed over a hint for {event[1]} that was {event[2] / 1e9:.3g} s old"
         return None
@@ -294,6 +303,10 @@ class CausesComeFirst(Ledgers):
             if version.time <= time:
                 return f"{version} of {key} is stamped no later than a write that it followed, by {whose}"
         return None
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if self.lives else "no write was stamped by a logical clock"
 
 
 class LostWrites(Ledgers):
@@ -336,6 +349,10 @@ class LostWrites(Ledgers):
         every = sum(len(words) for words in self.words.values())
         gone = sum(len(words - left.get(key, set())) for key, words in self.words.items())
         return {"at_once": self.at_once / max(1, self.acknowledged), "elements": gone / max(1, every)}
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "it only collects metrics"
 
 
 def _words(item: Item) -> set[bytes]:

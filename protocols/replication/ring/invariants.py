@@ -71,6 +71,10 @@ class ReadsSeeWrites(_Watcher):
             return f"{node} read {key} from {', '.join(event[4])} and missed a write that was acknowledged before"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if any(map(self.promised, views.values())) else "R + W <= N, or a disk was lost with W = 1"
+
 
 class WritesMeetEveryRead(_Watcher):
     """No R replicas that would answer a read, by the current ring or by a stale one, all lack an acknowledged write.
@@ -115,6 +119,10 @@ class WritesMeetEveryRead(_Watcher):
                         f"epoch {layout.epoch} ({layout.phase})"
                     )
         return None
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if any(map(self.promised, views.values())) else "R + W <= N, or a disk was lost with W = 1"
 
 
 class QuorumsAreCounted(_Watcher):
@@ -164,6 +172,10 @@ class OneChangeAtATime:
                 f"({before.phase})"
             )
         return None
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if len(self.layouts) > 1 else "the ring did not change"
 
 
 def lagging(views: Mapping[str, View]) -> str:

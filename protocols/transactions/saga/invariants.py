@@ -104,6 +104,10 @@ class LocksHeld(OfJournal):
                 return f"'{step}' of order {number} is done at {name}, but its {kind} is not marked as that order's"
         return None
 
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if any(view.locking for view in views.values()) else "semantic_lock is off"
+
 
 class Conserved:
     """Money and goods are neither made nor lost: seen whenever no order is under way."""
@@ -125,6 +129,10 @@ class Conserved:
         if drift and all(each.exact for each in views.values()):
             return f"no order is in progress, and all accounts together hold {drift:+} against the beginning"
         return None
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if all(view.exact for view in views.values()) else "these settings do not promise exact totals"
 
 
 def invariants() -> list[Invariant]:

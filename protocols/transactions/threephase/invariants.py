@@ -18,6 +18,10 @@ class OneDecisionInTime(OneDecision):
         """Look, if that is promised."""
         return super().step(node, view, views) if view.synchronous else None
 
+    def not_applicable(self, views: Mapping[str, Any]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        return "" if any(view.synchronous for view in views.values()) else "messages may be late (synchronous=false)"
+
 
 class SplitOnlyByTimeout(OneDecision):
     """However late messages are, servers disagree only if a participant has aborted by its timeout.

@@ -123,7 +123,7 @@ DRAIN = """
         # sets and counters
         ("0 add 1\n1 read nil -> [1 1]", "", INVALID, "1 twice"),
         ("0 add 1\n1 read nil -> [1]\n0 add 2", "--model set-final", VALID, ""),
-        ("0 add 1", "--model counter-bounds", VALID, "nothing was read"),
+        ("0 add 1", "--model counter-bounds", UNKNOWN, "nothing was read"),
         ("0 add 1\n0 add 1\n1 read nil -> 2\n1 read nil", "", UNKNOWN, "saw nil"),
         ("0 invoke add 1\n0 fail add 1\n0 add 1\n1 read nil -> [1]", "--model set-full", VALID, ""),
         ("0 add 1\n0 invoke add 1\n0 fail add 1\n1 read nil -> []", "--model set-full", INVALID, "lost"),

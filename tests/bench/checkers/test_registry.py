@@ -37,6 +37,7 @@ def test_columns_by_every_model(name: str) -> None:
         assert MODELS[name].kind in ("object", "workload", "isolation", "events"), error
     else:
         assert all(verdict.verdict in ("valid", "unknown") for verdict in verdicts), verdicts
+        assert all(verdict.examined is not None for verdict in verdicts), "each of our checkers counts"
     assert all((values == before[column]).all() for column, values in history.columns().items())
 
 

@@ -41,15 +41,15 @@ def outcome_of(trial, /, verdict="valid", **changes):
 
 
 def history():
-    """One finished write."""
+    """One finished read, of a key that was never written."""
     builder = HistoryBuilder()
     builder.add(
         process=0,
-        function=1,
+        function=0,
         key=0,
-        argument=1,
+        argument=-2,
         expected=-2,
-        result=-2,
+        result=-1,
         intended=0,
         invoked=0,
         completed=5,

@@ -65,7 +65,7 @@ class TestVerdicts:
     def test_what_a_failed_swap_says(self, bench, tmp_path):
         swap = [{"type": kind, "process": 0, "f": "cas", "value": [1, 2]} for kind in ("invoke", "fail")]
         file = jsonl(tmp_path / "history.jsonl", STALE[:2] + swap)
-        assert bench("check", file).exit_code == 0, "it may have failed for any reason"
+        assert bench("check", file).exit_code == 3, "it may have failed for any reason, so nothing was seen"
         assert bench("check", file, "--failed-cas", "unequal").exit_code == 1, "there was nothing but 1"
         (tmp_path / "x.log").write_text(
             LOG.format(0, "invoke", "cas", "[nil 1]") + LOG.format(0, "fail", "cas", "[nil 1]")
@@ -187,7 +187,8 @@ class TestPages:
         assert any("causal-memory" in svg for svg in found)
 
     def test_a_valid_one_has_nothing_to_draw(self, bench, tmp_path):
-        assert bench("check", jsonl(tmp_path / "good.jsonl", STALE[:4]), "--html", "page.html").exit_code == 0
+        good = jsonl(tmp_path / "good.jsonl", STALE[:2] + STALE[4:])
+        assert bench("check", good, "--html", "page.html").exit_code == 0
         html = (tmp_path / "page.html").read_text()
         assert not drawings(html)
         assert "VALID" in html

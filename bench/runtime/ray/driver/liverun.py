@@ -10,7 +10,6 @@ import msgspec
 
 from protocols.family import Family
 
-from ....checkers.verdict import Verdict
 from ....errors import HarnessError
 from ....faults import spec
 from ....faults.nemesis import generate
@@ -26,7 +25,16 @@ from ....trial.timing import timing_of
 from ....workload.final import Order, Seen
 from ....workload.loads import kind_of
 from ...opinions import agreed
-from ...phases import PROBES, end_quietly, last_rest, liveness, retries_rest, settling
+from ...phases import (
+    PROBES,
+    end_quietly,
+    handler_verdict,
+    last_rest,
+    liveness,
+    liveness_verdict,
+    retries_rest,
+    settling,
+)
 from ..machine.hostclock import monotonic_ns
 from ..orders import HostReport, LoadReport
 from ..workers.calls import answered, answers
@@ -273,7 +281,6 @@ class LiveRun:
         ]
         servers = [nodes[name] for name in supervisor.servers if name in nodes]
         crashes = [text for node in nodes.values() for text in node.crashes]
-        crashed = "; ".join(crashes[:3])
         history = supervisor.recorders.merge(loads)
         record = RunRecord(
             history=history,
@@ -281,8 +288,8 @@ class LiveRun:
             emitted=sorted(emitted, key=lambda each: each.at),
             faults=self.injector.results(start),
             verdicts=[
-                Verdict(name="no_handler_crash", verdict="invalid" if crashed else "valid", reason=crashed),
-                Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead),
+                handler_verdict(crashes, len(nodes)),
+                liveness_verdict(self.trial, dead),
             ],
             offered=load.offered,
             shed=load.shed,

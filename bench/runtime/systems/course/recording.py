@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from ....checkers.verdict import Verdict
 from ....history import OK, HistoryBuilder
 from ....history.details import unpacked
 from ....history.emitted import Emitted, described
 from ....trial import NodeCost
 from ....trial.outages import writes_back
 from ....trial.record import KILLS, RunRecord
+from ...phases import liveness_verdict
 from ...ray.driver.liverun import bound_by_generator, whole_load
 from ...ray.driver.measured import bias_of
 from ...ray.orders import LoadReport
@@ -48,7 +48,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
         history=history,
         faults=faults,
         verdicts=[
-            Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead),
+            liveness_verdict(run.trial, dead),
             *run.audited,
             *run.group.judged(history, run.trial.duration),
         ],

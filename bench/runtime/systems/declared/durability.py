@@ -22,5 +22,5 @@ def check(history: History, healed: int) -> list[Verdict]:
     if lost is None:
         return []
     if not lost.count:
-        return [Verdict(name=NAME, verdict="valid")]
+        return [Verdict(name=NAME, verdict="valid", examined=lost.of)]
     return [Verdict(name=NAME, verdict="invalid", reason=f"{told({'lost_writes': lost})}: {lost.example}")]

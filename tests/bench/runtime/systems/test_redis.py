@@ -85,7 +85,7 @@ def trial(persistence: str, **more: object) -> Trial:
 @pytest.mark.parametrize(
     ("persistence", "checks", "beyond"),
     [
-        ("none", {"read-consistency", "bounded-staleness", "liveness"}, {"cas-register": "invalid"}),
+        ("none", {"read-consistency", "liveness"}, {"cas-register": "invalid"}),
         ("always", {"linearizable", "liveness"}, {}),
     ],
 )
