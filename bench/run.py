@@ -17,6 +17,7 @@ from .plugins import protocol_names
 from .provenance import provenance
 from .stats.assess import all_verdicts, assess, with_floor
 from .trial import Floor, Result, Trial
+from .trial.collecting import collected
 from .trial.mutation import load_family
 from .trial.params import build_configs
 from .trial.record import RunRecord
@@ -199,7 +200,7 @@ def run_trial(
             trial, record = visit.run(
                 lambda drawn, system: run_system(drawn, system, family, server_config, progress, history=history)
             )
-            return judge(record), record
+            return collected(judge(record)), record
         with nullcontext(session) if address is None or session is not None else open_session(address) as cluster:
             machines = None if cluster is None else machines_of(cluster.pool)
             record = run_system(trial, real, family, server_config, progress, machines, history)
@@ -221,5 +222,5 @@ def run_trial(
             if result.harness_bound:  # held against a floor of now, not of earlier today
                 record.floor = floor_of(own, trial, anew=True)
                 result = with_floor(result, record.floor)
-            return result, record
-    return judge(record), record
+            return collected(result), record
+    return collected(judge(record)), record

@@ -29,6 +29,7 @@ from ..sweep.plan import Plan
 from ..sweep.preparing import check_cells
 from ..sweep.runner import Runner
 from ..trial import Result, Trial
+from ..trial.promises import LIVENESS, failed
 from ..units import plural
 
 if TYPE_CHECKING:
@@ -189,9 +190,12 @@ class Trials:
             raise HarnessError(" ".join(result.description.notes) or "no trial ran")
         for row in result.rows:
             each = row.result
-            invalid = each.verdict == "invalid" or bool(each.figures.get(VIOLATIONS))
+            # Of a function's trials only safety counts: that a client is never served may be its finding.
+            word = each.verdict if each.protocol else "valid"
+            unsafe = not LIVENESS.issuperset(failed(each.checks))
+            invalid = word == "invalid" or unsafe or bool(each.figures.get(VIOLATIONS))
             self._ended["live" if each.runtime == "ray" else "simulated"] += 1
-            self._ended["invalid" if invalid else "void" if each.trial == "void" else each.verdict] += 1
+            self._ended["invalid" if invalid else "void" if each.trial == "void" else word] += 1
             if invalid and result.folder not in self._violated:
                 self._violated.append(result.folder)
         self._ended["cut"] += max(0, wanted - len(result.rows))

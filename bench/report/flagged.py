@@ -50,6 +50,8 @@ def reasons(result: Result) -> dict[str, str]:
         found["void"] = f"void: {result.void_reason}"
     elif result.verdict == "unknown":
         found["undecided"] = "the verdict is unknown"
+        if not result.protocol and "unknown" not in result.checks.values():
+            found["undecided"] = "no check failed, but a trial was void or had too few operations for a verdict"
     if result.harmful:
         found["with harm"] = harms.told(result.harm)
     if result.unavailable_censored:

@@ -207,7 +207,7 @@ def _sweep(folder: Path) -> Entry:
     badges += harmed.badges()
     badges += [(f"{uncounted:,} void or failed", "unknown")] * bool(uncounted)
     badges += [("not ended", "unknown")] * (not description.finished)
-    word = "invalid" if words["invalid"] else "valid" if words["valid"] else "unknown" if total else ""
+    word = "invalid" if words["invalid"] else "valid" if words["valid"] else "unknown" if words["unknown"] else ""
     answer = split([kept_in(folder).answer])[0].replace("\n", " ")
     if harmed.harmful:
         answer = f"{answer} There was {harmed.text()}.".lstrip()

@@ -175,7 +175,7 @@ def cell_table(result: SweepResult) -> Table:
     columns = [Column(axis_title(name), facet=True) for name in axes]
     counted = f"complete trials, and how many of them {UNRECOVERED}; void and failed ones beside them"
     columns += [*_world_column(result), Column("trials", counted)]
-    if trials:
+    if verdicts := judged(row.result for row in result.rows):
         columns.append(Column("verdict", "worst over all trials and checks; each check is under Verdicts"))
     columns += (harm := _harm_column(result.rows))
     medians = (*_own(result), *MEDIANS) if trials else _own(result)
@@ -189,7 +189,7 @@ def cell_table(result: SweepResult) -> Table:
         cells = [_axis(name, point[name]) for name in axes]
         cells += [Cell(world(runtime), runtime)] * two_worlds(result)
         cells.append(_count(rows))
-        if trials:
+        if verdicts:
             cells.append(_verdict([row.result for row in rows]))
         cells += [_harm([row.result for row in rows])] * len(harm)
         for _, column, _, kind in medians:
@@ -252,7 +252,7 @@ def _checked(results: Sequence[Result], name: str) -> Cell:
 
 def _verdict(results: Sequence[Result]) -> Cell:
     """The worst verdict over all checks, with how many trials have it; failed trials were not judged."""
-    words = Counter(result.verdict for result in results if result.error is None)
+    words = Counter(result.verdict for result in results if result.error is None and result.verdict != "none")
     if not words:
         return Cell("–", 9, "verdict", "no trial was judged")
     cell = _worst(words, "all checks")
@@ -368,6 +368,8 @@ def notable(rows: Sequence[Row]) -> list[Row]:
 
     def odd(row: Row) -> bool:
         result = row.result
+        if not result.protocol:  # a computed cell has none of the metrics of such a row
+            return result.error is not None
         return result.error is not None or result.verdict != "valid" or result.trial == "void"
 
     chosen = [row for row in rows if odd(row)][:MOST_TRIALS] + [
@@ -450,10 +452,15 @@ def ran(rows: Iterable[Result]) -> bool:
     return any(found.protocol for found in rows)
 
 
+def judged(rows: Iterable[Result]) -> bool:
+    """Whether any of these has a verdict: a trial, or the value of a function that ran trials."""
+    return any(found.protocol or found.checks for found in rows)
+
+
 def totals_of(rows: Sequence[Result]) -> list[tuple[str, str]]:
     """(text, look) of the badges that say what became of some trials; first how many there are."""
     failed = sum(found.error is not None for found in rows)
-    if rows and not ran(rows):
+    if rows and not judged(rows):
         return [(plural(len(rows), "value"), ""), *[(f"{failed:,} failed", "invalid")] * bool(failed)]
     simulated = sum(found.runtime == "sim" for found in rows)
     void = sum(found.trial == "void" for found in rows) - failed
@@ -461,6 +468,8 @@ def totals_of(rows: Sequence[Result]) -> list[tuple[str, str]]:
     unknown = sum(found.verdict == "unknown" for found in rows) - failed
     counts = [(simulated, "simulated"), (len(rows) - simulated, "live")]
     badges = [(plural(count, f"{name} trial"), "") for count, name in counts if count]
+    if rows and not ran(rows):
+        badges = [(plural(len(rows), "value"), "")]
     amber = Harmed.of(rows).badges()
     if invalid:
         badges.append((f"✗ {promises.told(*promises.counts(rows))}", "invalid"))

@@ -98,7 +98,9 @@ def shown(result: SweepResult, *, write: bool = True, again: Again | None = None
     end = time.monotonic() + DRAW_S
     size = 0
     for number, (page, trial) in enumerate(zip(pages, broken, strict=False)):
-        if trial.runtime != "sim":
+        if not trial.protocol:
+            page.missing = "The sweep's compute function ran this trial. Call it with these values to repeat it."
+        elif trial.runtime != "sim":
             history = stored_history(result) if only(result) is not None else None
             if history is not None:
                 _seen(page, history, trial)
@@ -115,7 +117,7 @@ def shown(result: SweepResult, *, write: bool = True, again: Again | None = None
 
 def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None) -> Shown:
     trial = row.result
-    simulated = trial.runtime == "sim"
+    simulated = trial.runtime == "sim" and bool(trial.protocol)
     name = f"{trial.protocol}-seed{trial.seed}-{row.key[:8]}.json"
     return Shown(
         anchor=f"violation-{number + 1}",
@@ -123,7 +125,7 @@ def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None)
         broken=tuple(_broken(trial)),
         mistake=_mistake(trial),
         command=_replay(row, folder, write) if simulated else "",
-        again=again(trial.spec) if again is not None else "",
+        again=again(trial.spec) if again is not None and trial.protocol else "",
         carried=trial_json(name, trial) if simulated and number < CARRIED else None,
         faults=fault_table(trial),
         fired=len(trial.faults),

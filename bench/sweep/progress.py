@@ -61,6 +61,8 @@ class Tally:
     harmful: int = 0
     unchecked: int = 0
     harm: harms.Harms = field(default_factory=dict)
+    valid: int = 0
+    unknown: int = 0
 
     def add(self, result: Result, metric: str) -> None:
         """Count a finished trial."""
@@ -70,6 +72,8 @@ class Tally:
             self.sim += 1
         self.failed += result.error is not None
         self.invalid += result.verdict == "invalid"
+        self.valid += result.verdict == "valid"
+        self.unknown += result.verdict == "unknown" and result.trial == "complete"
         self.stuck += result.verdict == "invalid" and promises.only_liveness(promises.failed(result.checks))
         self.void += result.trial == "void" and result.error is None
         self.harmful += result.harmful
@@ -99,7 +103,8 @@ class Tally:
             return f"{self.failed} failed"
         parts = [f"{self.void} void"] * bool(self.void) + [f"{self.silent} not recovered"] * bool(self.silent)
         parts += [f"{self.harmful} with harm"] * bool(self.harmful) + ["safety not checked"] * bool(self.unchecked)
-        return ", ".join(parts) or ("valid" if self.sim + self.live else "")
+        parts += [f"{self.unknown} unknown"] * bool(self.unknown)
+        return ", ".join(parts) or ("valid" if self.valid else "")
 
 
 @dataclass
@@ -234,7 +239,9 @@ class Lines:
             shown = {**extra(result), **flat(result)}.get(metric)
             figure = f"{axis_title(metric)} {_value(math.nan if shown is None else float(shown), metric)}"
             word = result.error or (result.void_reason if result.trial == "void" else result.verdict)
-            if word == "valid" and result.protocol:
+            if word == "none":
+                word = "computed"
+            elif word == "valid":
                 word = "valid" + promises.caveat(result.harm, "", result.checks)
             world = "live" if result.runtime == "ray" else "sim"
             self._print(f"[{elapsed:5.1f} s] {world} {cell.label}: {figure}, {word}")
@@ -286,7 +293,7 @@ class LiveTable:
             row += [_value(tally.median("sim"), board.metric), f"{tally.sim}/{cell.of(board.seeds)}"]
             if board.live:
                 row += [_value(tally.median("ray"), board.metric), f"{tally.live}/{board.live * cell.lives}"]
-            amber = tally.failed or tally.void or tally.silent or tally.harmful or tally.unchecked
+            amber = tally.failed or tally.void or tally.silent or tally.harmful or tally.unchecked or tally.unknown
             style = "red" if tally.invalid else "yellow" if amber else None
             if cell.index == best:
                 style = "bold" if style is None else f"bold {style}"

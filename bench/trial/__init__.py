@@ -237,7 +237,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             if they were not, or there are too few to say. A warm-up that ends before it is too short.
         messages_per_operation: messages between servers per completed (ok) operation.
         trial: ``complete``, or ``void``: its metrics are meaningless, for ``void_reason``.
-        verdict: merged over ``checks``.
+        verdict: merged over ``checks``; ``none`` only for a computed cell of a sweep that ran no trial.
         examined: for each of ``checks`` that counts it, how many operations, events or states it looked at.
         not_applicable: the checks that had nothing to examine, each with the reason. They are not among ``checks``.
         harm: what clients lost, promised or not, by the names of :data:`bench.checkers.harm.WORDS`. A harm that was not
@@ -283,7 +283,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     messages_per_operation: float | None
     trial: Literal["complete", "void"]
     void_reason: str | None = None
-    verdict: Literal["valid", "invalid", "unknown"]
+    verdict: Literal["valid", "invalid", "unknown", "none"]
     checks: dict[str, str]
     examined: dict[str, int] = {}
     not_applicable: dict[str, str] = {}
@@ -323,6 +323,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             return EXIT_HARNESS
         if self.verdict == "invalid":
             return EXIT_VIOLATION
-        if self.verdict != "valid" or self.trial != "complete":
+        # A computed cell's function decides what its trials show: a few scripted operations are void, yet its answer.
+        if (self.protocol and self.verdict != "valid") or self.trial != "complete":
             return EXIT_UNKNOWN
         return EXIT_THRESHOLD if fail_on_harm and self.harmful else EXIT_VALID

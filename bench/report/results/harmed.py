@@ -49,7 +49,8 @@ class Judged(Protocol):
 
 def unchecked(result: Judged) -> bool:
     """Whether a trial is valid although no safety property was checked in it."""
-    return bool(result.protocol) and result.verdict == "valid" and not promises.safety_checked(result.checks)
+    judged = bool(result.protocol or result.checks)
+    return judged and result.verdict == "valid" and not promises.safety_checked(result.checks)
 
 
 @dataclass(frozen=True)

@@ -8,10 +8,13 @@ from random import Random
 import pytest
 
 from bench.errors import UsageError
+from bench.python import make_trial
 from bench.report import render
+from bench.run import run_trial
 from bench.sweep import Conclusion, Options, Sweep, SweepResult, Threshold
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
+from bench.trial.sessions import scripted
 from bench.workload.spec import Workload
 
 
@@ -58,6 +61,7 @@ def test_a_cell_may_be_the_value_of_a_function(tmp_path: Path) -> None:
     assert sorted(result.frame()["peak"]) == sorted(expected)
     page = render(result, tmp_path / "report.html").read_text()
     assert "8 values" in page
+    assert (set(result.frame()["verdict"]), result.exit_code()) == ({"none"}, 0)
     assert "Floor of the machine" not in page
 
 
@@ -67,3 +71,26 @@ def test_a_sweep_is_of_trials_or_of_a_function() -> None:
             Sweep(name="x", question="?", grid={"nodes": [3]}, **given).check()  # type: ignore[arg-type]
     with pytest.raises(UsageError, match="at the top of its script"):
         Sweep(name="x", question="?", grid={"nodes": [3]}, compute=lambda nodes, seed: {}).check()
+
+
+def with_trials(case: str, seed: int) -> dict[str, float]:
+    if case == "broken":
+        run_trial(make_trial("lockless", mutant="set-without-compare", keys=1, duration=0.2))
+    if case == "short":
+        run_trial(make_trial("raft", rate=50, duration=0.1))
+    if case == "sound":  # it has no liveness phase, which is no violation of liveness
+        run_trial(scripted("lockless", ["c1 update k0 at 0.1s"], [], 1, {}))
+    if case != "formula":
+        run_trial(trial(3))
+    return {"cost": seed}
+
+
+def test_a_computed_cell_has_the_worst_verdict_of_the_trials_that_it_ran(tmp_path: Path) -> None:
+    expected = {"broken": ("invalid", 1), "formula": ("none", 0), "sound": ("valid", 0), "short": ("unknown", 0)}
+    sweep = Sweep(name="inner", question="Which?", grid={"case": list(expected)}, compute=with_trials, metric="cost")
+    result = sweep.run(Options(out=tmp_path / "run", seeds=1, jobs=1, plain=True))
+    assert [row.result.error for row in result.rows] == [None] * 4
+    assert {row.point["case"]: (row.result.verdict, row.result.exit_code()) for row in result.rows} == expected
+    page = render(result, tmp_path / "report.html").read_text()
+    assert "1 violation" in page and "(lockless, seed 1)" in page and "bench replay" not in page
+    assert "no read was answered under a lease" in page
