@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from random import Random
 
     from .audit import Audit
+    from .risks import Happened, Promise
 
 Reads = Literal["current", "any", "opaque"]
 """What a read says about earlier writes. ``current``: it reaches a copy of every acknowledged write, so a write that it
@@ -245,6 +246,9 @@ class Family:
             draining. A run in which both happened owes no service afterwards, and is judged for safety only.
         weighs: whether a simulated run estimates the bytes between servers during the load, as the metric
             ``load.bytes``. That costs time for every message.
+        in_run: (server config, client config, servers, kind of workload, what happened) -> the
+            :class:`protocols.risks.Promise` of one run, for settings that promise less only because of a fault.
+        risky_marks: the marks that ``in_run`` finds among what happened, if a node made them.
     """
 
     name: str
@@ -294,6 +298,8 @@ class Family:
     weighs: bool = False
     fills_without_disk: bool = False
     all_to_all: bool = False
+    in_run: Callable[[Any, Any, int, str, Happened], Promise | None] | None = None
+    risky_marks: tuple[str, ...] = ()
 
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,

@@ -95,17 +95,22 @@ class StoredRun:
         except msgspec.DecodeError as error:
             raise UsageError(f"{path} is not what a run wrote: {error}") from None
 
+    @property
+    def happened(self) -> tuple[str, ...] | None:
+        """The risks that occurred in it; None if it has not stored them, so that none can be ruled out."""
+        return None if self.observed is None else self.observed.happened
+
     def harm(self) -> tuple[Harms, str]:
         """What its clients lost, and why that breaks no promise."""
         if self.family is None:
             return {}, ""
         harm = harm_of(self.trial, self.family, self.history, lambda: self.events)
-        return harm, claims.allowed_because(self.trial, self.family, harm)
+        return harm, claims.allowed_because(self.trial, self.family, harm, self.happened)
 
     def recheck(self, budget_s: float) -> Rechecked:
         """Judge it by what its protocol promises."""
         assert self.family is not None
-        models = claims.promised(self.trial, self.family)
+        models = claims.promised(self.trial, self.family, self.happened)
         if self.observed is not None and not (self.folder / STORED).is_file():  # then the record has to speak for them
             models = tuple(model for model in models if model_named(model).kind != "events")
         by_model = {model: self._judged(model, budget_s) for model in models}

@@ -34,6 +34,7 @@ class Observed(msgspec.Struct, frozen=True):
     checks: list[Verdict]
     void_reason: str = ""
     not_applicable: dict[str, str] = {}
+    happened: tuple[str, ...] | None = None
 
 
 def observed(result: Result) -> Observed:
@@ -45,7 +46,7 @@ def observed(result: Result) -> Observed:
     ]
     idle = result.verdict == "unknown" and all(word == "valid" for word in result.checks.values())
     unproven = result.void_reason or "too few operations were acknowledged to reveal a violation" * idle
-    return Observed(checks, unproven, result.not_applicable)
+    return Observed(checks, unproven, result.not_applicable, result.happened)
 
 
 def check_writable(path: Path) -> None:

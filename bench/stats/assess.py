@@ -22,6 +22,7 @@ from ..trial import ClockReport, Floor, Latency, Messages, Operations, Recovery,
 from ..trial.claims import allowed_because
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
+from ..trial.happened import happened_in
 from ..trial.outages import client_outages
 from ..trial.record import RunRecord, events_of
 from ..units import seconds, were
@@ -87,6 +88,7 @@ def assess(
         gap = None  # the time between a few scripted holds is their work, not an outage
     write_outage, read_outage = (None, None) if gap is None else client_outages(history, warmup, end, faults)
     word = _verdict(verdicts, unproven=reason is not None or not counted.ok or _unproven(trial, history, family))
+    happened = happened_in(trial, record, family)
     harm = harm_of(trial, family, history, lambda: events_of(record))
     return Result(
         protocol=trial.protocol,
@@ -124,7 +126,8 @@ def assess(
         not_applicable=not_applicable(verdicts),
         violations=tuple(verdict for verdict in verdicts if verdict.verdict == "invalid"),
         harm=harm,
-        harm_reason="" if word == "invalid" else allowed_because(trial, family, harm),
+        harm_reason="" if word == "invalid" else allowed_because(trial, family, harm, happened),
+        happened=happened,
         floor=record.floor,
         harness_bound=harness_bound(rate, _all_messages(record, acknowledged), record.floor, trial.link),
         trace_hash=record.trace_hash,
@@ -204,7 +207,8 @@ def all_verdicts(
 def _run_checks(trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None) -> list[Verdict]:
     if checks is not None:
         return [verdict for check in checks for verdict in timed(_alone(check, record.history, trial.check_budget_s))]
-    return [verdict for model in promised(trial, family) for verdict in judged(record, model, trial.check_budget_s)]
+    models = promised(trial, family, happened_in(trial, record, family))
+    return [verdict for model in models for verdict in judged(record, model, trial.check_budget_s)]
 
 
 def _alone(check: Check, history: History, budget_s: float) -> Callable[[], list[Verdict]]:

@@ -243,6 +243,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         harm: what clients lost, promised or not, by the names of :data:`bench.checkers.harm.WORDS`. A harm that was not
             measured is absent. It never changes the verdict.
         harm_reason: why the harm breaks no promise, as a clause; empty without harm, and after a violation.
+        happened: the risks that occurred or cannot be ruled out, such as ``crash`` and ``failover``. With the settings,
+            they decide what is promised. None if nothing can be ruled out.
         events: (sim) turns executed.
         leader_changes: elections won after the first.
         harness_bound: the floor, not the protocol, limited its messages; see :func:`bench.stats.assess.harness_bound`.
@@ -290,6 +292,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     violations: tuple[Verdict, ...] = ()
     harm: dict[str, Harm] = {}
     harm_reason: str = ""
+    happened: tuple[str, ...] | None = None
     floor: Floor | None = None
     harness_bound: bool = False
     trace_hash: str | None = None

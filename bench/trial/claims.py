@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from protocols.family import Family, Reads
+from protocols.risks import LOST_DISK, Happened, Promise
 
 from ..checkers.harm import Harm, done
 from ..faults.nemesis import generate
@@ -27,17 +28,28 @@ def _configs(trial: Trial, family: Family) -> tuple[Any, Any]:
     return build_configs(family, timing_of(trial, family).params, trial.nodes)
 
 
-def promised(trial: Trial, family: Family) -> tuple[str, ...]:
-    """The models that every history of the trial has to satisfy; names of :mod:`bench.checkers.registry`.
+def promised(trial: Trial, family: Family, happened: Happened | None = None) -> tuple[str, ...]:
+    """The models that a history of the trial has to satisfy; names of :mod:`bench.checkers.registry`.
+
+    Without ``happened`` (see :mod:`.happened`), they are those that hold whatever happens.
 
     Raises:
         UsageError: the trial's parameters cannot be.
     """
     if trial.existing is not None:
         return models_of(trial.workload, family, trial.existing.promises)
-    weaker = _weakened(trial, family)
+    weaker = _weakened(trial, family) if happened is None or LOST_DISK in happened else {}
     models = tuple(weaker.get(model, model) for model in _models(trial, family))
+    if (promise := _in_run(trial, family, happened)) is not None:
+        models += promise.models
     return models_of(trial.workload, family, tuple(dict.fromkeys(models)))
+
+
+def _in_run(trial: Trial, family: Family, happened: Happened | None) -> Promise | None:
+    """A plug-in that replaces a role of a built-in family has not made that family's further promises."""
+    if happened is None or family.in_run is None or family.inherits(family.in_run):
+        return None
+    return family.in_run(*_configs(trial, family), trial.nodes, kind_of(trial.workload, family).name, happened)
 
 
 def _models(trial: Trial, family: Family) -> tuple[str, ...]:
@@ -83,15 +95,18 @@ def caveats(trial: Trial, family: Family) -> list[str]:
     return [*found, text] if (text := family.caveat(*_configs(trial, family), trial.nodes)) else found
 
 
-def allowed_because(trial: Trial, family: Family, harm: Mapping[str, Harm]) -> str:
+def allowed_because(trial: Trial, family: Family, harm: Mapping[str, Harm], happened: Happened | None = None) -> str:
     """Why this harm breaks no promise, as a clause that names the setting if there is one; empty without harm."""
     if not (names := done(harm)):
         return ""
     if trial.existing is not None:
         return trial.existing.reason
     kind = kind_of(trial.workload, family).name
-    own = {} if family.allows is None else family.allows(*_configs(trial, family), trial.nodes, kind)
-    models = ", ".join(promised(trial, family))
+    if (promise := _in_run(trial, family, happened)) is not None:
+        own = promise.allows
+    else:
+        own = {} if family.allows is None else family.allows(*_configs(trial, family), trial.nodes, kind)
+    models = ", ".join(promised(trial, family, happened))
     otherwise = f"{trial.protocol} promises {f'only {models}' if models else 'nothing'} with these parameters"
     reason = " and ".join(dict.fromkeys(own.get(name) or GENERAL.get(name, otherwise) for name in names))
     jumped = any(isinstance(fault, ClockJump) for fault in trial.faults)

@@ -75,6 +75,7 @@ class RunRecord:
         bound_by_generator: why the load generator, not the system, was the bottleneck; empty if it was not.
         final_reads, final_messages: (sim) the acknowledged operations of the final read, and the messages between
             servers meanwhile. They are left out of the messages per operation, which are about the workload.
+        suspected: (real systems) the risks of :mod:`protocols.risks` that may have occurred without being recorded.
     """
 
     history: History
@@ -107,6 +108,7 @@ class RunRecord:
     took_s: float = 0.0
     final_reads: int = 0
     final_messages: int = 0
+    suspected: tuple[str, ...] = ()
 
 
 QUIET = 500_000_000

@@ -1,6 +1,7 @@
 """A store of conflict-free replicated data types: every replica serves locally, and they converge without a leader."""
 
 from ..family import Family, Glance
+from ..risks import ANYTHING, LOST_DISK, Happened, Promise
 from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
@@ -24,7 +25,9 @@ def _of_sets(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[st
     return ("two-phase-set",) if server.set_type == "2p-set" else ("add-wins-set",)
 
 
-def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+def allows(
+    server: ServerConfig, client: ClientConfig, nodes: int, kind: str, happened: Happened = ANYTHING
+) -> dict[str, str]:
     """See :attr:`protocols.family.Family.allows`."""
     lost, back, found = [], [], {"stale_reads": "clients read at their own replica, and replication is asynchronous"}
     if kind == "register":
@@ -44,7 +47,13 @@ def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) ->
         back.insert(0, f"{away} misses tombstones, and brings their elements back (rejoin=merge)")
     elif expires:
         found["duplicated_effects"] = f"{away} brings a pruned entry back, which then counts twice (rejoin=merge)"
-    return found | {"lost_writes": ", or ".join([*lost, WIPED]), "resurrected_deletes": ", or ".join([*back, WIPED])}
+    wiped = [WIPED] if LOST_DISK in happened else []
+    return found | {"lost_writes": ", or ".join(lost + wiped), "resurrected_deletes": ", or ".join(back + wiped)}
+
+
+def in_run(server: ServerConfig, client: ClientConfig, nodes: int, kind: str, happened: Happened) -> Promise:
+    """A lost disk is a reason only where one was lost. The models follow from ``without_disks``."""
+    return Promise((), allows(server, client, nodes, kind, happened))
 
 
 def glance(view: View) -> Glance:
@@ -72,6 +81,7 @@ family = Family(
     kinds={"set": _of_sets, "counter": _of_counters},
     without_disks=dict.fromkeys(("convergent-counter", "add-wins-set", "two-phase-set"), AGREE),
     allows=allows,
+    in_run=in_run,
     tolerates=lambda n: n - 1,
     background=("gc_grace_s", "pruning_marker_ttl_s"),
     backpressure="buffer_full",

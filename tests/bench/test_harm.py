@@ -50,7 +50,7 @@ def test_the_last_line_says_the_harm_and_the_setting_that_allows_it(command: Any
     code, lines = command(SHORT_TTL)
     assert code == 0
     assert lines[-1].startswith("VALID, with harm: ")
-    for words in ("updates lost", "holds overlapped", "(fence=false)", "(ttl_s=0.06)", "no safety property"):
+    for words in ("updates lost", "holds overlapped", "(fence=false)", "(ttl_s=0.06)"):
         assert words in lines[-1]
     assert not any("mutual-exclusion: not violated" in line for line in lines)
     stored = json.loads((folder() / "result.json").read_text())["harm"]

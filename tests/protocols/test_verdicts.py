@@ -69,7 +69,8 @@ def assert_check_agrees(result: Result, record: RunRecord, folder: Path) -> None
         ran = CliRunner().invoke(main, ["check", str(folder), "--json"])
         found = json.loads(ran.stdout)
         assert found["harm"] == msgspec.to_builtins(result.harm)
-        assert found["models"] == list(promised(result.spec, prepare(result.spec)[0]))
+        happened = None if gone == store.OBSERVED else result.happened
+        assert found["models"] == list(promised(result.spec, prepare(result.spec)[0], happened))
         computed = {each["name"]: each["verdict"] for each in found["checks"]}
         assert len(found["checks"]) + len(found["not_applicable"]) >= len(found["models"])
         assert computed == {name: result.checks[name] for name in computed}

@@ -12,6 +12,7 @@ from ...runtime.opinions import judge as judge_opinions
 from ...runtime.sim.run import simulate
 from ...stats.assess import judged, promised
 from ...trial import Trial
+from ...trial.happened import happened_in
 from ...trial.record import RunRecord, moment
 
 BUDGET_S = 5.0
@@ -43,7 +44,7 @@ def run_against(trial: Trial, check: str) -> Failure | None:
     """
     family, server_config, client_config = prepare(trial)
     record = simulate(trial, family, server_config, client_config)
-    verdict = verdict_of(check, trial, record, family, promised(trial, family))
+    verdict = verdict_of(check, trial, record, family, promised(trial, family, happened_in(trial, record, family)))
     if verdict is None:
         return None
     return Failure(trial, verdict, moment(verdict, record), record)

@@ -16,6 +16,7 @@ from ...history import History
 from ...run import prepare
 from ...stats.assess import promised
 from ...trial import Result, Trial
+from ...trial.happened import happened_in
 from ...trial.record import RunRecord
 from .explicit import explicit
 from .oracle import Failure, run_against, verdict_of
@@ -122,7 +123,7 @@ def shrink(
     say("running the trial again")
     family, server_config, client_config = prepare(trial)
     steps, record = record_steps(trial, family, server_config, client_config)
-    verdict = verdict_of(check, trial, record, family, promised(trial, family))
+    verdict = verdict_of(check, trial, record, family, promised(trial, family, happened_in(trial, record, family)))
     if verdict is None:
         return False
     failure = run_against(trial, check)

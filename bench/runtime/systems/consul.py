@@ -15,6 +15,7 @@ from urllib.parse import quote
 
 from protocols.parameters import Within
 from protocols.requests import Cas, Inspect, Read, Update, Write
+from protocols.risks import FAILOVER, Happened, Promise
 
 from ..lockclients.consul import NODE
 from .consul_servers import SERVER, connections, duration, formed, joining, leader, terms
@@ -63,6 +64,13 @@ def kinds(settings: ConsulSettings) -> Mapping[str, tuple[str, ...]]:
     """What it promises. Its documentation says that default reads can be stale after a change of leader."""
     stale = ("read-consistency", "bounded-staleness")
     return {"register": stale if settings.reads in STALE else ("cas-register",), "lock": lock_promises(settings)}
+
+
+def in_run(settings: ConsulSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a failover, one server has executed all writes, and reads at that server are linearizable."""
+    if FAILOVER in happened or kind != "register" or settings.reads != "default":
+        return None
+    return Promise(("cas-register",), {})
 
 
 def allows(settings: ConsulSettings, kind: str) -> Mapping[str, str]:
@@ -170,6 +178,7 @@ DECLARED: Declared[ConsulSettings, Cluster[ConsulSettings]] = Declared(
     requests=(Read, Write, Cas, Update, Inspect),
     kinds=kinds,
     allows=allows,
+    in_run=in_run,
     durable=lambda settings: settings.reads in STALE,  # otherwise linearizability says so already
     notes=notes,
     failover_s=failover_s,

@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any, Literal
 
 from protocols.requests import Cas, Read, Write
+from protocols.risks import FAILOVER, Happened, Promise
 
 from ...errors import HarnessError
 from .declared import Capabilities, Cluster, Declared, Member, Pool, Refused, Role, Router, Settings, adapter_of
@@ -80,6 +81,17 @@ def kinds(settings: MongoSettings) -> Mapping[str, tuple[str, ...]]:
 def durable(settings: MongoSettings) -> bool:
     """Whether it keeps every acknowledged write, where linearizability does not say so already."""
     return settings.w == "majority" and settings.read_concern != "linearizable"
+
+
+def in_run(settings: MongoSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a failover, one server has executed all writes, and reads at that server are linearizable."""
+    if FAILOVER in happened:
+        return None
+    if settings.read_preference == "secondary":
+        return Promise((), {"stale_reads": allows(settings, kind)["stale_reads"]})
+    if settings.read_concern == "majority":
+        return Promise((), {"stale_reads": "reads see only what a majority is known to have (read_concern=majority)"})
+    return Promise(("cas-register",), {})
 
 
 def allows(settings: MongoSettings, kind: str) -> Mapping[str, str]:
@@ -291,6 +303,7 @@ DECLARED: Declared[MongoSettings, MongoCluster] = Declared(
     settings=MongoSettings,
     kinds=kinds,
     allows=allows,
+    in_run=in_run,
     durable=durable,
     failover_s=failover_s,
     background=TIMERS,

@@ -20,6 +20,7 @@ from .mongodb import (
     durable,
     failover_s,
     host,
+    in_run,
     insist,
     kinds,
 )
@@ -129,6 +130,7 @@ DECLARED: Declared[ShardedSettings, MongoCluster] = Declared(
     nodes=8,
     kinds=kinds,
     allows=allows,
+    in_run=in_run,
     durable=durable,
     failover_s=failover_s,
     background=(*TIMERS, "orphan_cleanup_delay_s"),

@@ -12,7 +12,10 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
+import msgspec
+
 from protocols.requests.log import Consume, Produce
+from protocols.risks import CRASH, Happened, Promise
 
 from ...errors import HarnessError
 from .declared import Asked, Capabilities, Cluster, Declared, Member, Options, Refused, Role, Router, Settings, Unsure
@@ -63,6 +66,14 @@ class NatsSettings(Settings, frozen=True, kw_only=True):
 def kinds(settings: NatsSettings) -> Mapping[str, tuple[str, ...]]:
     """What it promises. A leader answers reads without checking that it still leads, so the end may be stale."""
     return {"log": ("log-stale-end",) if settings.sync_interval == ALWAYS else ()}
+
+
+def in_run(settings: NatsSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a crash, it does not matter when data reaches the disk."""
+    if CRASH in happened:
+        return None
+    durable = msgspec.structs.replace(settings, sync_interval=ALWAYS)
+    return Promise(kinds(durable)[kind], allows(durable, kind))
 
 
 def allows(settings: NatsSettings, kind: str) -> Mapping[str, str]:
@@ -279,6 +290,7 @@ JETSTREAM: Declared[NatsSettings, NatsCluster] = Declared(
     promises="none",
     kinds=kinds,
     allows=allows,
+    in_run=in_run,
     failover_s=lambda settings: FAILOVER_S,
     capabilities=Capabilities(member_links=True, client_links=True, power_loss=True, generators=True),
     cluster=NatsCluster,

@@ -11,6 +11,7 @@ from typing import Any, Literal
 
 from protocols.parameters import Delay
 from protocols.requests import Read
+from protocols.risks import FAILOVER, Happened, Promise
 
 from ...errors import HarnessError, UsageError
 from .declared import (
@@ -118,6 +119,15 @@ def _why_lost(settings: PatroniSettings) -> str:
     if commit == "remote_write":
         return "a standby answers before it has synced (synchronous_commit=remote_write)"
     return ""
+
+
+def in_run(settings: PatroniSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a failover, one server has executed all writes, and reads at that server are linearizable."""
+    if FAILOVER in happened:
+        return None
+    if settings.replica_reads:
+        return Promise((), {"stale_reads": allows(settings, kind)["stale_reads"]})
+    return Promise(("cas-register",), {})
 
 
 def allows(settings: PatroniSettings, kind: str) -> Mapping[str, str]:
@@ -344,6 +354,7 @@ DECLARED: Declared[PatroniSettings, PatroniCluster] = Declared(
     nodes=4,
     promises="read-consistency",
     allows=allows,
+    in_run=in_run,
     notes=notes,
     durable=lambda settings: not _why_lost(settings),
     lossy_actions=("failover",),

@@ -7,8 +7,11 @@ from collections.abc import Mapping
 from typing import Any, Literal
 from weakref import WeakSet
 
+import msgspec
+
 from protocols.node import Ok
 from protocols.requests import Balances, Cas, Inspect, Order, Read, Supply, Transaction, Transfer, Update, Write
+from protocols.risks import CRASH, Happened, Promise
 
 from ...checkers.harm import WORDS
 from .declared import Asked, Capabilities, Cluster, Declared, Member, Options, Pool, Role, Router, adapter_of
@@ -58,6 +61,14 @@ def kinds(settings: PostgresSettings) -> Mapping[str, tuple[str, ...]]:
     if not settings.synchronous_commit:  # no promise holds through a crash; the models are only measured
         return {"register": ("read-consistency", "bounded-staleness"), "transactions": (), "lock": lock}
     return {"register": ("cas-register",), "transactions": PROMISES[settings.isolation], "lock": lock}
+
+
+def in_run(settings: PostgresSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a crash, it does not matter when data reaches the disk."""
+    if CRASH in happened:
+        return None
+    durable = msgspec.structs.replace(settings, synchronous_commit=True)
+    return Promise(kinds(durable)[kind], allows(durable, kind))
 
 
 def allows(settings: PostgresSettings, kind: str) -> Mapping[str, str]:
@@ -180,6 +191,7 @@ DECLARED: Declared[PostgresSettings, PostgresCluster] = Declared(
     requests=(Read, Write, Cas, Transaction, Transfer, Balances, Order, Supply, Update, Inspect),
     kinds=kinds,
     allows=allows,
+    in_run=in_run,
     capabilities=Capabilities(client_links=True, machines=True, power_loss=True, generators=True),
     cluster=Cluster,
     roles=lambda settings, nodes: [Role(SERVER, POSTGRES, options=_options, setup=_create_tables)],

@@ -9,11 +9,14 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any, Literal
 
+import msgspec
+
 from protocols.locking.setnx.config import valid_until
 from protocols.node import Ok
 from protocols.requests import Balances, Cas, Dequeue, Enqueue, Inspect, Read, Transaction, Transfer, Update, Write
 from protocols.requests.queue import SIZE
 from protocols.requests.transactions import OPENING, balances_as, lists_as, opening
+from protocols.risks import CLOCK_FAULT, CRASH, Happened, Promise
 
 from ...checkers.harm import WORDS
 from ...errors import UsageError
@@ -146,6 +149,14 @@ def kinds(settings: RedisSettings) -> Mapping[str, tuple[str, ...]]:
         "transactions": ("strict-serializable",),
         "lock": ("mutual-exclusion", *fence) if settings.lock == "script" else fence,
     }
+
+
+def in_run(settings: RedisSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a crash, it does not matter when data reaches the disk. A clock that jumps lets a lock expire early."""
+    if CRASH in happened or (kind == "lock" and CLOCK_FAULT in happened):
+        return None
+    durable = msgspec.structs.replace(settings, persistence=DURABLE)
+    return Promise(kinds(durable)[kind], allows(durable, kind))
 
 
 def allows(settings: RedisSettings, kind: str) -> Mapping[str, str]:
@@ -315,6 +326,7 @@ DECLARED: Declared[RedisSettings, RedisCluster] = Declared(
     requests=(Read, Write, Cas, Enqueue, Dequeue, Transaction, Transfer, Balances, Update, Inspect),
     kinds=kinds,
     allows=allows,
+    in_run=in_run,
     notes=notes,
     capabilities=Capabilities(client_links=True, machines=True, power_loss=True, generators=True),
     cluster=RedisCluster,

@@ -11,6 +11,7 @@ from typing import Any
 import msgspec
 
 from protocols.requests import Read
+from protocols.risks import FAILOVER, Happened, Promise
 
 from ...errors import HarnessError
 from .declared import (
@@ -90,6 +91,11 @@ class ClusterSettings(Settings, frozen=True, kw_only=True):
         if nodes % len(SHARDS) or nodes < 2 * len(SHARDS):
             raise ValueError(f"nodes {nodes} of redis-cluster is out of range: 6, 9, 12 or 15, in three equal shards")
         check_replication(self, nodes // len(SHARDS) - 1)
+
+
+def in_run(settings: ClusterSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a failover, one master has executed all operations on a key."""
+    return None if FAILOVER in happened else Promise(("cas-register",), {})
 
 
 def failover_s(settings: ClusterSettings) -> float:
@@ -312,6 +318,7 @@ DECLARED: Declared[ClusterSettings, Sharded] = Declared(
     nodes=6,
     promises=PROMISED,
     allows=lambda settings, kind: ALLOWS,
+    in_run=in_run,
     failover_s=failover_s,
     background=("cluster_node_timeout_s", "min_replicas_max_lag_s"),
     capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),

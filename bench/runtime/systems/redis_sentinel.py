@@ -8,9 +8,11 @@ from contextlib import suppress
 from typing import Any
 
 from protocols.requests import Cas, Inspect, Read, Update, Write
+from protocols.risks import FAILOVER, Happened, Promise
 
 from .declared import Asked, Capabilities, Declared, Member, Options, Pool, Refused, Role, Router, Unsure, adapter_of
 from .declared.settings import LockSettings
+from .members import holders
 from .programs.redis import ERRORS, REDIS, SENTINEL, UNANSWERED, Resp, connect, once
 from .redis import DECLARED as SINGLE
 from .redis import SERVER, Persistence, ScriptedLocking, carry_out
@@ -66,6 +68,15 @@ class SentinelSettings(LockSettings, frozen=True, kw_only=True):
         if nodes % 2 or nodes < 6:
             raise ValueError(f"nodes {nodes} of redis-sentinel is out of range: an even number from 6, half Sentinels")
         check_replication(self, nodes // 2 - 1)
+
+
+def in_run(settings: SentinelSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a failover, one master has executed all operations."""
+    if FAILOVER in happened:
+        return None
+    if kind == "lock":
+        return Promise(holders.lock_promises(settings), holders.LOCK_ALLOWS)
+    return Promise(("cas-register",), {})
 
 
 def failover_s(settings: SentinelSettings) -> float:
@@ -244,6 +255,7 @@ DECLARED: Declared[SentinelSettings, Monitored] = Declared(
     # Even a fence promises nothing: the counter of tokens is replicated like any key, so a failover can repeat a token.
     kinds=lambda settings: {"lock": ()},
     allows=lambda settings, kind: LOCK_ALLOWS if kind == "lock" else ALLOWS,
+    in_run=in_run,
     failover_s=failover_s,
     background=("down_after_s", "failover_timeout_s", "min_replicas_max_lag_s", "refresh_s"),
     capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),

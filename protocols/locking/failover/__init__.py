@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 from ...audit import each_incarnation
+from ...risks import FAILOVER
 from .. import setnx
 from ..audits import DRIFT_MARGIN
 from ..audits import audits as lock_audits
@@ -25,6 +26,7 @@ family = replace(
     invariants=lambda: [UniqueTokens()],
     mutants=MUTANTS,
     kinds={"lock": promises},
+    risky_marks=(FAILOVER,),
     converged=converged,
     variants=(
         {"fence": True, "answer_s": 0.02},

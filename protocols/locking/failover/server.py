@@ -9,6 +9,7 @@ import msgspec
 from ...node import SECOND, Context, Durable, on_event
 from ...partitioning.ring import natural
 from ...replication.primary import Member, Promoted, Timing
+from ...risks import FAILOVER
 from ..setnx.messages import Extend, Free, Take
 from ..setnx.server import Key
 from ..setnx.server import Server as OneStore
@@ -45,6 +46,8 @@ class Server(OneStore):
         self.booted, self.again = ctx.monotonic(), event.epoch > 0
         self.tokens.clear()
         ctx.mark("promoted")
+        if self.again:
+            ctx.mark(FAILOVER)
 
     def _set(self, ctx: Context, lock: str, key: Key | None) -> None:
         super()._set(ctx, lock, key)

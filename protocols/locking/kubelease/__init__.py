@@ -19,6 +19,7 @@ family = replace(
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,
+    in_run=None,
     mutants=MUTANTS,
     kinds={"lock": promises},
     variants=(

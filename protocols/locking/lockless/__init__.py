@@ -22,6 +22,7 @@ family = replace(
     server_config=Config,
     client_config=Config,
     invariants=lambda: [CountedOnce()],
+    in_run=None,
     mutants=MUTANTS,
     kinds={"lock": lambda server, client, nodes: ("no-lost-updates",) * server.safe},
     allows=lambda server, client, nodes, kind: {} if server.safe else {"lost_writes": _UNFENCED},

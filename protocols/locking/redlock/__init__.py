@@ -2,7 +2,7 @@
 
 from ...family import Family
 from .. import setnx
-from ..claims import allows
+from ..claims import allows, in_run
 from ..setnx.audits import store_audits
 from .audits import MajorityRenewals, gives_up_if_outvoted, held_by_majority
 from .client import Client
@@ -25,6 +25,7 @@ family = Family(
     kind="lock",
     kinds={"lock": promises},
     allows=allows,
+    in_run=in_run,
     tolerates=lambda n: 0,  # the stores, a minority; what a lock guards is on one of the servers
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,

@@ -1,7 +1,7 @@
 """A lock that is a key of one store: set if absent, with a time to live."""
 
 from ...family import Family
-from ..claims import KNOBS, allows
+from ..claims import KNOBS, allows, in_run
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
 from .mutants import MUTANTS
@@ -31,6 +31,7 @@ family = Family(
     kind="lock",
     kinds={"lock": promises},
     allows=allows,
+    in_run=in_run,
     tolerates=lambda n: 0,
     lives_partitioned=lambda config: False,
     timescale=lambda config: 0.05,

@@ -22,6 +22,7 @@ family = replace(
     server=Server,
     client=Client,
     client_config=ClientConfig,
+    in_run=None,
     mutants=MUTANTS,
     variants=(
         _KEPT | {"order": "backoff", "poll_s": 0.05},

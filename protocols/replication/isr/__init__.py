@@ -1,6 +1,7 @@
 """Kafka's replication by in-sync replicas (ISR), with a Raft group as its controller."""
 
 from ...family import Family, Glance
+from ...risks import ANYTHING, CRASH, FAILOVER, SEVERAL_CRASHES, Happened, Promise
 from .audits import audits
 from .client import Client
 from .config import PRESETS, ClientConfig, ServerConfig
@@ -9,37 +10,50 @@ from .mutants import MUTANTS
 from .server import Server, View
 
 DRAWN = 14
+UNCLEAN = "unclean_election"
+"""The mark of the only kind of election that can lose a committed record."""
 
 
-def _losses(server: ServerConfig, client: ClientConfig, nodes: int) -> list[str]:
-    """The ways in which these settings lose acknowledged records."""
+def _losses(server: ServerConfig, client: ClientConfig, nodes: int, happened: Happened) -> list[str]:
+    """The ways in which these settings lose acknowledged records, given what happened."""
     crashes = server.counts(nodes)[2] if server.eligible_leader_replicas else 1
     who = f"{crashes} or more replicas" if crashes > 1 else "the last in-sync replica"
+    crashed = (SEVERAL_CRASHES if crashes > 1 else CRASH) in happened
+    moved = FAILOVER in happened or server.num_partitions > 1  # only the leaders of partition 0 are recorded
     ways = {
-        f"records are acknowledged before they are replicated (acks={client.acks})": client.acks != "all",
+        f"records are acknowledged before they are replicated (acks={client.acks})": (
+            client.acks == "0" or (client.acks == "1" and moved)
+        ),
         "a replica that is behind may be elected (unclean_leader_election_enable=true)": (
-            server.unclean_leader_election_enable
+            server.unclean_leader_election_enable and UNCLEAN in happened
         ),
         f"unflushed records can be lost by a crash of {who} (flush_messages={server.flush_messages})": (
-            server.flush_messages != 1
+            server.flush_messages != 1 and crashed and UNCLEAN in happened
         ),
     }
     return [way for way, applies in ways.items() if applies]
 
 
-def promise(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str, ...]:
-    """A model of histories only where no schedule of crashes loses a record. The invariants hold at all settings."""
-    if _losses(server, client, nodes):
+def promise(server: ServerConfig, client: ClientConfig, nodes: int, happened: Happened = ANYTHING) -> tuple[str, ...]:
+    """A model of histories unless what happened may have lost a record. The invariants hold at all settings."""
+    if _losses(server, client, nodes, happened):
         return ()
     return ("log-stale-end",) if client.idempotent else ("log-stale-end-at-least-once",)
 
 
-def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+def allows(
+    server: ServerConfig, client: ClientConfig, nodes: int, kind: str, happened: Happened = ANYTHING
+) -> dict[str, str]:
     """See :attr:`protocols.family.Family.allows`."""
-    lost = " and ".join(_losses(server, client, nodes))
+    lost = " and ".join(_losses(server, client, nodes, happened))
     twice = "a record that arrives twice is appended twice (idempotence needs enable_idempotence=true and acks=all)"
     reasons = {"lost_writes": lost, "duplicated_effects": lost if client.idempotent else twice}
     return {harm: reason for harm, reason in reasons.items() if reason}
+
+
+def in_run(server: ServerConfig, client: ClientConfig, nodes: int, kind: str, happened: Happened) -> Promise:
+    """See :attr:`protocols.family.Family.in_run`."""
+    return Promise(promise(server, client, nodes, happened), allows(server, client, nodes, kind, happened))
 
 
 def timescale(config: ServerConfig) -> float:
@@ -83,6 +97,8 @@ family = Family(
     kind="log",
     kinds={"log": promise},
     allows=allows,
+    in_run=in_run,
+    risky_marks=(UNCLEAN,),
     leader=lambda view: 0 in view.leaders,
     glance=glance,
     converged=differing,

@@ -1,6 +1,7 @@
 """Multi-leader replication: every server commits writes locally, and conflicts are resolved afterwards."""
 
 from ...family import Family, Glance
+from ...risks import ANYTHING, LOST_DISK, Happened, Promise
 from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
@@ -35,9 +36,9 @@ def of_sets(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str
     return ("add-wins-set",) if server.resolution == "crdt" or client.writes_at != "local" else (AGREE,)
 
 
-def _allows_of_types(server: ServerConfig, client: ClientConfig, kind: str) -> dict[str, str]:
+def _allows_of_types(server: ServerConfig, client: ClientConfig, kind: str, wiped: list[str]) -> dict[str, str]:
     """Counters and sets have no tombstones, so only conflicts and lost disks harm them."""
-    lost, undone = [WIPED], [WIPED]
+    lost, undone = list(wiped), list(wiped)
     setting = f"(resolution={server.resolution})"
     if client.writes_at == "local" and server.resolution == "merge" and kind == "set":
         undone.insert(0, f"the union of concurrent sets has every element that one of them still has {setting}")
@@ -50,15 +51,18 @@ def _allows_of_types(server: ServerConfig, client: ClientConfig, kind: str) -> d
     return {
         "stale_reads": STALE,
         "lost_writes": ", or ".join(lost),
-        "duplicated_effects": REPEATED,
+        "duplicated_effects": REPEATED if wiped else "",
         "resurrected_deletes": ", or ".join(undone),
     }
 
 
-def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
+def allows(
+    server: ServerConfig, client: ClientConfig, nodes: int, kind: str, happened: Happened = ANYTHING
+) -> dict[str, str]:
     """See :attr:`protocols.family.Family.allows`."""
+    wiped = [WIPED] if LOST_DISK in happened else []
     if kind in ("counter", "set"):
-        return _allows_of_types(server, client, kind)
+        return _allows_of_types(server, client, kind, wiped)
     lost, undone = [], []
     by_time = server.resolution in ("lww", "crdt")
     if client.writes_at == "local" and not (server.resolution in ("merge", "crdt") and kind == "snapshots"):
@@ -80,9 +84,14 @@ def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) ->
             lost.append("a deleted value that comes back can replace a newer write (resync=union)")
     return {
         "stale_reads": STALE,
-        "lost_writes": ", or ".join([*lost, WIPED]),
-        "resurrected_deletes": ", or ".join([*undone, WIPED]),
+        "lost_writes": ", or ".join(lost + wiped),
+        "resurrected_deletes": ", or ".join(undone + wiped),
     }
+
+
+def in_run(server: ServerConfig, client: ClientConfig, nodes: int, kind: str, happened: Happened) -> Promise:
+    """A lost disk is a reason only where one was lost. The models follow from ``without_disks``."""
+    return Promise((), allows(server, client, nodes, kind, happened))
 
 
 def glance(view: View) -> Glance:
@@ -107,6 +116,7 @@ family = Family(
     without_disks=dict.fromkeys(("convergent-counter", "non-negative", "add-wins-set"), AGREE),
     weights={"snapshots": 3},  # it has one mix, and the other kinds have three each
     allows=allows,
+    in_run=in_run,
     functions=("read", "write", "delete"),
     tolerates=lambda n: n - 1,
     timescale=lambda config: config.probe_interval_s,

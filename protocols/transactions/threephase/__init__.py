@@ -3,6 +3,7 @@
 from typing import Any
 
 from ...family import Family
+from ...risks import CRASH, Happened, Promise
 from ..asking import KNOBS
 from ..waits import lingering
 from .audits import audits
@@ -24,6 +25,13 @@ def allows(server: Any, client: Any, nodes: int, kind: str) -> dict[str, str]:
     return dict.fromkeys(("lost_writes", "duplicated_effects", "stale_reads", "partial_reads"), late)
 
 
+def in_run(server: Any, client: Any, nodes: int, kind: str, happened: Happened) -> Promise:
+    """Decisions can differ only if participants decide without their coordinator, after a timeout or a crash."""
+    if server.synchronous or CRASH in happened or "alone" in happened:
+        return Promise((), allows(server, client, nodes, kind))
+    return Promise(("strict-serializable", "atomic-commitment"), {})
+
+
 family = Family(
     name="threephase",
     summary="three-phase commit: participants decide without their coordinator, correctly only if no message is late",
@@ -39,6 +47,8 @@ family = Family(
     functions=(),
     kind="transactions",
     allows=allows,
+    in_run=in_run,
+    risky_marks=("alone",),
     kinds={"transactions": promised},
     beyond=("atomic-commitment",),
     tolerates=lambda n: 0,  # one copy

@@ -142,4 +142,5 @@ def family_of(adapter: System | Description[Any]) -> Family:
         background=system.background,
         opinions=None if system.settles is None else Opinions(down=lambda view: (), settles=system.settles),
         allows=None if allows is None else lambda settings, client, nodes, kind: allows(settings, kind),
+        in_run=lambda settings, client, nodes, kind, happened: system.in_run(settings, kind, happened),
     )

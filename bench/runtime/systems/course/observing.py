@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from ..declared.description import Started
 
@@ -21,11 +21,13 @@ class Observer:
         terms_before_crash: terms that began before the first crash, through pauses too; None without a crash.
     """
 
-    def __init__(self, group: Started, now: Callable[[], int]) -> None:
+    def __init__(self, group: Started, now: Callable[[], int], shards: Sequence[str] = ()) -> None:
         self.leaders: list[tuple[int, str]] = []
         self.needless_terms: int | None = None
         self.terms_before_crash: int | None = None
         self._group = group
+        self._shards = shards
+        self._named: set[tuple[str | None, ...]] = set()
         self._now = now
         self._terms: int | None = None
 
@@ -40,7 +42,13 @@ class Observer:
             leader = await self._group.leader()
             if leader is not None and (not self.leaders or self.leaders[-1][1] != leader):
                 self.leaders.append((now, leader))
+            self._named.add((leader, *[await self._group.leader(shard) for shard in self._shards[1:]]))
             await asyncio.sleep(WATCH_S)
+
+    @property
+    def steady(self) -> bool:
+        """Whether every look found the same leader of each shard, and no new term was counted."""
+        return len(self._named) == 1 and None not in next(iter(self._named)) and not self.needless_terms
 
     async def end_calm(self) -> None:
         """Stop counting terms, as the first fault is about to happen or the load is over."""

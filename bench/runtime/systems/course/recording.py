@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+from protocols.risks import FAILOVER
+
+from ....faults.spec import FaultRecord
 from ....history import OK, HistoryBuilder
 from ....history.details import unpacked
 from ....history.emitted import Emitted, described
@@ -53,6 +56,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
             *run.group.judged(history, run.trial.duration),
         ],
         leaders=run.observer.leaders,
+        suspected=() if run.observer.steady and _only_clients(faults, run.clients) else (FAILOVER,),
         offered=load.offered,
         shed=load.shed,
         load_end=run.trial.duration,
@@ -76,6 +80,11 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
     )
     note(record, run.group.opinions(), run.started, run.quiet, run.trial.nodes)
     return record
+
+
+def _only_clients(faults: Sequence[FaultRecord], clients: Sequence[str]) -> bool:
+    """Whether no fault touched a server. One that did may have caused a failover that no majority ever reported."""
+    return all(fault.kind not in ("partition", "cut") and set(fault.targets) <= set(clients) for fault in faults)
 
 
 def _costs(cpu_s: Mapping[str, float], length_s: float, done: int) -> dict[str, NodeCost]:

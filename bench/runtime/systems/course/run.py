@@ -139,7 +139,7 @@ class SystemRun:
             self.group: Started = self._wait(self.system.start(self._given(), self.trial.nodes, surroundings))
             try:
                 self.workers = whereabouts(self.system, self.machines)
-                self.observer = Observer(self.group, self.now)
+                self.observer = Observer(self.group, self.now, self.layout.shards)
                 record = self._load()
             finally:
                 self._end()

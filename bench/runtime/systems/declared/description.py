@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 import msgspec
 
 from protocols.requests import Cas, Read, Write
+from protocols.risks import Happened, Promise
 
 from .layout import Layout
 
@@ -183,6 +184,8 @@ class Description(ABC, Generic[S]):
         kinds: The kinds of workload that it serves, each with the models that these settings promise. Without
             ``register`` among them, registers are judged by ``promises``.
         allows: For some settings and a kind of workload, why each harm that they allow breaks no promise.
+        in_run: For some settings, a kind of workload and what happened in a run, its stronger
+            :class:`protocols.risks.Promise`; None if ``kinds`` and ``allows`` say all.
         notes: For some settings and a kind of workload, each way in which the servers then differ from stock ones.
             ``bench run`` prints them before it starts.
         failover_s: The longest time that it should take to recover after its leader is lost. Default durations
@@ -205,6 +208,7 @@ class Description(ABC, Generic[S]):
     promises: str = "cas-register"
     kinds: Callable[[S], Mapping[str, tuple[str, ...]]] = lambda settings: {}
     allows: Callable[[S, str], Mapping[str, str]] | None = None
+    in_run: Callable[[S, str, Happened], Promise | None] = lambda settings, kind, happened: None
     notes: Callable[[S, str], Sequence[str]] = lambda settings, kind: ()
     failover_s: Callable[[S], float] = lambda settings: 0.0
     blocked_s: Callable[[S, str], float] = lambda settings, kind: 0.0

@@ -11,7 +11,7 @@ from ..programs.mysql import MYSQL
 from .client import MEMBER, MysqlClient
 from .group import Group
 from .semisync import SemiSync
-from .settings import MysqlSettings, allows, blocked_s, durable, failover_s, kinds
+from .settings import MysqlSettings, allows, blocked_s, durable, failover_s, in_run, kinds
 from .topology import Topology
 
 
@@ -78,6 +78,7 @@ DECLARED: Declared[MysqlSettings, MysqlCluster] = Declared(
     settings=MysqlSettings,
     kinds=kinds,
     allows=allows,
+    in_run=in_run,
     durable=durable,
     notes=_notes,
     failover_s=failover_s,

@@ -9,6 +9,7 @@ from typing import Annotated, Literal
 import msgspec
 
 from protocols.parameters import Within
+from protocols.risks import FAILOVER, Happened, Promise
 
 from ..declared import Settings
 
@@ -123,6 +124,15 @@ def kinds(settings: MysqlSettings) -> Mapping[str, tuple[str, ...]]:
 def durable(settings: MysqlSettings) -> bool:
     """Whether it keeps every acknowledged write, where linearizability does not say so already."""
     return settings.grouped and not settings.multi_primary and not linearizable(settings)
+
+
+def in_run(settings: MysqlSettings, kind: str, happened: Happened) -> Promise | None:
+    """Without a failover, one server has executed all writes, and reads at that server are linearizable."""
+    if FAILOVER in happened or settings.multi_primary:
+        return None
+    if settings.replica_reads:
+        return Promise((), {"stale_reads": allows(settings, kind).get("stale_reads", "")})
+    return Promise(("cas-register",), {})
 
 
 def allows(settings: MysqlSettings, kind: str) -> Mapping[str, str]:

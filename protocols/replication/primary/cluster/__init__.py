@@ -39,6 +39,8 @@ family = Family(
     beyond=("read-your-writes", "monotonic-reads"),
     reads=promises.reads,
     allows=promises.allows,
+    in_run=promises.in_run,
+    risky_marks=(promises.SYNC_TIMEOUT,),
     caveat=promises.caveat,
     leader=lambda view: view.role == "primary",
     lives_partitioned=promises.lives_partitioned,
