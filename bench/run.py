@@ -7,6 +7,8 @@ from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import msgspec
+
 from protocols.family import Family
 
 from .errors import UsageError
@@ -16,6 +18,7 @@ from .faults.spec import Action, Membership
 from .plugins import protocol_names
 from .provenance import provenance
 from .stats.assess import all_verdicts, assess, with_floor
+from .stats.recovery import aimed_at_a_role
 from .trial import Floor, Result, Trial
 from .trial.collecting import collected
 from .trial.mutation import load_family
@@ -147,6 +150,18 @@ def _not_simulated(trial: Trial) -> UsageError:
     return UsageError(f"{trial.protocol} is a real server, which cannot be simulated: use --runtime ray")
 
 
+def _note_random_targets(trial: Trial, record: RunRecord) -> None:
+    """Say which server a scheduled fault hit in place of the leader or follower that the protocol does not name."""
+    scheduled = set(map(format_fault, trial.faults))
+    for place, fault in enumerate(record.faults):
+        if fault.detail in scheduled and fault.targets and aimed_at_a_role(fault):
+            note = (
+                f"{trial.protocol} names no leader (Family.leader), so '{fault.detail}' hit "
+                f"{', '.join(fault.targets)}, chosen at random"
+            )
+            record.faults[place] = msgspec.structs.replace(fault, note="; ".join(filter(None, (fault.note, note))))
+
+
 def run_trial(
     trial: Trial,
     *,
@@ -183,6 +198,8 @@ def run_trial(
 
     def judge(record: RunRecord) -> Result:
         record.figures |= {f"derived.{name}": value for name, value in timing_of(trial, family).derived(trial).items()}
+        if family.leader is None and real_system(trial.protocol) is None:
+            _note_random_targets(trial, record)
         where = {"workers": record.workers} if record.workers else {}
         return assess(trial, record, family, provenance(None if visit is None else visit.command) | where)
 

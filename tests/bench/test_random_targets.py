@@ -1,0 +1,17 @@
+"""A fault that is aimed at a leader which the protocol does not name says whom it hit."""
+
+import pytest
+
+from bench.python import make_trial
+from bench.run import run_trial
+
+
+@pytest.mark.parametrize(
+    ("protocol", "target", "noted"),
+    [("abd", "leader", True), ("abd", "follower", True), ("abd", "random", False), ("raft", "leader", False)],
+)
+def test_a_random_victim_is_noted(protocol: str, target: str, noted: bool) -> None:
+    written = f"crash {target} at 100ms for 100ms"
+    (fault,) = run_trial(make_trial(protocol, rate=50, duration=0.3, fault=written))[0].faults
+    note = f"abd names no leader (Family.leader), so '{written}' hit {fault.targets[0]}, chosen at random"
+    assert fault.note == (note if noted else "")
