@@ -26,7 +26,8 @@ class Invariant(Protocol):
     """A safety property of global state, checked in the simulator after each turn.
 
     It keeps what it has seen so far, so that each step costs about the same however long the run. One that also
-    measures has a method ``figures() -> dict[str, float]``, asked once at the end.
+    measures has a method ``figures() -> dict[str, float]``, asked once at the end. One that knows which writes of
+    registers the servers undid has ``discarded() -> set[bytes]``, their values; the acknowledged ones are harm.
 
     One that holds only under some settings, or is about something that not every run does, has a method
     ``not_applicable(views) -> str``, also asked once at the end. It returns why the invariant says nothing about this

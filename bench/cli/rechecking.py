@@ -11,7 +11,7 @@ import msgspec
 
 from protocols.family import Family
 
-from ..checkers.harm import Harms
+from ..checkers.harm import Harms, total
 from ..checkers.table import model_named
 from ..checkers.verdict import Verdict, Word, merge
 from ..errors import UsageError
@@ -104,7 +104,10 @@ class StoredRun:
         """What its clients lost, and why that breaks no promise."""
         if self.family is None:
             return {}, ""
-        harm = harm_of(self.trial, self.family, self.history, lambda: self.events)
+        harm = harm_of(self.trial, self.family, self.history, lambda: self.events, self.happened)
+        recorded = None if self.observed is None or self.happened is None else self.observed.lost_writes
+        if recorded is not None and recorded.count >= harm.get("lost_writes", recorded).count:
+            harm = total([harm | {"lost_writes": recorded}])  # the simulator may have known more than the history shows
         return harm, claims.allowed_because(self.trial, self.family, harm, self.happened)
 
     def recheck(self, budget_s: float) -> Rechecked:

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
+from ..checkers.harm import Harm
 from ..checkers.verdict import Verdict, merge
 from ..errors import UsageError, unknown_name
 from ..history import History
@@ -35,6 +36,7 @@ class Observed(msgspec.Struct, frozen=True):
     void_reason: str = ""
     not_applicable: dict[str, str] = {}
     happened: tuple[str, ...] | None = None
+    lost_writes: Harm | None = None
 
 
 def observed(result: Result) -> Observed:
@@ -46,7 +48,7 @@ def observed(result: Result) -> Observed:
     ]
     idle = result.verdict == "unknown" and all(word == "valid" for word in result.checks.values())
     unproven = result.void_reason or "too few operations were acknowledged to reveal a violation" * idle
-    return Observed(checks, unproven, result.not_applicable, result.happened)
+    return Observed(checks, unproven, result.not_applicable, result.happened, result.harm.get("lost_writes"))
 
 
 def check_writable(path: Path) -> None:

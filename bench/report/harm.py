@@ -43,16 +43,17 @@ def harm_table(harm: Mapping[str, harms.Harm]) -> Table | None:
     """One row for each harm that was measured, including those that did not happen; None if none was measured."""
     if not harm:
         return None
-    examples = any(each.example for each in harm.values())
+    examples = any(each.example or each.advice for each in harm.values())
     columns = [Column("harm", numeric=False), Column("count"), Column("of", "how often it could have happened")]
     table = Table(columns + [Column("example", numeric=False)] * examples)
     for name, each in sorted(harms.total([harm]).items(), key=lambda pair: not pair[1].count):
+        remark = "; ".join(filter(None, (each.example, each.advice)))
         table.rows.append(
             [
                 Cell(harms.WORDS[name], name, title=name),
-                Cell(f"{each.count:,}", each.count, "number amber" if each.count else "number"),
+                Cell(each.amount, each.count, "number amber" if each.count else "number"),
                 Cell(f"{each.of:,}", each.of, "number"),
-                *[Cell(each.example, each.example, "remark")] * examples,
+                *[Cell(remark, remark, "remark")] * examples,
             ]
         )
     return table

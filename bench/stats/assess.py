@@ -89,7 +89,7 @@ def assess(
     write_outage, read_outage = (None, None) if gap is None else client_outages(history, warmup, end, faults)
     word = _verdict(verdicts, unproven=reason is not None or not counted.ok or _unproven(trial, history, family))
     happened = happened_in(trial, record, family)
-    harm = harm_of(trial, family, history, lambda: events_of(record))
+    harm = harm_of(trial, family, history, lambda: events_of(record), happened, record.discarded)
     return Result(
         protocol=trial.protocol,
         runtime=trial.runtime,

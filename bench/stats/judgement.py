@@ -6,19 +6,22 @@ A run and ``bench check`` of its folder both come through here, so they cannot d
 from __future__ import annotations
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 
 import msgspec
 
 from protocols.family import Family
+from protocols.risks import Happened
 
-from ..checkers.harm import Harms, total
+from ..checkers.harm import Harm, Harms, total
 from ..checkers.harm.evidence import Evidence
 from ..checkers.verdict import Verdict
 from ..history import History
 from ..history.emitted import Events
 from ..trial import Trial, claims
 from ..workload.loads import kind_of
+
+LINEARIZABLE = frozenset({"register", "cas-register"})
 
 
 def verdicts_of(history: History, events: Callable[[], Events], model: str, budget_s: float) -> list[Verdict]:
@@ -38,9 +41,20 @@ def timed(judge: Callable[[], list[Verdict]]) -> list[Verdict]:
     return [each if each.took_s else msgspec.structs.replace(each, took_s=took_s) for each in found]
 
 
-def harm_of(trial: Trial, family: Family, history: History, events: Callable[[], Events]) -> Harms:
-    """What the clients of a run lost."""
+def harm_of(
+    trial: Trial,
+    family: Family,
+    history: History,
+    events: Callable[[], Events],
+    happened: Happened | None = None,
+    discarded: Collection[bytes] | None = None,
+) -> Harms:
+    """What the clients of a run lost. A count of 0 is called a lower bound only where a loss would be allowed."""
     reads = claims.reads(trial, family)
     if reads == "opaque" or not len(history):
         return {}
-    return total([kind_of(trial.workload, family).harm(Evidence(history, trial.duration, events, reads == "current"))])
+    evidence = Evidence(history, trial.duration, events, reads == "current", discarded)
+    found = total([kind_of(trial.workload, family).harm(evidence)])
+    if LINEARIZABLE.isdisjoint(claims.promised(trial, family, happened)):
+        return found
+    return {name: each if each.count else Harm(0, each.of) for name, each in found.items()}

@@ -76,6 +76,7 @@ class RunRecord:
         final_reads, final_messages: (sim) the acknowledged operations of the final read, and the messages between
             servers meanwhile. They are left out of the messages per operation, which are about the workload.
         suspected: (real systems) the risks of :mod:`protocols.risks` that may have occurred without being recorded.
+        discarded: (sim) the values of all writes that the servers undid; None if no invariant tracks them.
     """
 
     history: History
@@ -109,6 +110,7 @@ class RunRecord:
     final_reads: int = 0
     final_messages: int = 0
     suspected: tuple[str, ...] = ()
+    discarded: set[bytes] | None = None
 
 
 QUIET = 500_000_000

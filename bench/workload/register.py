@@ -27,7 +27,8 @@ class Register(Kind):
         """Lost writes, stale reads and undone deletes."""
         from ..checkers.harm import registers
 
-        return registers.count(run.history, run.healed, run.current)
+        discarded = None if run.discarded is None else [int.from_bytes(value[:8], "big") for value in run.discarded]
+        return registers.count(run.history, run.healed, run.current, discarded)
 
 
 KIND = Register()

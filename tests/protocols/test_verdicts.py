@@ -19,6 +19,7 @@ from bench.faults.spec import Crash, FaultRecord
 from bench.hunt.torture import torture
 from bench.run import prepare, run_trial
 from bench.stats.assess import assess, promised
+from bench.stats.judgement import harm_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, events_of, moment
 from bench.workload.loads import other_mixes, served
@@ -68,7 +69,8 @@ def assert_check_agrees(result: Result, record: RunRecord, folder: Path) -> None
             (folder / gone).unlink()
         ran = CliRunner().invoke(main, ["check", str(folder), "--json"])
         found = json.loads(ran.stdout)
-        assert found["harm"] == msgspec.to_builtins(result.harm)
+        shown = harm_of(result.spec, prepare(result.spec)[0], record.history, lambda: events_of(record))
+        assert found["harm"] == msgspec.to_builtins(shown if gone == store.OBSERVED else result.harm)
         happened = None if gone == store.OBSERVED else result.happened
         assert found["models"] == list(promised(result.spec, prepare(result.spec)[0], happened))
         computed = {each["name"]: each["verdict"] for each in found["checks"]}

@@ -19,11 +19,20 @@ class Harm(msgspec.Struct, frozen=True):
         count: how often it happened.
         of: how often it could have happened: the acknowledged writes, the reads, the holds.
         example: one case, in words; empty if the count is 0.
+        at_least: whether the workload may hide further cases, so that the count is only a lower bound.
+        advice: which workload would show them all; empty if none is known.
     """
 
     count: int
     of: int
     example: str = ""
+    at_least: bool = False
+    advice: str = ""
+
+    @property
+    def amount(self) -> str:
+        """The count for people: ``1,200`` or ``at least 1,200``."""
+        return f"at least {self.count:,}" if self.at_least else f"{self.count:,}"
 
 
 Harms = dict[str, Harm]
@@ -53,14 +62,20 @@ def done(harm: Mapping[str, Harm]) -> Harms:
 
 def told(harm: Mapping[str, Harm]) -> str:
     """``32 of 58 updates lost, 66 of 67 holds overlapped another``; empty if no harm happened."""
-    return ", ".join(f"{each.count:,} of {each.of:,} {WORDS[name]}" for name, each in done(harm).items())
+    return ", ".join(f"{each.amount} of {each.of:,} {WORDS[name]}" for name, each in done(harm).items())
 
 
 def lines(harm: Mapping[str, Harm]) -> list[str]:
-    """A line with an example for each harm that happened, and one for all that were measured and did not."""
+    """A line with an example for each harm that happened, one for all that did not, and how to see hidden ones."""
     found = [f"{told({name: each})}: {each.example}" for name, each in done(harm).items()]
-    spared = ", ".join(f"0 of {each.of:,} {WORDS[name]}" for name, each in harm.items() if not each.count)
-    return [*found, spared] if spared else found
+    spared = ", ".join(_spared(name, each) for name, each in harm.items() if not each.count)
+    return [line for line in (*found, spared, *dict.fromkeys(each.advice for each in harm.values())) if line]
+
+
+def _spared(name: str, harm: Harm) -> str:
+    if harm.at_least:
+        return f"no proof of {WORDS[name]} among {harm.of:,}"
+    return f"0 of {harm.of:,} {WORDS[name]}"
 
 
 def total(harms: Iterable[Mapping[str, Harm]]) -> Harms:
@@ -69,5 +84,11 @@ def total(harms: Iterable[Mapping[str, Harm]]) -> Harms:
     for harm in harms:
         for name, each in harm.items():
             so_far = found.get(name, Harm(0, 0))
-            found[name] = Harm(so_far.count + each.count, so_far.of + each.of, so_far.example or each.example)
+            found[name] = Harm(
+                so_far.count + each.count,
+                so_far.of + each.of,
+                so_far.example or each.example,
+                so_far.at_least or each.at_least,
+                so_far.advice or each.advice,
+            )
     return {name: found[name] for name in WORDS if name in found}

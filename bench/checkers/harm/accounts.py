@@ -38,7 +38,7 @@ def lost(history: Sequence[Operation], wrong: Sequence[Unexplained], final: int)
     least = max(*needed, -(-sum(needed) // accounts_per_update))
     first = off[0]
     example = f"{first.account} ends with {first.balance}, but the acknowledged updates leave {first.allowed}"
-    return Harm(min(least, max(of, 1)), max(of, 1), example)
+    return Harm(min(least, max(of, 1)), max(of, 1), example, at_least=True)
 
 
 def reads_of(history: Sequence[Operation]) -> list[int]:

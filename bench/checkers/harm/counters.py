@@ -34,8 +34,8 @@ def _at_the_end(one: Object) -> Harms:
     sums = f"{least:,}" if least == most else f"between {least:,} and {most:,}"
     words = f"k{one.key} ended at {value:,}, and its updates sum to {sums}"
     return {
-        "lost_writes": Harm(lost, len(sure), words if lost else ""),
-        "duplicated_effects": Harm(twice, len(updates), words if twice else ""),
+        "lost_writes": Harm(lost, len(sure), words if lost else "", at_least=lost > 0),
+        "duplicated_effects": Harm(twice, len(updates), words if twice else "", at_least=twice > 0),
     }
 
 

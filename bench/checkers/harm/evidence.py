@@ -1,8 +1,8 @@
-"""What harm is counted from. A stored run holds all of it, so ``bench check`` counts the same as the run did."""
+"""What harm is counted from. A stored run holds all of it but ``discarded``, of which it keeps the count."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from functools import cached_property
 
@@ -23,12 +23,14 @@ class Evidence:
         healed: ns from the start of the load to its end, when faults were undone. Later reads are final reads.
         events: makes the log of what nodes emitted.
         current: whether every read reaches a copy of every acknowledged write, so that a write that it misses is gone.
+        discarded: the values of all writes that the servers are known to have undone; None if that is not known.
     """
 
     history: History
     healed: int
     events: Callable[[], Events] = lambda: Events(())
     current: bool = False
+    discarded: Collection[bytes] | None = None
 
     @cached_property
     def operations(self) -> list[Operation]:

@@ -31,7 +31,8 @@ def count(run: Evidence) -> Harms:
     lost, judged, proofs = registers.lost(run.healed, run.current)
     if len(judged):
         gone, of = (len({singles.rows[row] for row in rows.tolist()}) for rows in (lost, judged))
-        harm["lost_writes"] = Harm(gone, of, registers.told_lost(lost, proofs, name))
+        hidden = gone > 0 and registers.hides(judged)
+        harm["lost_writes"] = Harm(gone, of, registers.told_lost(lost, proofs, name), hidden)
     if answers := sum(each.outcome == OK and each.function in ("scan", "find", "join") for each in history):
         incomplete = [row for row, *_ in missed_records(history)]
         example = registers.told_stale(name)

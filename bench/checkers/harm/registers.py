@@ -8,12 +8,13 @@ the read proves that it is gone and not just late:
 - the read was a compare-and-set that succeeded, and so replaced the older value;
 - the system reads from a copy of every acknowledged write (:attr:`.evidence.Evidence.current`).
 
-A write that is gone but is overwritten before any of this can happen shows as stale reads only.
+A write that is gone but is overwritten before any of this can happen shows as stale reads only, so the count is a
+lower bound, unless the simulator knows which writes the servers discarded.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 import numpy as np
 from numpy.typing import NDArray
@@ -24,6 +25,10 @@ from .evidence import at
 
 Ints = NDArray[np.int64]
 _LONG_AGO = -NEVER
+OWN_KEYS = (
+    "a later write to a key hides the loss of an earlier one; to see every loss, use "
+    "--mix write=1 --keys 100000 --distribution sequential"
+)
 
 
 def _latest(keys: IntColumn, times: Ints, values: Ints, key: IntColumn, before: Ints) -> Ints:
@@ -94,15 +99,23 @@ class Registers:
 
     def lost(self, healed: int, current: bool) -> tuple[Ints, Ints, Ints]:
         """Of the writes and deletes of the load: those that are lost, those that were judged, and the proving reads."""
-        history, key = self._history, self._history.key
+        key = self._history.key
         final = self._final_reads(healed)
         proofs = self.stale[current | self._swapped[self.stale] | np.isin(self.stale, final)]
-        writes = np.flatnonzero(self._acknowledged & (history.invoked < healed))
+        writes = self.acknowledged(healed)
         # With time reversed, the latest earlier value is the oldest one that a later read saw.
         began, since = self._began[proofs], self._seen_since[proofs]
         oldest = -_latest(key[proofs], -began, -since, key[writes], -self._ended[writes])
         gone = (oldest < self._began[writes]) | np.isin(writes, self._forks())
         return writes[gone], writes[gone | np.isin(key[writes], key[final])], proofs
+
+    def acknowledged(self, healed: int) -> Ints:
+        """The acknowledged writes and deletes of the load."""
+        return np.flatnonzero(self._acknowledged & (self._history.invoked < healed))
+
+    def hides(self, kept: Ints) -> bool:
+        """Whether two of these writes, which seem to be kept, have one key: the earlier may be lost unseen."""
+        return len(np.unique(self._history.key[kept])) < len(kept)
 
     def _forks(self) -> Ints:
         """Compare-and-sets that replaced a value which a later one replaced again."""
@@ -128,7 +141,8 @@ class Registers:
         what = "a delete of" if history.argument[row] == NIL else f"the write of {history.argument[row]} to"
         later = (self._began[proofs] > self._ended[row]) & (self._seen_since[proofs] < self._began[row])
         found = proofs[later & (history.key[proofs] == history.key[row])]
-        proof = f"a read {self._saw(int(found[0]))}" if len(found) else "another one replaced the same value"
+        unread = "another one replaced the same value" if row in self._forks() else "the servers later discarded it"
+        proof = f"a read {self._saw(int(found[0]))}" if len(found) else unread
         return f"{what} {name(row)} was acknowledged {at(int(history.completed[row]))}, and {proof}"
 
     def _saw(self, row: int) -> str:
@@ -136,10 +150,14 @@ class Registers:
         return f"{at(int(self._history.invoked[row]))} returned {'nil' if value == NIL else f'the older value {value}'}"
 
 
-def count(history: History, healed: int, current: bool) -> Harms:
+def count(history: History, healed: int, current: bool, discarded: Sequence[int] | None = None) -> Harms:
     """The harm in a history of registers; the arguments are those of :class:`.evidence.Evidence`."""
     registers = Registers(history)
     lost, judged, proofs = registers.lost(healed, current)
+    if discarded is not None:
+        judged = registers.acknowledged(healed)
+        lost = np.union1d(lost, judged[np.isin(history.argument[judged], discarded)])
+    hidden = discarded is None and registers.hides(np.setdiff1d(judged, lost))
 
     def name(row: int) -> str:
         return f"k{history.key[row]}"
@@ -148,7 +166,8 @@ def count(history: History, healed: int, current: bool) -> Harms:
     for kind, deleting in (("lost_writes", False), ("resurrected_deletes", True)):
         some, of = (rows[(history.argument[rows] == NIL) == deleting] for rows in (lost, judged))
         if len(of):
-            harm[kind] = Harm(len(some), len(of), registers.told_lost(some, proofs, name))
+            advice = OWN_KEYS if hidden and not deleting else ""
+            harm[kind] = Harm(len(some), len(of), registers.told_lost(some, proofs, name), hidden, advice)
     if len(registers.reads):
         harm["stale_reads"] = Harm(len(registers.stale), len(registers.reads), registers.told_stale(name))
     return harm

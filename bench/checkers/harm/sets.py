@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Hashable
 
+from msgspec.structs import replace
+
 from ...history.history import NEVER, OK
 from ..convergent.finals import Object, answer, end, objects
 from ..convergent.sets import Element, elements
@@ -44,6 +46,8 @@ def _at_the_end(one: Object, known: dict[Hashable, Element]) -> tuple[Harms, set
         "lost_writes": counted([words(row, "is gone") for row in lost], adds),
         "resurrected_deletes": counted([words(row, "the element is back") for row in back], removes),
     }
+    if removes:  # a later remove hides a lost add, and a later add an undone remove
+        harm = {name: replace(each, at_least=each.count > 0) for name, each in harm.items()}
     return {name: each for name, each in harm.items() if each.of}, {history[row].argument for row in lost + back}
 
 

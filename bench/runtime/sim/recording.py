@@ -79,6 +79,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
             for machine in world.servers
         },
         figures=figures,
+        discarded=next((each.discarded() for each in world.invariants if hasattr(each, "discarded")), None),
         took_s=took,
     )
 

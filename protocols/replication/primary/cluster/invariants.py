@@ -100,6 +100,13 @@ class Timelines:
                     self.lag_max = max(self.lag_max, lag)
         return None
 
+    def discarded(self) -> set[bytes]:
+        """The values that a primary wrote and the latest one's log lacks. A retry may have written a value again."""
+        written = {position: entry.value for position, entry in self.entries.items() if entry.key is not None}
+        end = (self.latest, 1 << 62)
+        kept = {value for position, value in written.items() if self.lineage.includes(end, position)}
+        return set(written.values()) - kept
+
     def figures(self) -> dict[str, float]:
         """See "Metrics" in the README."""
         kept, end = {}, (self.latest, 1 << 62)

@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from bench.checkers import harm
 from bench.errors import UsageError
 from bench.python import make_trial
 from bench.trial.claims import caveats
@@ -31,6 +32,23 @@ def test_the_metric_of_lost_commits_is_what_clients_lose() -> None:
     assert result.harm["lost_writes"].count == lost(result) > 0
     assert result.figures["timelines.rewound_entries"] >= lost(result)
     assert (result.figures["timelines.failovers"], result.figures["timelines.false_failovers"]) == (1, 0)
+
+
+def test_a_lost_write_is_harm_although_its_key_was_overwritten() -> None:
+    param = {"sync_replicas": 0, "ship_delay_s": 0.1}
+    known, hidden = (run(param, CRASH, mix="write=1", keys=2, invariants=each) for each in (True, False))
+    assert known.harm["lost_writes"].count == lost(known) > 0
+    assert not known.harm["lost_writes"].at_least
+    counts, advice = harm.lines(hidden.harm)
+    assert counts.startswith("no proof of updates lost")
+    assert advice.endswith("--mix write=1 --keys 100000 --distribution sequential")
+
+
+@pytest.mark.parametrize(("workload", "bound"), [(UNIQUE, False), ({"mix": "write=1", "keys": 60}, True)])
+def test_a_count_that_may_miss_losses_says_at_least(workload: dict[str, Any], bound: bool) -> None:
+    result = run({"sync_replicas": 0, "ship_delay_s": 0.2}, CRASH, invariants=False, **workload)
+    assert result.harm["lost_writes"].count
+    assert harm.told(result.harm).startswith("at least") == bound
 
 
 @pytest.mark.parametrize(
