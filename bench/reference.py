@@ -30,6 +30,7 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
             "protocols.events",
             "protocols.handlers",
             "protocols.family",
+            "protocols.risks",
             "protocols.requests",
             "protocols.statemachine",
             "protocols.sessions",

@@ -215,7 +215,7 @@ def _details(df: pd.DataFrame) -> list[str]:
         "An outage is the range of the medians under the three faults, and a loss is the median under the worst fault.",
         *tuned,
         *lingering,
-        *["NATS promises no safety property at its default sync_interval, so only its liveness is judged."]
+        *["After a crash, NATS promises no safety property at its default sync_interval."]
         * bool(((df["system"] == "nats") & (df["setting"] == "default")).any()),
         *[f"In {late} of {len(faulty)} trials the fault ended before a failover had succeeded."] * bool(late),
         f"The installed versions are {'; '.join(versions)}.",

@@ -90,7 +90,7 @@ def test_registers_are_refused_with_what_it_serves() -> None:
 @pytest.mark.parametrize("fault", ["crash", "pause", "isolate"])
 def test_a_failover_loses_nothing(fault: str) -> None:
     result, record = run(f"{fault} leader at 1s for 21s", 22)  # long enough for a split vote
-    assert result.checks == {"liveness": "valid"}
+    assert result.checks == {"liveness": "valid"} | ({} if fault == "crash" else {"log-stale-end": "valid"})
     assert result.harm["lost_writes"].count == 0 < result.harm["lost_writes"].of
     assert verdict(record, "log-stale-end") == "valid"
     during = Evidence(record.history, record.load_end).operations
@@ -111,7 +111,7 @@ def test_a_member_that_comes_up_mute_is_restarted(monkeypatch: pytest.MonkeyPatc
 
     monkeypatch.setattr(NatsCluster, "create_stream", create_without_n3)
     result, _ = run("action step-down at 1s", 2)
-    assert result.checks == {"liveness": "valid"}
+    assert result.checks == {"log-stale-end": "valid", "liveness": "valid"}
 
 
 @real

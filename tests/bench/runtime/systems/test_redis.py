@@ -97,6 +97,13 @@ def test_a_crash_takes_what_is_not_persisted(persistence: str, checks: set[str],
     assert result.measured == beyond
 
 
+def test_without_a_crash_it_is_linearizable_although_nothing_is_persisted() -> None:
+    pause = Pause(at=200 * MS, target="n1", length=20 * MS)
+    result, _ = run_trial(trial("none", workload=Workload(clients=4, rate=200.0), duration=400 * MS, faults=(pause,)))
+    assert result.checks["linearizable"] == "valid"
+    assert result.happened == ("failover",), "after a fault of a server, one is never ruled out"
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("workload", ["queue", "list-append", "bank"])
 def test_a_log_that_is_synced_keeps_queues_and_transactions_through_crashes(workload: str) -> None:
