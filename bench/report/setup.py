@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Any
 
+from protocols.family import Family
+
+from ..errors import UsageError
 from ..faults.notation import exact_duration, format_fault, format_latency
 from ..network.spec import Network
 from ..trial import Trial
@@ -30,9 +33,18 @@ def _load(trial: Trial) -> str:
     return f"{clients}, open loop: {number_text(load.rate)} operations per second, {load.arrival} arrivals"
 
 
+def _family(trial: Trial) -> Family | None:
+    """None if it is not installed. Opening a stored run never runs the protocol file that it names."""
+    try:
+        return load_family(trial.protocol)
+    except UsageError:
+        return None
+
+
 def asked(trial: Trial) -> Mix:
     """What clients ask for, with the share of each function."""
-    family = load_family(trial.protocol)
+    if (family := _family(trial)) is None:
+        return trial.workload.functions or (trial.workload.mix if trial.workload.kind == REGISTER else ())
     kind = kind_of(trial.workload, family)
     return trial.workload.mix if kind.name == REGISTER else mix_of(trial.workload, kind, served(kind, family))
 
@@ -42,7 +54,9 @@ def _operations(trial: Trial) -> str:
     mix = ", ".join(f"{share:.0%} {name}" for name, share in asked(trial))
     skew = f" ({load.skew:g})" if load.distribution in ("zipfian", "latest") else ""
     keys = f"{load.keys} key{'s' if load.keys != 1 else ''}, {load.distribution}{skew}"
-    of = kind_of(load, load_family(trial.protocol)).name
+    if (family := _family(trial)) is None:
+        return f"{mix}; {keys}" if mix else keys
+    of = kind_of(load, family).name
     return f"{mix}; {keys}" + (f"; values of {load.value_bytes} bytes" if of == REGISTER else f"; {of}")
 
 

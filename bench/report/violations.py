@@ -115,6 +115,14 @@ def shown(result: SweepResult, *, write: bool = True, again: Again | None = None
     return pages, total
 
 
+def _command(trial: Trial, again: Again | None) -> str:
+    """The command that runs a trial again; none if its protocol is not installed."""
+    try:
+        return "" if again is None else again(trial)
+    except UsageError:
+        return ""
+
+
 def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None) -> Shown:
     trial = row.result
     simulated = trial.runtime == "sim" and bool(trial.protocol)
@@ -125,7 +133,7 @@ def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None)
         broken=tuple(_broken(trial)),
         mistake=_mistake(trial),
         command=_replay(row, folder, write) if simulated else "",
-        again=again(trial.spec) if again is not None and trial.protocol else "",
+        again=_command(trial.spec, again) if trial.protocol else "",
         carried=trial_json(name, trial) if simulated and number < CARRIED else None,
         faults=fault_table(trial),
         fired=len(trial.faults),
