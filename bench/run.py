@@ -7,6 +7,8 @@ from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+import msgspec
+
 from protocols.family import Family
 
 from .bundle import families
@@ -19,7 +21,9 @@ from .faults.targets import zones_of
 from .plugins import protocol_names
 from .provenance import provenance
 from .stats.assess import all_verdicts, assess, with_floor
+from .stats.recovery import aimed_at_a_role
 from .trial import Floor, Result, Trial
+from .trial.collecting import collected
 from .trial.mutation import load_family
 from .trial.params import build_configs
 from .trial.record import RunRecord
@@ -172,6 +176,18 @@ def _not_simulated(trial: Trial) -> UsageError:
     return UsageError(f"{trial.protocol} is a real server, which cannot be simulated: use --runtime ray")
 
 
+def _note_random_targets(trial: Trial, record: RunRecord) -> None:
+    """Say which server a scheduled fault hit in place of the leader or follower that the protocol does not name."""
+    scheduled = set(map(format_fault, trial.faults))
+    for place, fault in enumerate(record.faults):
+        if fault.detail in scheduled and fault.targets and aimed_at_a_role(fault):
+            note = (
+                f"{trial.protocol} names no leader (Family.leader), so '{fault.detail}' hit "
+                f"{', '.join(fault.targets)}, chosen at random"
+            )
+            record.faults[place] = msgspec.structs.replace(fault, note="; ".join(filter(None, (fault.note, note))))
+
+
 def run_trial(
     trial: Trial,
     *,
@@ -208,6 +224,8 @@ def run_trial(
 
     def judge(record: RunRecord) -> Result:
         record.figures |= {f"derived.{name}": value for name, value in timing_of(trial, family).derived(trial).items()}
+        if family.leader is None and real_system(trial.protocol) is None:
+            _note_random_targets(trial, record)
         where: dict[str, Any] = {"workers": record.workers} if record.workers else {}
         where |= families.paths(trial.protocol)
         where["code_version"] = collect([trial.protocol]).version
@@ -227,7 +245,7 @@ def run_trial(
             trial, record = visit.run(
                 lambda drawn, system: run_system(drawn, system, family, server_config, progress, history=history)
             )
-            return judge(record), record
+            return collected(judge(record)), record
         with nullcontext(session) if address is None or session is not None else open_session(address) as cluster:
             machines = None if cluster is None else machines_of(cluster.pool)
             record = run_system(trial, real, family, server_config, progress, machines, history)
@@ -249,5 +267,5 @@ def run_trial(
             if result.harness_bound:  # held against a floor of now, not of earlier today
                 record.floor = floor_of(own, trial, anew=True)
                 result = with_floor(result, record.floor)
-            return result, record
-    return judge(record), record
+            return collected(result), record
+    return collected(judge(record)), record

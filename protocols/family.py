@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from random import Random
 
     from .audit import Audit
+    from .risks import Happened, Promise
 
 Reads = Literal["current", "any", "opaque"]
 """What a read says about earlier writes. ``current``: it reaches a copy of every acknowledged write, so a write that it
@@ -25,7 +26,12 @@ class Invariant(Protocol):
     """A safety property of global state, checked in the simulator after each turn.
 
     It keeps what it has seen so far, so that each step costs about the same however long the run. One that also
-    measures has a method ``figures() -> dict[str, float]``, asked once at the end.
+    measures has a method ``figures() -> dict[str, float]``, asked once at the end. One that knows which writes of
+    registers the servers undid has ``discarded() -> set[bytes]``, their values; the acknowledged ones are harm.
+
+    One that holds only under some settings, or is about something that not every run does, has a method
+    ``not_applicable(views) -> str``, also asked once at the end. It returns why the invariant says nothing about this
+    run, or an empty string. With a reason, the invariant is not listed as valid.
     """
 
     name: str
@@ -46,6 +52,22 @@ class Invariant(Protocol):
     def restarted(self, node: str) -> None:
         """The node lost its volatile state: what its view says next may be older than what it said last."""
         ...
+
+
+class Occasional:
+    """A base for an invariant about something that not every run does, such as taking a snapshot.
+
+    Attributes:
+        occurred: its ``step`` sets this when it sees that thing.
+        otherwise: why it did not apply if it never did.
+    """
+
+    occurred = False
+    otherwise: str
+
+    def not_applicable(self, views: Mapping[str, Any]) -> str:
+        """See :class:`Invariant`."""
+        return "" if self.occurred else self.otherwise
 
 
 @dataclass(frozen=True)
@@ -209,6 +231,8 @@ class Family:
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
         audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
+        all_to_all: whether every server may send to all others at once, as in an election. Memory then grows with the
+            square of their number, and a trial with too many links is refused.
         stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
             ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
         external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock
@@ -226,6 +250,9 @@ class Family:
         measures: server config -> what its marks let :mod:`bench.stats.tradeoffs` count: ``waits``, ``refusals``,
             ``work`` or ``streams``.
         stated: server config -> sentences that a report must show beside its numbers, such as an assumed service time.
+        in_run: (server config, client config, servers, kind of workload, what happened) -> the
+            :class:`protocols.risks.Promise` of one run, for settings that promise less only because of a fault.
+        risky_marks: the marks that ``in_run`` finds among what happened, if a node made them.
     """
 
     name: str
@@ -276,6 +303,9 @@ class Family:
     fills_without_disk: bool = False
     measures: Callable[[Any], tuple[str, ...]] | None = None
     stated: Callable[[Any], tuple[str, ...]] | None = None
+    all_to_all: bool = False
+    in_run: Callable[[Any, Any, int, str, Happened], Promise | None] | None = None
+    risky_marks: tuple[str, ...] = ()
 
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,

@@ -11,7 +11,7 @@ import msgspec
 
 from protocols.family import Family
 
-from ..checkers.harm import Harms
+from ..checkers.harm import Harms, total
 from ..checkers.table import model_named
 from ..checkers.verdict import Verdict, Word, merge
 from ..errors import UsageError
@@ -34,11 +34,13 @@ class Rechecked:
         by_model: the verdicts of each model that it was held to, computed now.
         recorded: of the checks that need more than the history and the events, as the run found them.
         unproven: why the run proves nothing although no check failed; empty if it does.
+        skipped: the checks that the run recorded as not applicable, each with the reason, unless computed now.
     """
 
     by_model: dict[str, list[Verdict]]
     recorded: list[Verdict] = field(default_factory=list)
     unproven: str = ""
+    skipped: dict[str, str] = field(default_factory=dict)
 
     @property
     def verdicts(self) -> list[Verdict]:
@@ -93,17 +95,25 @@ class StoredRun:
         except msgspec.DecodeError as error:
             raise UsageError(f"{path} is not what a run wrote: {error}") from None
 
+    @property
+    def happened(self) -> tuple[str, ...] | None:
+        """The risks that occurred in it; None if it has not stored them, so that none can be ruled out."""
+        return None if self.observed is None else self.observed.happened
+
     def harm(self) -> tuple[Harms, str]:
         """What its clients lost, and why that breaks no promise."""
         if self.family is None:
             return {}, ""
-        harm = harm_of(self.trial, self.family, self.history, lambda: self.events)
-        return harm, claims.allowed_because(self.trial, self.family, harm)
+        harm = harm_of(self.trial, self.family, self.history, lambda: self.events, self.happened)
+        recorded = None if self.observed is None or self.happened is None else self.observed.lost_writes
+        if recorded is not None and recorded.count >= harm.get("lost_writes", recorded).count:
+            harm = total([harm | {"lost_writes": recorded}])  # the simulator may have known more than the history shows
+        return harm, claims.allowed_because(self.trial, self.family, harm, self.happened)
 
     def recheck(self, budget_s: float) -> Rechecked:
         """Judge it by what its protocol promises."""
         assert self.family is not None
-        models = claims.promised(self.trial, self.family)
+        models = claims.promised(self.trial, self.family, self.happened)
         if self.observed is not None and not (self.folder / STORED).is_file():  # then the record has to speak for them
             models = tuple(model for model in models if model_named(model).kind != "events")
         by_model = {model: self._judged(model, budget_s) for model in models}
@@ -111,7 +121,11 @@ class StoredRun:
             unproven = vacuous(self.history, self.family, self.trial.workload) or ""
         else:
             unproven = self.observed.void_reason
-        return Rechecked(by_model, self.recorded_beside(Rechecked(by_model).verdicts), unproven)
+        verdicts = Rechecked(by_model).verdicts
+        skipped = {} if self.observed is None else dict(self.observed.not_applicable)
+        for each in verdicts:
+            skipped.pop(each.name, None)
+        return Rechecked(by_model, self.recorded_beside(verdicts), unproven, skipped)
 
     def recorded_beside(self, verdicts: list[Verdict]) -> list[Verdict]:
         """The recorded verdicts of the checks that are not among these."""

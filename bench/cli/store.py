@@ -11,6 +11,7 @@ from typing import TYPE_CHECKING
 import msgspec
 
 from ..bundle import families
+from ..checkers.harm import Harm
 from ..checkers.verdict import Verdict, merge
 from ..errors import UsageError, unknown_name
 from ..history import History
@@ -35,16 +36,21 @@ class Observed(msgspec.Struct, frozen=True):
 
     checks: list[Verdict]
     void_reason: str = ""
+    not_applicable: dict[str, str] = {}
+    happened: tuple[str, ...] | None = None
+    lost_writes: Harm | None = None
 
 
 def observed(result: Result) -> Observed:
     """What a result says of its checks."""
     reasons = {each.name: each.reason for each in reversed(result.violations)}
     checks = [
-        Verdict(name=name, verdict=merge([word]), reason=reasons.get(name, "")) for name, word in result.checks.items()
+        Verdict(name=name, verdict=merge([word]), reason=reasons.get(name, ""), examined=result.examined.get(name))
+        for name, word in result.checks.items()
     ]
     idle = result.verdict == "unknown" and all(word == "valid" for word in result.checks.values())
-    return Observed(checks, result.void_reason or "too few operations were acknowledged to reveal a violation" * idle)
+    unproven = result.void_reason or "too few operations were acknowledged to reveal a violation" * idle
+    return Observed(checks, unproven, result.not_applicable, result.happened, result.harm.get("lost_writes"))
 
 
 def check_writable(path: Path) -> None:
@@ -109,10 +115,19 @@ def keep(
         write_events(events_of(record).rows, folder / STORED)
     if record is not None and (traced := spans_of(record)):
         spans.write_spans(traced, folder / spans.STORED)
-    (folder / OBSERVED).write_bytes(msgspec.json.encode(observed(result)) + b"\n")
-    (folder / RESULT).write_bytes(encode(result))
+    _write_whole(folder / OBSERVED, msgspec.json.encode(observed(result)) + b"\n")
+    _write_whole(folder / RESULT, encode(result))
     (folder / (HISTORY + UNFINISHED)).unlink(missing_ok=True)
     return result, folder
+
+
+def _write_whole(path: Path, data: bytes) -> None:
+    """Write a file or leave none: half of it would make the rest of the run unreadable."""
+    try:
+        path.write_bytes(data)
+    except OSError:
+        path.unlink(missing_ok=True)
+        raise
 
 
 def keep_partial(folder: Path, history: History | None) -> Path | None:

@@ -14,7 +14,7 @@ from ..checkers.register.linearizability import describe as operation_text
 from ..errors import UsageError
 from ..history.emitted import Events
 from ..history.history import INFO, NEVER, OUTCOMES, History
-from ..plugins import protocol_names, real_names
+from ..plugins import protocol_names
 from ..trial import Result, Trial
 from .downloads import Download, trial_json
 from .model import Cell, Column, Table, figure_cell, world
@@ -99,7 +99,9 @@ def shown(result: SweepResult, *, write: bool = True, again: Again | None = None
     end = time.monotonic() + DRAW_S
     size = 0
     for number, (page, trial) in enumerate(zip(pages, broken, strict=False)):
-        if trial.runtime != "sim":
+        if not trial.protocol:
+            page.missing = "The sweep's compute function ran this trial. Call it with these values to repeat it."
+        elif trial.runtime != "sim":
             history = stored_history(result) if only(result) is not None else None
             if history is not None:
                 _seen(page, history, trial)
@@ -114,10 +116,17 @@ def shown(result: SweepResult, *, write: bool = True, again: Again | None = None
     return pages, total
 
 
+def _command(trial: Trial, again: Again | None) -> str:
+    """The command that runs a trial again; none if its protocol is not installed."""
+    try:
+        return "" if again is None else again(trial)
+    except UsageError:
+        return ""
+
+
 def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None) -> Shown:
     trial = row.result
-    simulated = trial.runtime == "sim"
-    installed = trial.protocol in protocol_names() or trial.protocol in real_names()
+    simulated = trial.runtime == "sim" and bool(trial.protocol)
     name = f"{trial.protocol}-seed{trial.seed}-{row.key[:8]}.json"
     return Shown(
         anchor=f"violation-{number + 1}",
@@ -125,7 +134,7 @@ def _page(number: int, row: Row, folder: Path, write: bool, again: Again | None)
         broken=tuple(_broken(trial)),
         mistake=_mistake(trial),
         command=_replay(row, folder, write) if simulated else "",
-        again=again(trial.spec) if again is not None and installed else "",
+        again=_command(trial.spec, again) if trial.protocol else "",
         carried=trial_json(name, trial) if simulated and number < CARRIED else None,
         faults=fault_table(trial),
         fired=len(trial.faults),

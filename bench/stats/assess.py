@@ -11,7 +11,7 @@ import numpy as np
 
 from protocols.family import Family
 
-from ..checkers.verdict import Verdict, Word, merge
+from ..checkers.verdict import Verdict, Word, merge, not_applicable
 from ..faults.notation import format_fault
 from ..history import FAIL, OK, History
 from ..history.clocks import power_lost
@@ -22,6 +22,8 @@ from ..trial import ClockReport, Floor, Latency, Messages, Operations, Recovery,
 from ..trial.claims import allowed_because, measures, stated
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
+from ..trial.happened import happened_in
+from ..trial.outages import client_outages
 from ..trial.record import RunRecord, events_of
 from ..units import seconds, were
 from ..workload.loads import answered, beyond, figures, kind_of
@@ -86,8 +88,10 @@ def assess(
         gap = summary.followed_to_its_end(gap, history, end, faults, boots)
     if trial.workload.script and trial.workload.kind == "lock":
         gap = None  # the time between a few scripted holds is their work, not an outage
-    word = _verdict(verdicts, unproven=reason is not None or _unproven(trial, history, family))
-    harm = harm_of(trial, family, history, lambda: events_of(record))
+    write_outage, read_outage = (None, None) if gap is None else client_outages(history, warmup, end, faults)
+    word = _verdict(verdicts, unproven=reason is not None or not counted.ok or _unproven(trial, history, family))
+    happened = happened_in(trial, record, family)
+    harm = harm_of(trial, family, history, lambda: events_of(record), happened, record.discarded)
     return Result(
         protocol=trial.protocol,
         runtime=trial.runtime,
@@ -105,6 +109,8 @@ def assess(
         unavailable_s=gap.unavailable if gap is not None else None,
         unavailable_resolution_s=gap.threshold if gap is not None else None,
         unavailable_censored=gap is not None and gap.censored,
+        write_outage=write_outage,
+        read_outage=read_outage,
         recovery_s=recovery.recovery(record.marks, faults, record.leaders, family.recovery, history, record.lives),
         recoveries=recovery.recoveries(
             record.marks, faults, record.leaders, family.recovery, history, warmup, end, record.lives
@@ -121,9 +127,12 @@ def assess(
         void_reason=reason,
         verdict=word,
         checks=by_name(verdicts),
+        examined={each.name: each.examined for each in verdicts if each.examined},
+        not_applicable=not_applicable(verdicts),
         violations=tuple(verdict for verdict in verdicts if verdict.verdict == "invalid"),
         harm=harm,
-        harm_reason="" if word == "invalid" else allowed_because(trial, family, harm),
+        harm_reason="" if word == "invalid" else allowed_because(trial, family, harm, happened),
+        happened=happened,
         floor=record.floor,
         harness_bound=harness_bound(rate, _all_messages(record, acknowledged), record.floor, trial.link),
         trace_hash=record.trace_hash,
@@ -132,7 +141,7 @@ def assess(
         leader_hit=recovery.leader_hit(faults, record.leaders),
         detection=opinions.quality(record, trial.nodes, warmup, end) if family.opinions is not None else None,
         coverage=dict(sorted(Counter(mark.name for mark in record.marks).items())),
-        measured={model: merge(each.verdict for each in found) for model, found in measured.items()},
+        measured={model: _holds(found) for model, found in measured.items()},
         figures=_figures([*verdicts, *(each for found in measured.values() for each in found)], record)
         | skew_figures(trial, record, family)
         | figures(history, kind_of(trial.workload, family)),
@@ -207,7 +216,8 @@ def all_verdicts(
 def _run_checks(trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None) -> list[Verdict]:
     if checks is not None:
         return [verdict for check in checks for verdict in timed(_alone(check, record.history, trial.check_budget_s))]
-    return [verdict for model in promised(trial, family) for verdict in judged(record, model, trial.check_budget_s)]
+    models = promised(trial, family, happened_in(trial, record, family))
+    return [verdict for model in models for verdict in judged(record, model, trial.check_budget_s)]
 
 
 def _alone(check: Check, history: History, budget_s: float) -> Callable[[], list[Verdict]]:
@@ -219,16 +229,22 @@ def judged(record: RunRecord, model: str, budget_s: float) -> list[Verdict]:
     return verdicts_of(record.history, lambda: events_of(record), model, budget_s)
 
 
+def _holds(verdicts: Iterable[Verdict]) -> Word:
+    """Whether a model that is only measured holds. That is unknown if its check had nothing to examine."""
+    return merge(each.verdict if each.applies else "unknown" for each in verdicts)
+
+
 def _figures(verdicts: Iterable[Verdict], record: RunRecord) -> dict[str, float]:
     named = {f"{each.name}.{name}": value for each in verdicts for name, value in each.figures.items()}
     return dict(sorted({**named, **record.figures}.items()))
 
 
 def by_name(verdicts: Iterable[Verdict]) -> dict[str, str]:
-    """Check -> verdict; where two speak under one name (an invariant broken twice), they merge."""
+    """The verdict of each check that applied. Two under one name (an invariant broken twice) are merged."""
     words: dict[str, str] = {}
     for verdict in verdicts:
-        words[verdict.name] = merge([words.get(verdict.name, "valid"), verdict.verdict])
+        if verdict.applies:
+            words[verdict.name] = merge([words.get(verdict.name, "valid"), verdict.verdict])
     return words
 
 

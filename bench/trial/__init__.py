@@ -18,12 +18,13 @@ from ..faults.spec import Byzantine, FaultRecord, Nemesis, StoredFault
 from ..network.spec import Network
 from ..workload.spec import Workload
 from .existing import Existing
-from .figures import Detection, FaultRecovery, Latency, Messages, Operations, Recovery, Timeline
+from .figures import ClientOutage, Detection, FaultRecovery, Latency, Messages, Operations, Recovery, Timeline
 from .harness import Bias, ClockReport, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
 
 __all__ = [
     "SCHEMA_VERSION",
     "Bias",
+    "ClientOutage",
     "ClockReport",
     "DelayError",
     "Detection",
@@ -96,7 +97,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         mutant: name of a classic mistake to run instead of the real protocol.
         duration: ns of load during which faults may be active.
         warmup: ns at the start whose operations are checked but not measured.
-        liveness: ns allowed for the system to recover after all faults are healed.
+        liveness: ns allowed for the system to recover after all faults are healed; 1 means "do not check".
         default_liveness: the value of ``liveness`` that means "not given". A run then allows more where its
             parameters, latency and load need it (:mod:`.timing`). None: ``liveness`` applies as it is, even 10 s.
         split: whether the system must also serve while a partial partition leaves a majority connected, before
@@ -230,16 +231,22 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             is not detected. None where there was no rate.
         unavailable_censored: the system had not recovered when the load ended, and the liveness phase does not show
             when it would have: ``unavailable_s`` is what was seen of the outage, a lower bound.
+        write_outage, read_outage: the longest time without service for any one client, which ``unavailable_s`` misses
+            while another is served. It includes the warm-up from the first fault on. None without such operations.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
         recoveries: what each fault did, in their order.
         steady_s: from the start of the load, before the first fault, until response times were steady (MSER-5); None
             if they were not, or there are too few to say. A warm-up that ends before it is too short.
         messages_per_operation: messages between servers per completed (ok) operation.
         trial: ``complete``, or ``void``: its metrics are meaningless, for ``void_reason``.
-        verdict: merged over ``checks``.
+        verdict: merged over ``checks``; ``none`` only for a computed cell of a sweep that ran no trial.
+        examined: for each of ``checks`` that counts it, how many operations, events or states it looked at.
+        not_applicable: the checks that had nothing to examine, each with the reason. They are not among ``checks``.
         harm: what clients lost, promised or not, by the names of :data:`bench.checkers.harm.WORDS`. A harm that was not
             measured is absent. It never changes the verdict.
         harm_reason: why the harm breaks no promise, as a clause; empty without harm, and after a violation.
+        happened: the risks that occurred or cannot be ruled out, such as ``crash`` and ``failover``. With the settings,
+            they decide what is promised. None if nothing can be ruled out.
         events: (sim) turns executed.
         leader_changes: elections won after the first.
         harness_bound: the floor, not the protocol, limited its messages; see :func:`bench.stats.assess.harness_bound`.
@@ -276,6 +283,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     unavailable_s: float | None
     unavailable_resolution_s: float | None = None
     unavailable_censored: bool = False
+    write_outage: ClientOutage | None = None
+    read_outage: ClientOutage | None = None
     recovery_s: Recovery
     recoveries: tuple[FaultRecovery, ...] = ()
     steady_s: float | None = None
@@ -283,11 +292,14 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     messages_per_operation: float | None
     trial: Literal["complete", "void"]
     void_reason: str | None = None
-    verdict: Literal["valid", "invalid", "unknown"]
+    verdict: Literal["valid", "invalid", "unknown", "none"]
     checks: dict[str, str]
+    examined: dict[str, int] = {}
+    not_applicable: dict[str, str] = {}
     violations: tuple[Verdict, ...] = ()
     harm: dict[str, Harm] = {}
     harm_reason: str = ""
+    happened: tuple[str, ...] | None = None
     floor: Floor | None = None
     harness_bound: bool = False
     trace_hash: str | None = None
@@ -325,6 +337,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             return EXIT_HARNESS
         if self.verdict == "invalid":
             return EXIT_VIOLATION
-        if self.verdict != "valid" or self.trial != "complete":
+        # A computed cell's function decides what its trials show: a few scripted operations are void, yet its answer.
+        if (self.protocol and self.verdict != "valid") or self.trial != "complete":
             return EXIT_UNKNOWN
         return EXIT_THRESHOLD if fail_on_harm and self.harmful else EXIT_VALID

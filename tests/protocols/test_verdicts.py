@@ -19,6 +19,7 @@ from bench.faults.spec import Crash, FaultRecord
 from bench.hunt.torture import torture
 from bench.run import prepare, run_trial
 from bench.stats.assess import assess, promised
+from bench.stats.judgement import harm_of
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, events_of, moment
 from bench.workload.loads import other_mixes, served
@@ -60,6 +61,7 @@ def _mistakes() -> list[Any]:
 
 def assert_check_agrees(result: Result, record: RunRecord, folder: Path) -> None:
     """With all files; without the result; and with nothing but the trial, the history and the events."""
+    assert {name for name, word in result.checks.items() if word == "valid"} <= result.examined.keys()
     (folder / store.TRIAL).write_bytes(msgspec.json.encode(result.spec))
     store.keep(result, record.history, folder, record)
     for gone in (None, store.RESULT, store.OBSERVED):
@@ -67,13 +69,16 @@ def assert_check_agrees(result: Result, record: RunRecord, folder: Path) -> None
             (folder / gone).unlink()
         ran = CliRunner().invoke(main, ["check", str(folder), "--json"])
         found = json.loads(ran.stdout)
-        assert found["harm"] == msgspec.to_builtins(result.harm)
-        assert found["models"] == list(promised(result.spec, prepare(result.spec)[0]))
+        shown = harm_of(result.spec, prepare(result.spec)[0], record.history, lambda: events_of(record))
+        assert found["harm"] == msgspec.to_builtins(shown if gone == store.OBSERVED else result.harm)
+        happened = None if gone == store.OBSERVED else result.happened
+        assert found["models"] == list(promised(result.spec, prepare(result.spec)[0], happened))
         computed = {each["name"]: each["verdict"] for each in found["checks"]}
-        assert len(found["checks"]) >= len(found["models"])
+        assert len(found["checks"]) + len(found["not_applicable"]) >= len(found["models"])
         assert computed == {name: result.checks[name] for name in computed}
         if gone != store.OBSERVED:
             assert computed | {each["name"]: each["verdict"] for each in found["recorded"]} == result.checks
+            assert found["not_applicable"] == result.not_applicable
             assert (ran.exit_code, found["harm_reason"]) == (result.exit_code(), result.harm_reason)
 
 

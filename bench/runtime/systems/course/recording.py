@@ -5,12 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from ....checkers.verdict import Verdict
+from protocols.risks import FAILOVER
+
+from ....faults.spec import FaultRecord
 from ....history import OK, HistoryBuilder
 from ....history.details import unpacked
 from ....history.emitted import Emitted, described
 from ....trial import NodeCost
-from ....trial.record import KILLS, RunRecord, writes_again
+from ....trial.outages import writes_back
+from ....trial.record import KILLS, RunRecord
+from ...phases import liveness_verdict
 from ...ray.driver.liverun import bound_by_generator, whole_load
 from ...ray.driver.measured import bias_of
 from ...ray.orders import LoadReport
@@ -39,7 +43,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
     builder.details = {number: told for each in loads for number, told in unpacked(each.details).items()} or None
     history = builder.build()
     faults = run.injector.results()
-    back, needless = writes_again(history, (fault.start for fault in faults)), run.observer.needless_terms
+    back, needless = writes_back(history, faults, run.trial.duration), run.observer.needless_terms
     early = run.observer.terms_before_crash
     died = {name for fault in faults if fault.kind in KILLS for name in fault.targets}
     told, settled = run.group.events()
@@ -47,11 +51,12 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
         history=history,
         faults=faults,
         verdicts=[
-            Verdict(name="liveness", verdict="invalid" if dead else "valid", reason=dead),
+            liveness_verdict(run.trial, dead),
             *run.audited,
             *run.group.judged(history, run.trial.duration),
         ],
         leaders=run.observer.leaders,
+        suspected=() if run.observer.steady and _only_clients(faults, run.clients) else (FAILOVER,),
         offered=load.offered,
         shed=load.shed,
         load_end=run.trial.duration,
@@ -75,6 +80,11 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
     )
     note(record, run.group.opinions(), run.started, run.quiet, run.trial.nodes)
     return record
+
+
+def _only_clients(faults: Sequence[FaultRecord], clients: Sequence[str]) -> bool:
+    """Whether no fault touched a server. One that did may have caused a failover that no majority ever reported."""
+    return all(fault.kind not in ("partition", "cut") and set(fault.targets) <= set(clients) for fault in faults)
 
 
 def _costs(cpu_s: Mapping[str, float], length_s: float, done: int) -> dict[str, NodeCost]:

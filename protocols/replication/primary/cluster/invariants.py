@@ -100,6 +100,13 @@ class Timelines:
                     self.lag_max = max(self.lag_max, lag)
         return None
 
+    def discarded(self) -> set[bytes]:
+        """The values that a primary wrote and the latest one's log lacks. A retry may have written a value again."""
+        written = {position: entry.value for position, entry in self.entries.items() if entry.key is not None}
+        end = (self.latest, 1 << 62)
+        kept = {value for position, value in written.items() if self.lineage.includes(end, position)}
+        return set(written.values()) - kept
+
     def figures(self) -> dict[str, float]:
         """See "Metrics" in the README."""
         kept, end = {}, (self.latest, 1 << 62)
@@ -198,6 +205,14 @@ class WritesKept:
         if copies < spare_disks(view.settings):
             return f"{node} acknowledged the write at {self.acknowledged}, which only {copies} replicas have received"
         return next(filter(None, map(self._missing, self.leading.values())), None)
+
+    def not_applicable(self, views: Mapping[str, View]) -> str:
+        """See :class:`protocols.family.Invariant`."""
+        if not self.applies:
+            return "with these settings a failover may lose acknowledged writes"
+        if any(len(self.wiped) > spare_disks(view.settings) for view in views.values()):
+            return "more disks were lost than the settings have copies to spare"
+        return ""
 
     def _missing(self, epoch: int) -> str | None:
         if epoch > self.acknowledged[0] and not self.lineage.includes(self.lineage.parents[epoch], self.acknowledged):

@@ -85,7 +85,7 @@ def trial(persistence: str, **more: object) -> Trial:
 @pytest.mark.parametrize(
     ("persistence", "checks", "beyond"),
     [
-        ("none", {"read-consistency", "bounded-staleness", "liveness"}, {"cas-register": "invalid"}),
+        ("none", {"read-consistency", "liveness"}, {"cas-register": "invalid"}),
         ("always", {"linearizable", "liveness"}, {}),
     ],
 )
@@ -95,6 +95,13 @@ def test_a_crash_takes_what_is_not_persisted(persistence: str, checks: set[str],
     result, _ = run_trial(trial(persistence, workload=load, duration=600 * MS, faults=(crash,)))
     assert result.checks == dict.fromkeys(checks, "valid")
     assert result.measured == beyond
+
+
+def test_without_a_crash_it_is_linearizable_although_nothing_is_persisted() -> None:
+    pause = Pause(at=200 * MS, target="n1", length=20 * MS)
+    result, _ = run_trial(trial("none", workload=Workload(clients=4, rate=200.0), duration=400 * MS, faults=(pause,)))
+    assert result.checks["linearizable"] == "valid"
+    assert result.happened == ("failover",), "after a fault of a server, one is never ruled out"
 
 
 @pytest.mark.long
