@@ -10,6 +10,7 @@ from ..errors import HarnessError
 from ..runtime.calibration import keep
 from ..stats.assess import failed, with_floor
 from ..trial import Result, Trial
+from .hosts import has_cluster
 from .worker import ENTRY, run_one
 
 RunLive = Callable[[Trial], Result]
@@ -42,6 +43,7 @@ def live_session(address: str | None, besides: Collection[str] = (), entry: str 
         entry: as of :func:`.worker.run_one`.
     """
     deaths = 0
+    borrowed = address is None and has_cluster(None)
     with ExitStack() as stack:
         session = stack.enter_context(run.open_session(address, besides))
 
@@ -51,6 +53,8 @@ def live_session(address: str | None, besides: Collection[str] = (), entry: str 
                 result = attempt(trial)
                 if result.error is None or run.session_alive(session) or deaths >= MOST_DEATHS:
                     return result
+                if borrowed:  # a new session would measure this machine in place of the user's cluster
+                    raise HarnessError(f"the connection that ray.init made was lost: {result.error}")
                 deaths += 1
                 stack.close()
                 session = stack.enter_context(run.open_session(address, besides))

@@ -6,13 +6,18 @@
 from __future__ import annotations
 
 import sys
+from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
+from bench.errors import HarnessError
 from bench.sweep import pools
+from bench.sweep.live import live_session
 from bench.sweep.pools import RETRIES, Here, RayTasks
+from bench.trial import Trial
 
 
 class Ray:
@@ -83,6 +88,15 @@ def test_processes_take_over_from_a_ray_that_dies_again_and_again(ray: Ray) -> N
     answers, remarks = run(b"first", b"end", b"last")
     assert answers == [(0, b"first"), (1, b"end here"), (2, b"last here")]
     assert len(remarks) == RETRIES + 1
+
+
+def test_live_trials_do_not_leave_a_lost_cluster_for_this_machine(ray: Ray, monkeypatch: pytest.MonkeyPatch) -> None:
+    ray.up = True
+    monkeypatch.setattr("bench.run.open_session", lambda *_: nullcontext())
+    monkeypatch.setattr("bench.run.session_alive", lambda session: False)
+    monkeypatch.setattr("bench.run.floor_of", Mock(side_effect=HarnessError("disconnected")))
+    with live_session(None) as run_live, pytest.raises(HarnessError, match="was lost: disconnected"):
+        run_live(Trial(protocol="raft", runtime="ray"))
 
 
 def test_a_trial_whose_task_died_has_that_for_a_reason(ray: Ray) -> None:
