@@ -25,7 +25,15 @@ HANDFUL = 6
 """Cells that are shown of a grid with more than :data:`MOST_ROWS`."""
 MOST_AXES = 3
 """Up to this many axes get a column each. More share one."""
-OF_A_TRIAL = ("operations", "throughput", "response time, p50", "response time, p99", "unavailable")
+OF_A_TRIAL = (
+    "operations",
+    "throughput",
+    "response time, p50",
+    "response time, p99",
+    "unavailable",
+    "outage of writes",
+    "outage of reads",
+)
 Values = dict[int, list[float]]
 """The index of a cell -> a metric of its complete trials."""
 

@@ -11,7 +11,7 @@ from bench.cli.summary import console, print_summary
 from bench.faults.spec import FaultRecord
 from bench.history import FAIL, INFO, NEVER
 from bench.history.history import READ, WRITE
-from bench.report import one
+from bench.report import digest, one
 from bench.report.outages import longer_outages
 from bench.report.results.result import observed_value
 from bench.stats.recovery import recoveries
@@ -102,3 +102,4 @@ def test_a_client_that_is_cut_off_is_shown(capsys: pytest.CaptureFixture[str]) -
     assert 1.2 < observed_value(result, "write_outage_s") < 2
     print_summary(console(), result, None)
     assert "(c2)" in capsys.readouterr().out and "(c2)" in one.answer(result)
+    assert "outage of writes" in repr(digest.trial_digest(result))
