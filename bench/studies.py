@@ -49,7 +49,7 @@ def run_study(
     Raises:
         UsageError: the study, a value or an option is invalid.
     """
-    from .cli.trial_options import OPTIONS
+    from .cli.trial_options import OPTIONS, converted
     from .cli.tuned import chosen
     from .sweep.preparing import script_name
     from .tune import StudyRun, TuneOptions, tune
@@ -61,7 +61,7 @@ def run_study(
     how = TuneOptions(want=want, runtime=runtime, address=address, out=None if out is None else Path(out), plain=True)
     how = replace(how, settings=[f"{name}={_typed(name, value)}" for name, value in (values or {}).items()])
     how = replace(how, **{name: options.pop(name) for name in _SEARCH if name in options})
-    written = {name: _written(name, value) for name, value in options.items() if value is not None}
+    written = {name: converted(name, _written(name, value)) for name, value in options.items() if value is not None}
     names = study if isinstance(study, Sequence) and not isinstance(study, str) else [study]
     declared, how, script = chosen(names, written, how)
     result, folder = tune(declared, how, "" if script is None else script_name(script))

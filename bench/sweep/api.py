@@ -227,6 +227,8 @@ class Sweep:
             UsageError: there are no cells, or they or the options are invalid.
         """
         options = self.resolve(options)
+        for name in _shown(options) if self.measure is None and self.compute is None else ():
+            check_metric(name)
         cells, options = as_asked(self.under(options).cells(options.overrides)[: options.cells], options)
         if not options.seeds:
             cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
@@ -340,7 +342,7 @@ class Sweep:
             precision=self._precision(options),
             saturation=self.saturation,
             stated=(*self.stated, *stated_by(cells), *added, *options.notes),
-            shown=tuple(name.strip() for names in options.show for name in names.split(",")),
+            shown=_shown(options),
             command=self.command,
             fixed=fixed,
         )
@@ -364,6 +366,10 @@ class Sweep:
         script = script_name(Path(sys.argv[0]))
         options = parse(self, sys.argv[1:] if argv is None else argv)
         return execute(self, replace(options, began=options.began or process_start()), script, Path(sys.argv[0]))
+
+
+def _shown(options: Options) -> tuple[str, ...]:
+    return tuple(name.strip() for names in options.show for name in names.split(","))
 
 
 def process_start() -> float:

@@ -206,9 +206,14 @@ class Runner:
         points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
         decides = self.precision is not None or self.saturation is not None
         kept = lost = 0
+        outdated = []
         for row in self.folder.rows():
             cell = points.get(repr(sorted(row.point.items())))
             if cell is None or row.code_version != self.code:
+                continue
+            # A notebook's function, or a file of latencies, can give the same cell another trial.
+            if row.key != cell.trial(row.result.runtime, row.result.seed).key(self.code):
+                outdated.append(row.key)
                 continue
             if row.result.error is not None:
                 lost += 1
@@ -218,6 +223,8 @@ class Runner:
             if decides:
                 self.known[row.key] = row.result
             self.board.tallies[cell.index].add(row.result, self.board.metric)
+        self.description = msgspec.structs.replace(self.description, outdated=tuple(outdated))
+        self._describe(finished=False)
         again = f"; repeating {plural(lost, 'failed trial')}" if lost else ""
         left = len(self.done) - kept
         ignored = f"; {left} of other code or other cells are left out" if left else ""

@@ -12,13 +12,17 @@ from ...stats.intervals import median_interval
 from ...stats.tradeoffs import SHARES
 from ...trial import Result
 from .. import model
+from ..outages import longer_outages
 from ..results.answer import shown
 from ..results.grid import axis_title, in_seconds
 from ..results.result import LATENCIES
-from ..results.store import extra, flat
+from ..results.store import CENSORED, extra, flat
 from .groups import Group
 
 OUTAGE = "unavailable_s"
+OF_ONE_CLIENT = {"writes": "write_outage_s", "reads": "read_outage_s"}
+HIDDEN = 2.0
+"""One client's outage gets a column from this multiple of the outage of all. Less is the time until its next retry."""
 SCALES = {"": 1, "/s": 1, "s": 1, "ms": 1e3, "µs": 1e6, "%": 100}
 
 
@@ -71,7 +75,7 @@ class Measure:
     def text(self, value: float) -> str:
         """A value with its unit."""
         if math.isinf(value):
-            return "no recovery" if self.name == OUTAGE else model.BEYOND
+            return "no recovery" if self.name in CENSORED else model.BEYOND
         if self.name == OUTAGE and not value:
             return "none"
         if in_seconds(self.name):
@@ -126,17 +130,32 @@ def _harm(name: str) -> Measure:
 
 def _column(name: str) -> Measure:
     def read(trial: Result) -> float | None:
-        value = trial.figures[name] if name in trial.figures else (flat(trial) | extra(trial)).get(name)
+        row = flat(trial) | extra(trial)
+        value = row.get(name)
+        if name in CENSORED and row[CENSORED[name]]:
+            return math.inf
         if value is None and name in LATENCIES and trial.latency_s.censored:
             return math.inf
         return float(value) if isinstance(value, (int, float)) else None
 
-    return Measure(name, axis_title(name.rpartition(".")[2]), read)
+    return Measure(name, "one client's " * (name in OF_ONE_CLIENT.values()) + axis_title(name.rpartition(".")[2]), read)
+
+
+def _hides_outage(group: Group, kind: str) -> bool:
+    """Whether in most trials with faults one client waited much longer for ``reads`` or ``writes`` than all did."""
+
+    def hides(trial: Result) -> bool:
+        found = longer_outages(trial).get(kind) if trial.faults else None
+        of_all = max(trial.unavailable_s or 0.0, trial.unavailable_resolution_s or 0.0)
+        return found is not None and found.length_s > HIDDEN * of_all
+
+    return 2 * sum(map(hides, group.counted)) > len(group.counted)
 
 
 def measures_of(groups: Sequence[Group], more: Sequence[str]) -> list[Measure]:
     """The standard metrics, ``more`` columns of the frame, and each harm that happened."""
     found = [THROUGHPUT, latency("p50", groups), latency("p99", groups), UNAVAILABLE]
+    found += [_column(name) for kind, name in OF_ONE_CLIENT.items() if any(_hides_outage(g, kind) for g in groups)]
     if any(each.latency_s.censored for group in groups for each in group.counted):
         found.append(UNSERVED)
     done = harms.done(harms.total(each.harm for group in groups for each in group.trials))

@@ -82,7 +82,7 @@ def scores_of(groups: Sequence[Group], more: Sequence[str]) -> Scores:
         heading = "harm: " * bool(measure.harm) + measure.title
         columns.append((heading, [_entry(measure, group) for group in groups]))
     if not any(measure.harm for measure in measures):
-        columns.append(("harm", [Entry("none") if _harms([group]) else _MISSING for group in groups]))
+        columns.append(("harm", [_harmless(group) for group in groups]))
     columns.append(("verdict", [_verdict(group.trials) for group in groups]))
     rows = tuple(zip(*(entries for _, entries in columns), strict=True))
     return Scores(tuple(name for name, _ in columns), rows, _note(groups, measures))
@@ -91,12 +91,26 @@ def scores_of(groups: Sequence[Group], more: Sequence[str]) -> Scores:
 _MISSING = Entry("not measured", look="faint")
 
 
+def _may_hide(group: Group) -> set[str]:
+    """The harms whose counts are only lower bounds."""
+    return {name for trial in group.trials for name, each in trial.harm.items() if each.at_least}
+
+
+def _harmless(group: Group) -> Entry:
+    if not _harms([group]):
+        return _MISSING
+    return Entry("none seen" if _may_hide(group) else "none")
+
+
 def _entry(measure: Measure, group: Group) -> Entry:
     found = measure.of(group)
     if found is None:
         return _MISSING if measure.harm else Entry("-", look="faint")
     bad = found.value == float("inf") or (found.value > 0 and (measure is UNSERVED or bool(measure.harm)))
-    return Entry(measure.told(found), measure.span(found), "amber" * bad)
+    text = measure.told(found)
+    if measure.harm in _may_hide(group):
+        text = f"at least {text}" if found.value else "none seen"
+    return Entry(text, measure.span(found), "amber" * bad)
 
 
 def _outcome(trial: Result) -> str:

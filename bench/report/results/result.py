@@ -58,7 +58,8 @@ class SweepResult:
         if description is None:
             raise UsageError(f"{folder} is not the folder of a sweep: it has no sweep.json")
         every = files.rows()
-        rows = tuple(row for row in every if row.code_version == description.code_version)
+        outdated = set(description.outdated)
+        rows = tuple(row for row in every if row.code_version == description.code_version and row.key not in outdated)
         return cls(folder, description, rows, len(every) - len(rows), not description.finished)
 
     def frame(self) -> pd.DataFrame:

@@ -76,6 +76,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         shown: further columns of the frame that the first screen shows for each cell.
         command: the command line of a sweep without a script; empty for all others.
         fixed: what the command line set for all trials, which must be the same when the run is resumed.
+        outdated: keys of stored trials that their cells would not run any more, although the code version is the same.
     """
 
     name: str
@@ -100,6 +101,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     shown: tuple[str, ...] = ()
     command: str = ""
     fixed: str = ""
+    outdated: tuple[str, ...] = ()
 
 
 def flat(result: Result) -> dict[str, Any]:

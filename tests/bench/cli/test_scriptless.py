@@ -94,6 +94,7 @@ def test_it_runs_on_actors_unless_simulation_is_asked_for(given, seeds, live):
         ("raft latency=1ms,", "empty value"),
         ("raft election_timeout_s=150,300", "150s or 150ms"),
         ("raft nodes=3,5 --fault 'crash n5 at 1s'", "cell nodes 3"),
+        ("raft --show needless_election", "did you mean 'needless_elections'"),
         ("raft --publish", "--publish-as SECTION/NAME"),
         ("etcd --no-live", "cannot be simulated"),
         ("epaxos value_bytes=1,2", "--protocol epaxos"),

@@ -20,7 +20,7 @@ from bench.report.results.store import Description, Row
 from bench.stats.assess import SHORT, failed
 from bench.stats.intervals import median_interval
 from bench.sweep import SweepResult
-from bench.trial import Bias, Harm, Latency, MachineBias, Result, Timeline, Trial
+from bench.trial import Bias, ClientOutage, Harm, Latency, MachineBias, Result, Timeline, Trial
 from bench.workload.spec import Workload
 
 from ..sweep import fake
@@ -68,6 +68,14 @@ def test_runtimes_are_not_pooled_and_each_interval_is_explained() -> None:
     result = swept([fake.result(Trial(protocol="raft"), 0.9), *trials(0.1, 0.2, 0.6)], command="")
     assert column(result, "outage") == ["200 ms (100-600)", "900 ms"]
     assert "75% for 3 trials. One trial gives no interval" in " ".join(opening(result, "", None).text().split())
+
+
+def test_an_outage_of_one_client_and_a_lower_bound_of_harm_are_shown() -> None:
+    waited = ClientOutage(length_s=31.0, at_s=5.0, client="c2")
+    result = swept(trials(0.9, write_outage=waited, harm={"lost_writes": Harm(1, 100, at_least=True)}))
+    assert column(result, "one client's write outage") == ["31 s"]
+    assert column(result, "harm: lost writes") == ["at least 1%"]
+    assert "one client" not in opening(swept(trials(30.0, write_outage=waited)), "", None).text()
 
 
 def test_a_winner_needs_three_trials_and_separate_intervals() -> None:

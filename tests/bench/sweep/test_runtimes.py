@@ -55,3 +55,14 @@ def test_a_fault_that_could_not_happen_is_refused(fault, said):
 def test_an_axis_called_fault_keeps_its_option():
     words = as_overrides(load(find("chain_failures")), ["--fault", "head", "--fault", "crash n1 at 1s"])
     assert words == ["fault=head", "--fault=crash n1 at 1s"]
+
+
+def test_trials_of_a_cell_that_has_changed_are_not_pooled_with_its_new_ones(tmp_path):
+    def rates(rate):
+        def trial(nodes):
+            return make_trial("raft", nodes=nodes, rate=rate, duration=0.3)
+
+        sweep = Sweep(name="edited", question="Which?", grid={"nodes": [1]}, trial=trial, seeds=1)
+        return [row.result.spec.workload.rate for row in run_sweep(sweep, out=tmp_path).rows]
+
+    assert [rates(100), rates(200), rates(100)] == [[100], [200], [100]]
