@@ -19,7 +19,9 @@ $(STAMP): pyproject.toml constraints.txt
 	@touch $(STAMP)
 
 demo: setup
-	@$(BIN)/python experiments/consensus-algorithms/election_timeout.py --budget 190
+	$(BIN)/bench sweep raft election_timeout_s=50ms..100ms,250ms..500ms,500ms..1s --rate 200 --arrival constant --duration 3 \
+	  --latency "lognormal(5ms,0.5)" --fault "pause leader at 300ms for 120ms" --fault "crash leader at 1s" \
+	  --show needless_elections
 
 lint: setup
 	$(BIN)/ruff check .

@@ -92,9 +92,9 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     )
     @click.option("--publish", is_flag=True, help="Write the table, plots and provenance to results/SECTION/SWEEP/.")
     @click.option("--publish-as", metavar="LABEL", help="Publish a variant as SWEEP-LABEL. [default: none]")
-    @click.option("--fault", multiple=True, help='A fault to add to every trial, as in "crash n1 at 1s"; repeatable.')
+    @click.option("--fault", multiple=True, help="A fault to add to every trial; repeatable. [default: none]")
     @click.option("--show", multiple=True, metavar="METRIC,...", help="More columns for live trials. [default: none]")
-    @click.option("--note", multiple=True, help="A sentence for the report's first screen; repeatable.")
+    @click.option("--note", multiple=True, help="A sentence for the report's first screen. [default: none]")
     @click.option("--plain", is_flag=True, help="Print plain lines instead of a live table.")
     def command(
         overrides: tuple[str, ...],

@@ -306,7 +306,8 @@ def test_deep_nesting_is_refused_in_every_layout(name, depth, tmp_path) -> None:
 def test_nesting_within_the_limit_and_brackets_in_strings_are_checked(tmp_path) -> None:
     for value in ('{"a":' * 99 + "1" + "}" * 99, json.dumps('\\"' + "[" * 500), json.dumps([[1]] * 500)):
         (path := tmp_path / "h.jsonl").write_text(histories(value)["lines.jsonl"])
-        assert CliRunner().invoke(main, ["check", str(path), "--html", str(tmp_path / "h.html")]).exit_code == 0
+        done = CliRunner().invoke(main, ["check", str(path), "--html", str(tmp_path / "h.html")])
+        assert (done.exit_code, "UNKNOWN" in done.output) == (3, True)  # it is judged, but a lone write proves nothing
 
 
 def test_deep_nesting_is_refused_in_other_files_and_in_parameters(tmp_path) -> None:

@@ -254,7 +254,7 @@ def test_the_script_answers_and_reports(tmp_path: Path) -> None:
 @pytest.mark.slow
 @pytest.mark.live
 def test_the_demo_with_a_small_budget(tmp_path: Path) -> None:
-    """What ``make demo`` does, on two cells: an embedded Ray, the leader killed in live trials, simulation, report."""
+    """The whole script on two cells: an embedded Ray, the leader killed in live trials, simulation, report."""
     out = tmp_path / "run"
     command = [sys.executable, str(SCRIPT), "nodes=3", "rtt_s=0.001", "election_timeout_s=0.05..0.1,0.15..0.3"]
     done = subprocess.run(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
+import msgspec
 import pytest
 
 from bench.hunt.torture import torture
@@ -33,7 +34,9 @@ def found(trial: Trial, *, hints: bool) -> tuple[Any, ...]:
         return made
 
     record = simulate(trial, family if hints else replace(family, audits=audits, invariants=invariants), server, client)
-    return record.verdicts, record.figures, record.trace_hash
+    # Hints spare the invariants the states in which nothing changed, so only the number examined may differ.
+    verdicts = [msgspec.structs.replace(each, examined=bool(each.examined)) for each in record.verdicts]
+    return verdicts, record.figures, record.trace_hash
 
 
 @pytest.mark.parametrize("protocol", WITH_HINTS)

@@ -13,7 +13,7 @@ from ..results.result import SweepResult, more_is_better
 from ..results.saturation import LOADS
 from .conditions import disturbances
 from .groups import Group, groups_of, leading
-from .measures import OF_SERVED, Measure, Summary, measures_of
+from .measures import OF_SERVED, UNSERVED, Measure, Summary, measures_of
 
 FEWEST = 3
 """Trials per cell that a difference needs. The ranges of two equal cells separate by chance in one case of three with
@@ -65,6 +65,8 @@ class Compared:
     def size(self, one: Group, other: Group) -> float:
         """How much two groups differ, from 0 to 1."""
         low, high = sorted(abs(self.found[each].value) for each in (one, other))
+        if self.measure is UNSERVED:  # or a single request, against none, would outweigh any change in latency
+            return min(1.0, 10 * (high - low))
         return 1 - low / high if high else 0.0
 
 

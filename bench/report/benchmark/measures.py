@@ -21,7 +21,7 @@ from .groups import Group
 
 OUTAGE = "unavailable_s"
 OF_ONE_CLIENT = {"writes": "write_outage_s", "reads": "read_outage_s"}
-HIDDEN = 2.0
+HIDDEN = 3.0
 """One client's outage gets a column from this multiple of the outage of all. Less is the time until its next retry."""
 SCALES = {"": 1, "/s": 1, "s": 1, "ms": 1e3, "µs": 1e6, "%": 100}
 

@@ -112,7 +112,8 @@ def _over_time(groups: Sequence[Group]) -> list[Panel]:
     steps = " or ".join(f"{step:g}\u00a0s" for step in sorted({_timeline(typical(group)).step_s for group in drawn}))
     cells = "each cell" if len(drawn) == len(groups) else f"{len(drawn)} of the {len(groups)} cells"
     caption = f"The {model.world(drawn[0].runtime)} trial with the median outage in {cells}, in steps of {steps}."
-    caption += " The p99 is of served requests." + " Faults are shaded." * any(_faults(typical(g)) for g in drawn)
+    caption += " The p99 is of served requests, by when they were due."
+    caption += " Faults are shaded." * any(_faults(typical(g)) for g in drawn)
     return [Panel("Throughput and latency over time", caption, lambda: _draw_over_time(drawn))]
 
 

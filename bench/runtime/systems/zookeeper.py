@@ -59,6 +59,7 @@ class ZooKeeper:
     about = "Zab, with a tree of nodes in memory, in Java (Debian: zookeeper)"
     promises = "cas-register"
     does_more = "a tree, watches, ephemeral nodes, sessions and access control"
+    linked = ("election_timeout_s", "tickTime")
     defaults: ClassVar[Mapping[str, Any]] = {
         "tickTime": 2000,
         "initLimit": 10,

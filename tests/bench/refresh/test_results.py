@@ -20,7 +20,7 @@ from bench.refresh.stale import differences, examine
 from bench.report import panels
 from bench.report.publication import write_files
 from bench.report.results.result import Conclusion, SweepResult
-from bench.sweep import Options, functions, publishing, scripts
+from bench.sweep import Options, publishing, scripts
 from bench.sweep.published import Published, read_reference, sample
 
 SCRIPT = '''
@@ -77,7 +77,6 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     TOY.write_text(SCRIPT)
     Path("factor").write_text("2")
     yield
-    functions.find.cache_clear()
 
 
 def run(**given: Any) -> tuple[Options, SweepResult]:

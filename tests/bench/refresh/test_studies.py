@@ -10,7 +10,6 @@ import pytest
 
 from bench.errors import UsageError
 from bench.refresh.stale import examine
-from bench.sweep import functions
 from bench.sweep.published import Published
 from bench.tune import TuneOptions, page, publishing
 from bench.tune.scripts import cli_run
@@ -42,7 +41,6 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     Path("toy.py").write_text(SCRIPT)
     Path("base").write_text("1")
     yield
-    functions.find.cache_clear()
 
 
 def test_a_finished_study_is_published_and_found_stale() -> None:

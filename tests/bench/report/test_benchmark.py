@@ -73,7 +73,7 @@ def test_runtimes_are_not_pooled_and_each_interval_is_explained() -> None:
 def test_an_outage_of_one_client_and_a_lower_bound_of_harm_are_shown() -> None:
     waited = ClientOutage(length_s=31.0, at_s=5.0, client="c2")
     result = swept(trials(0.9, write_outage=waited, harm={"lost_writes": Harm(1, 100, at_least=True)}))
-    assert column(result, "one client's write outage") == ["31 s"]
+    assert column(result, "one client's write outage") == ["31.0 s"]
     assert column(result, "harm: lost writes") == ["at least 1%"]
     assert "one client" not in opening(swept(trials(30.0, write_outage=waited)), "", None).text()
 

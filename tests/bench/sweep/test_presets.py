@@ -158,7 +158,7 @@ def test_the_document_s_script_is_one(tmp_path: Path, monkeypatch: pytest.Monkey
     for name, example, cells in zip(("distance.py", "by_hash.py"), examples, (8, 6), strict=True):
         (tmp_path / name).write_text(example)
         assert len(load(tmp_path / name).cells()) == cells
-    for line in re.findall(r"^bench sweep (\S+)((?: \w+=\S+)*)", text, re.M):
+    for line in re.findall(r"^bench sweep (\S+)((?: \w+=\S+)*)", text.split("## Run an experiment")[1], re.M):
         load(find(line[0])).cells(line[1].split())
 
 

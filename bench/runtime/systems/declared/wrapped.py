@@ -67,7 +67,8 @@ def _settings_type(system: System) -> type[msgspec.Struct]:
         if hasattr(system, "check"):
             system.check(nodes, _given(system, self))
 
-    fields = [(name, type(value), marked(value)) for name, value in system.defaults.items()]
+    linked = getattr(system, "linked", ())
+    fields = [(name, type(each), marked(each) if name in linked else each) for name, each in system.defaults.items()]
     known, default = getattr(system, "explains", {}), f"of {system.name}, as its own documentation has it"
     told = "".join(f"        {name}: {known.get(name, default)}.\n" for name, _, _ in fields)
     return msgspec.defstruct(
@@ -82,9 +83,13 @@ def _settings_type(system: System) -> type[msgspec.Struct]:
 
 
 def _given(system: System, settings: msgspec.Struct) -> dict[str, Any]:
-    """The settings that were given. An adapter may derive the others from them."""
-    values = msgspec.structs.asdict(settings)
-    return {name: value for name, value in values.items() if was_given(value, system.defaults[name])}
+    """The settings that differ from the defaults, and the given ones of those ``linked``, which follow from others."""
+    linked, defaults = getattr(system, "linked", ()), system.defaults
+    return {
+        name: value
+        for name, value in msgspec.structs.asdict(settings).items()
+        if (was_given(value, defaults[name]) if name in linked else value != defaults[name])
+    }
 
 
 @dataclass(frozen=True, kw_only=True)
