@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-import ast
 import functools
+import importlib
 import io
 import pickle
 import sys
@@ -14,9 +14,8 @@ from typing import Any
 
 import msgspec
 
-from protocols.registry import MODULES
-
 from ..errors import UsageError
+from .effects import has_to_run
 from .functions import CACHED, at_top_level, attribute, home, importable
 from .loading import can_import
 from .sources import Source
@@ -41,10 +40,24 @@ def dumps(function: Callable[..., Any], sources: Collection[Source]) -> bytes:
     Raises:
         UsageError: it refers to something that cannot be sent.
     """
+    scripts = [each for each in sources if each.is_script and each.loaded()]
+    run_there = [each.module for each in scripts if can_import(each) and has_to_run(each)]
+    return pickle.dumps((list(map(remote_name, run_there)), _pickled(function, scripts, run_there)))
+
+
+def loads(content: bytes) -> Any:
+    """The function of :func:`dumps`, after the scripts that have to run."""
+    scripts, function = pickle.loads(content)
+    for name in scripts:
+        importlib.import_module(name)
+    return pickle.loads(function)
+
+
+def _pickled(function: Callable[..., Any], scripts: Collection[Source], run_there: Collection[str]) -> bytes:
     if importable(function):  # spares the driver and its local workers the import of Ray
         return pickle.dumps(_ByName(function))
     try:
-        return _by_value(function, [each for each in sources if each.is_script and each.loaded()])
+        return _by_value(function, scripts, run_there)
     except Exception as error:
         if at_top_level(function) and (source := home(function)) is not None and can_import(source):
             return pickle.dumps(_ByName(function))
@@ -54,11 +67,10 @@ def dumps(function: Callable[..., Any], sources: Collection[Source]) -> bytes:
         ) from None
 
 
-def _by_value(function: Callable[..., Any], scripts: Collection[Source]) -> bytes:
+def _by_value(function: Callable[..., Any], scripts: Collection[Source], run_there: Collection[str]) -> bytes:
     import ray.cloudpickle
 
     cloudpickle: Any = ray.cloudpickle
-    run_there = {each.module for each in scripts if can_import(each) and _has_to_run(each)}
     names = {"__main__", *(each.module for each in scripts)}
 
     class Pickler(cloudpickle.CloudPickler):  # type: ignore[misc]
@@ -83,16 +95,3 @@ def _by_value(function: Callable[..., Any], scripts: Collection[Source]) -> byte
 
 def _cached(function: Callable[..., Any], parameters: dict[str, Any]) -> Any:
     return functools.lru_cache(**parameters)(function)
-
-
-def _has_to_run(script: Source) -> bool:
-    """Whether a script declares a protocol, or changes a module that it imports, as in ``common.LIMIT = 5``."""
-    imported, changed = set(), set()
-    for statement in ast.parse(script.text()).body:
-        if isinstance(statement, ast.Import | ast.ImportFrom):
-            imported |= {each.asname or each.name.partition(".")[0] for each in statement.names}
-        for target in statement.targets if isinstance(statement, ast.Assign) else ():
-            while isinstance(target, ast.Attribute | ast.Subscript):
-                target = target.value
-                changed.add(getattr(target, "id", ""))
-    return script.module in MODULES.values() or bool(imported & changed)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import importlib
 import importlib.util
-import pickle
 import sys
 from collections.abc import Sequence
 from pathlib import Path
@@ -14,7 +13,7 @@ import msgspec
 from protocols.registry import ATTRIBUTES, MODULES, load
 
 from .. import plugins
-from ..bundle import families, functions, loading, sources
+from ..bundle import families, functions, loading, pickling, sources
 from ..bundle.contents import File, Packed, version_of
 from ..bundle.sources import Source
 from ..errors import HarnessError
@@ -65,7 +64,7 @@ def _load(bundle: Packed) -> str:
             families.FILES.update((name, source) for source in sent if source.module == module)
     for name in bundle.protocols:
         load(name)
-    functions.KNOWN.update({name: pickle.loads(content) for name, content in bundle.functions.items()})
+    functions.KNOWN.update({name: pickling.loads(content) for name, content in bundle.functions.items()})
     return version_of(((source.file, source.text()) for source in sent), bundle.functions)
 
 
