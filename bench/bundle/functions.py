@@ -23,6 +23,8 @@ from .sources import Source, named
 
 KNOWN: dict[str, Callable[..., Any]] = {}
 """The functions that were named in this process or sent to it."""
+CHOSEN_BY: dict[object, Source] = {}
+"""The script that last gave a user's function to its sweep or study. It may have configured the function's module."""
 CACHED = type(functools.cache(len))
 INCIDENTAL = {"__module__", "__name__", "__file__", "__doc__", "__firstlineno__", "__slotnames__", "_abc_impl"}
 GUARDS = {"ImportError", "ModuleNotFoundError"}
@@ -43,6 +45,13 @@ def find(name: str) -> Callable[..., Any]:
 def home(thing: Any) -> Source | None:
     """The file in which a function or class was defined."""
     return Source.of(getattr(sys.modules.get(getattr(thing, "__module__", "")), "__dict__", {}))
+
+
+def note_script(script: Source, values: Iterable[Any]) -> None:
+    """Make a script travel with those of these values that are functions from the user's modules."""
+    for value in values:
+        if isinstance(value, FunctionType) and (source := home(value)) and not (source.is_library or source.is_script):
+            CHOSEN_BY[value] = script
 
 
 def attribute(module: str, qualname: str) -> Any:
@@ -116,6 +125,8 @@ class Walk:
 
     def _definition(self, value: Any) -> list[Any]:
         self._note(source := home(value))
+        if (script := CHOSEN_BY.get(value)) and script.loaded():
+            self._note(script)
         if importable(value):
             return [value.__module__ if source is None else source.file, value.__qualname__]
         if isinstance(value, CACHED):

@@ -13,7 +13,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from types import ModuleType
 
-from ..bundle import loading
+from ..bundle import functions, loading
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
 from ..report.results.result import Options
@@ -145,7 +145,9 @@ def module_of(path: Path, what: str) -> ModuleType:
         raise UsageError(f"{path} is not a Python file")
     source = loading.script_source(path, what)
     sys.modules.pop(source.module, None)
-    return loading.load(source, f"the script {path}")
+    module = loading.load(source, f"the script {path}")
+    functions.note_script(source, getattr(getattr(module, what, None), "__dict__", {}).values())
+    return module
 
 
 def cli_run(path: str | Path, overrides: Sequence[str] = (), options: Options | None = None) -> int:

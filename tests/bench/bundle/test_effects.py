@@ -32,13 +32,14 @@ def test_which_scripts_have_to_run(project: Path, text: str, runs: bool) -> None
     assert has_to_run(script_source(project / "script.py", "sweep")) == runs
 
 
-def test_workers_see_how_a_script_configured_its_helper(project: Path) -> None:
-    script = """
+@pytest.mark.parametrize("function", ["lambda x, seed: prices.TABLE", "prices.cost"])
+def test_workers_see_how_a_script_configured_its_helper(project: Path, function: str) -> None:
+    script = f"""
 import prices
 from bench.sweep import Sweep
 
 prices.TABLE.update(cost=7)
-sweep = Sweep(name="s", question="?", grid={"x": [1]}, compute=lambda x, seed: prices.TABLE, metric="cost")
+sweep = Sweep(name="s", question="?", grid=dict(x=[1]), compute={function}, metric="cost")
 """
-    write(project, {"prices.py": "TABLE = {'cost': 1}", "script.py": script})
+    write(project, {"prices.py": "TABLE = {'cost': 1}\ndef cost(x, seed): return TABLE", "script.py": script})
     assert list(bench.run_sweep(project / "script.py", seeds=6, jobs=2).frame()["cost"]) == [7] * 6
