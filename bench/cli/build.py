@@ -256,6 +256,8 @@ def _faults(options: RunOptions, family: Family, duration: int) -> tuple[AnyFaul
     servers = [f"n{index + 1}" for index in range(_nodes(options))]
     faults = [parse_fault(text) for text in options.fault]
     for name in options.faults:
+        if " at " in name:
+            raise UsageError(f"--faults takes a failure model, such as crash: for one fault, write --fault {name!r}")
         faults += schedule(name, duration, servers, family, options.runtime)
     return tuple(faults)
 

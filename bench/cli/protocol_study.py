@@ -129,6 +129,8 @@ def _axes(subject: Subject, texts: Mapping[str, str]) -> tuple[dict[str, Range],
 
 def _range(subject: Subject, name: str, text: str) -> Range:
     low, high = (subject.value(name, end.strip()) for end in text.split("..", 1))
+    if all(isinstance(end, str) and end.isdecimal() for end in (low, high)):  # a quorum is a number or a name
+        low, high = int(low), int(high)
     if not {type(low), type(high)} <= {int, float}:
         raise UsageError(f"{name}={text} is not a range of two numbers: write {name}=LOW..HIGH or {name}=A,B,C")
     kind = Whole if isinstance(low, int) and isinstance(high, int) else Real

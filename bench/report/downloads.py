@@ -40,7 +40,9 @@ def _download(name: str, kind: str, content: bytes, text: str) -> Download | Non
 
 def _plain(value: Any) -> Any:
     """Ranges in one column of a CSV, as they are written on the command line."""
-    return "..".join(f"{each:g}" for each in value) if isinstance(value, tuple) else value
+    if not isinstance(value, tuple):
+        return value
+    return "..".join(f"{each:g}" if isinstance(each, int | float) else str(each) for each in value)
 
 
 def _csv(frame: Any) -> bytes:

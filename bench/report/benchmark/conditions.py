@@ -72,7 +72,16 @@ def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
             each = " to ".join(map(str, dict.fromkeys((sizes[0], sizes[-1]))))
             count = plural(sum(sizes), f"{model.world(runtime)} trial") + f" ({each} per cell)" * (len(sizes) > 1)
             said.append(f"{count} {_where(result)}" if runtime == "ray" else f"{count} ran in virtual time.")
-    return [*said, *_load([each for group in groups for each in group.trials]), *result.description.stated]
+    trials = [each for group in groups for each in group.trials]
+    return [*said, *_load(trials), *_sizes(trials), *result.description.stated]
+
+
+def _sizes(trials: Sequence[Result]) -> list[str]:
+    """The number of servers, if each protocol ran with its own default and these differ."""
+    sizes = dict.fromkeys((each.spec.protocol, each.spec.nodes) for each in trials)
+    if len({nodes for _, nodes in sizes}) < 2 or len({protocol for protocol, _ in sizes}) < len(sizes):
+        return []
+    return [f"The number of servers differs: {listed([f'{nodes} for {protocol}' for protocol, nodes in sizes])}."]
 
 
 def _where(result: SweepResult) -> str:

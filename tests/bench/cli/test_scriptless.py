@@ -15,6 +15,8 @@ from bench.cli.scriptless import protocol_sweep
 from bench.cli.trial_options import OPTIONS
 from bench.options import NUMBER
 from bench.refresh.stale import examine
+from bench.report.benchmark.conditions import facts
+from bench.report.benchmark.groups import groups_of
 from bench.sweep import Options
 from bench.sweep.published import Published
 
@@ -95,6 +97,7 @@ def test_it_runs_on_actors_unless_simulation_is_asked_for(given, seeds, live):
         ("raft election_timeout_s=150,300", "150s or 150ms"),
         ("raft nodes=3,5 --fault 'crash n5 at 1s'", "cell nodes 3"),
         ("raft --show needless_election", "did you mean 'needless_elections'"),
+        ("raft --faults 'crash n1 at 1s'", "write --fault 'crash n1 at 1s'"),
         ("raft --publish", "--publish-as SECTION/NAME"),
         ("etcd --no-live", "cannot be simulated"),
         ("epaxos value_bytes=1,2", "--protocol epaxos"),
@@ -111,6 +114,17 @@ def test_wrong_input_is_refused_before_any_work(bench, arguments, said):
 
 def test_the_option_chooses_the_protocol_over_the_sweep(bench):
     assert "6 live trials" in bench("sweep", "--protocol", "epaxos", "value_bytes=8,16", "--dry-run").output
+
+
+def test_a_list_of_names_is_a_value_of_an_axis(bench):
+    done = bench("sweep", "leaderless", "zones=a..a..b,a..b..c", *QUICK, "--out", "run")
+    assert done.exit_code == 0, done.output
+    assert set(load("run").frame()["zones"]) == {("a", "a", "b"), ("a", "b", "c")}
+
+
+def test_a_comparison_says_that_the_default_sizes_differ(tmp_path):
+    result = run_sweep(["raft", "pbft"], runtime="sim", seeds=1, jobs=1, rate=100, duration=0.3, out=tmp_path)
+    assert "The number of servers differs: 3 for raft and 4 for pbft." in facts(result, groups_of(result))
 
 
 def test_one_call_gives_a_frame(tmp_path):

@@ -16,7 +16,7 @@ from bench.cli import main
 from bench.cli.tuned import chosen
 from bench.errors import UsageError
 from bench.sweep.published import Published
-from bench.tune import Real, Study, TuneOptions
+from bench.tune import Real, Study, TuneOptions, Whole
 from bench.tune.api import check, resolve
 from bench.tune.search import same_setting
 
@@ -35,6 +35,12 @@ def test_the_lower_end_of_a_range_is_searched_on_actors() -> None:
     assert (trial.runtime, trial.nodes, trial.seed, trial.duration) == ("ray", 5, 7, 5.5e9)
     assert tuple(trial.params["election_timeout_s"]) == (0.4, 0.8) and "lower end" in study.stated[0]
     assert [each.point for each in study.defaults] == [{"election_timeout_s": 0.15}]
+
+
+def test_a_quorum_that_also_takes_names_is_searched_as_a_number() -> None:
+    study = built("leaderless", "read_level=1..3")
+    assert study.parameters == {"read_level": Whole(1, 3)}
+    assert study.build({"read_level": 2}, 1).params["read_level"] == "2"
 
 
 def test_a_parameter_does_not_distinguish_candidates_of_a_protocol_without_it() -> None:
