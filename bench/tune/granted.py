@@ -10,6 +10,7 @@ from ..report.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
 from ..units import plural
 from .advice import text_of
+from .metrics import outage_at_most
 from .outcome import Again, Finalist, apart
 from .rates import pooled
 from .safest import safest
@@ -125,7 +126,8 @@ def _reached(study: Study, bound: Bound, best: Finalist | None, at: dict[str, Ag
     quantile = constraint.tolerated if bound.more else 1 - constraint.tolerated
 
     def figure(name: str) -> str:
-        return text_of(value(at[name].found, constraint.name, quantile), bound.unit)
+        text = text_of(value(at[name].found, constraint.name, quantile), bound.unit)
+        return f"at most {text}" if constraint.figure is outage_at_most else text
 
     mine = f", with what you have {figure(YOURS)}" if YOURS in at and best.name != YOURS else ""
     return [f"With it, {bound.key} is {figure(best.name)}{mine}."]

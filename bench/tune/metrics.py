@@ -15,6 +15,11 @@ from ..stats.rare import MONTH_S
 from ..trial import Result
 from .study import Objective, Rate
 
+OUTAGE = "unavailable_s"
+UNDETECTED = (
+    "For the bound, an undetected outage counts as the longest that this load could miss. More load detects "
+    "shorter ones."
+)
 ALIASES = {"outage": "unavailable_s", "median": "p50_s", "harm": "harmful", "harms": "harmful"}
 TITLES = {"unavailable_s": "outage", "harmful": "harm"} | {name: f"{axis_title(name)} latency" for name in LATENCIES}
 EVENTS = (
@@ -56,6 +61,12 @@ def rate(column: str, bound: str) -> Rate | None:
     if column in EVENTS and "/" in bound:
         return Rate(axis_title(column), "month", lambda result: figure_of(result, column) / _months(result), _months)
     return None
+
+
+def outage_at_most(result: Result) -> float:
+    """The outage, or if a fault caused none that the load could detect, the longest that it may have missed."""
+    outage = figure_of(result, OUTAGE)
+    return (result.unavailable_resolution_s or 0.0) if result.faults and outage == 0 else outage
 
 
 def _share(harm: str, scale: int) -> Callable[[Result], float | None]:

@@ -207,6 +207,8 @@ def wished(study: Study, text: str, stalls: Lengths | None) -> Study:
         stalls = Lengths.assuming(float(study.settings["stall_s"]))
     fit = replace(study, want=text, stalls=stalls, bounds=wish.bounds)
     added = [bounded(fit, bound) for bound in wish.bounds]
+    if metrics.UNDETECTED not in fit.stated and any(each.figure is metrics.outage_at_most for each in added):
+        fit = replace(fit, stated=(*fit.stated, metrics.UNDETECTED))
     gone = {study.rates[bound.key].instead for bound in wish.bounds if bound.key in study.rates}
     objectives = {key_of(each): each for each in study.objectives}
     return replace(
@@ -239,7 +241,10 @@ def bounded(study: Study, bound: Bound) -> Constraint:
         objective = next(each for each in study.objectives if key_of(each) == bound.key)
         most, least = (None, bound.limit) if objective.maximise else (bound.limit, None)
         beyond = objective.quantile if objective.maximise else 1 - objective.quantile
-        return Constraint(name, objective.figure, most, least, tolerated=0.0 if objective.always else beyond)
+        # With the user's own load, an outage of 0 may only mean that requests were too rare to show it.
+        strict = study.command and objective.figure == metrics.OUTAGE and bound.limit > 0
+        figure = metrics.outage_at_most if strict else objective.figure
+        return Constraint(name, figure, most, least, tolerated=0.0 if objective.always else beyond)
     if rate.rides_out is None:
         return Constraint(name, rate.figure or "", at_most=bound.limit, seen=rate.seen)
 

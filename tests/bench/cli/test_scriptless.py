@@ -17,7 +17,7 @@ from bench.options import NUMBER
 from bench.refresh.stale import examine
 from bench.report.benchmark.conditions import facts
 from bench.report.benchmark.groups import groups_of
-from bench.sweep import Options
+from bench.sweep import Options, Sweep
 from bench.sweep.published import Published
 
 QUICK = shlex.split("--runtime sim --seeds 1 --jobs 1 --rate 100 --duration 0.3")
@@ -119,11 +119,16 @@ def test_the_option_chooses_the_protocol_over_the_sweep(bench):
 def test_a_list_of_names_is_a_value_of_an_axis(bench):
     done = bench("sweep", "leaderless", "zones=a..a..b,a..b..c", *QUICK, "--out", "run")
     assert done.exit_code == 0, done.output
-    assert set(load("run").frame()["zones"]) == {("a", "a", "b"), ("a", "b", "c")}
+    assert set(load("run")["zones"]) == {("a", "a", "b"), ("a", "b", "c")}
 
 
-def test_a_comparison_says_that_the_default_sizes_differ(tmp_path):
-    result = run_sweep(["raft", "pbft"], runtime="sim", seeds=1, jobs=1, rate=100, duration=0.3, out=tmp_path)
+def test_a_comparison_says_that_the_cluster_sizes_differ(tmp_path):
+    def trial(protocol):
+        return make_trial(protocol, runtime="sim", nodes={"raft": 3, "pbft": 4}[protocol], rate=100, duration=0.3)
+
+    grid = {"protocol": ["raft", "pbft"]}
+    sweep = Sweep(name="sizes", question="Which is faster?", grid=grid, trial=trial, command="bench sweep raft pbft")
+    result = run_sweep(sweep, runtime="sim", seeds=1, jobs=1, out=tmp_path)
     assert "The number of servers differs: 3 for raft and 4 for pbft." in facts(result, groups_of(result))
 
 

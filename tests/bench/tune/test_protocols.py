@@ -15,6 +15,7 @@ import bench
 from bench.cli import main
 from bench.cli.tuned import chosen
 from bench.errors import UsageError
+from bench.report.results.figure import figure_of
 from bench.sweep.published import Published
 from bench.tune import Real, Study, TuneOptions, Whole
 from bench.tune.api import check, resolve
@@ -41,6 +42,14 @@ def test_a_quorum_that_also_takes_names_is_searched_as_a_number() -> None:
     study = built("leaderless", "read_level=1..3")
     assert study.parameters == {"read_level": Whole(1, 3)}
     assert study.build({"read_level": 2}, 1).params["read_level"] == "2"
+
+
+def test_a_load_too_thin_to_show_an_outage_does_not_meet_a_bound_on_it() -> None:
+    study = built("raft", "nodes=3,5", "outage <= 50ms, then p99")
+    result = bench.run_trial("raft", runtime="sim", seed=1, rate=8, duration=6, fault="crash leader at 3s").result
+    assert result.unavailable_s == 0
+    assert figure_of(result, study.constraints[0].figure) > 0.15
+    assert "undetected outage" in study.stated[-1]
 
 
 def test_a_parameter_does_not_distinguish_candidates_of_a_protocol_without_it() -> None:
