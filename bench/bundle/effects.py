@@ -32,6 +32,9 @@ def has_to_run(script: Source) -> bool:
             harmless = _full_name(node.value.func, imported).startswith(HARMLESS)
             if not harmless and _root(node.value) in {*imported, *functions}:
                 return True
+        elif isinstance(node, ast.Call) and _root(node) in imported:  # a user's function may do more than return
+            if any(not each.is_library for each in named(imported[_root(node)], script.folder)):
+                return True
         elif isinstance(node, ast.FunctionDef | ast.ClassDef):  # a user's decorator may fill a registry
             decorators = imported.keys() & set(map(_root, node.decorator_list))
             if any(named(imported[name], script.folder) for name in decorators):
@@ -54,7 +57,7 @@ def _on_import(node: ast.AST) -> Iterator[ast.AST]:
     """All nodes but those inside functions and under ``if __name__ == "__main__"``."""
     yield node
     guard = isinstance(node, ast.If) and "__main__" in ast.unparse(node.test)
-    if not guard and not isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+    if not guard and not isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef | ast.Lambda):
         for child in ast.iter_child_nodes(node):
             yield from _on_import(child)
 

@@ -118,6 +118,8 @@ class Subject:
             value = parse_param(family, f"{name}={text}")[1]
             return "none" if value is None else value  # pandas would take None for a missing value
         option = self._option(name)
+        if re.fullmatch(r"[\d.]*\d\.\.[\d.]+", text):
+            raise UsageError(f"{name}={text} is a range: list the values, as in {name}={text.replace('..', ',')}")
         if name.endswith("_s"):
             return seconds(duration_of(text, name))
         return converted(option, text)

@@ -20,6 +20,7 @@ from ..literal import from_cell, markdown_row
 MARKER = "[[[cog"
 INCLUDES = (
     "result", "answer", "details", "table", "cells", "listing", "incidents", "decision", "coverage", "index", "audits",
+    "glance",
 )  # fmt: skip
 SKIPPED = ("runs", "build", "dist", "results", "node_modules", "venv")
 Columns = Sequence[str] | Mapping[str, str]
@@ -38,6 +39,11 @@ class Includes:
         answer = re.sub(r" Affected: .*", "", self.answer(name))
         table, _, source = self.table(name, columns, rows).rpartition("\n\n")
         return f"{answer}\n\n{table}\n\n![{shows}]({self._link(self._folder(name) / 'plot-1.png')})\n\n{source}"
+
+    def glance(self, name: str, shows: str) -> str:
+        """Only the table and the first plot, which links to the result."""
+        folder = self._link(self._folder(name))
+        return f"{self._read(name, 'table.md')}\n\n[![{shows}]({folder}/plot-1.png)]({folder})"
 
     def decision(self, number: str) -> str:
         """What follows the heading "Decision table" in the ADR with this number, with links that work from here."""

@@ -116,7 +116,8 @@ def finished(sweep: Sweep, options: Options) -> SweepResult | None:
     before = None if options.out is None else RunFolder(options.out).description()
     if options.out is None or before is None or not before.finished or before.name != sweep.name:
         return None
-    more = (options.seeds or 0) > before.seeds or (options.live or 0) > before.live
+    had = before.live if options.runtime == "ray" else before.seeds  # there, --seeds counts live trials
+    more = (options.seeds or 0) > had or (options.live or 0) > before.live
     if more or options.precision not in (None, before.precision and before.precision.width):
         return None
     result = SweepResult.load(options.out)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
+from ...faults.notation import format_fault
 from ...stats import bias
 from ...trial import Result
 from ...units import plural
@@ -15,6 +16,7 @@ from ..results.result import SweepResult
 from .groups import Group, overloaded
 
 NAMED_HOSTS = 6
+NAMED_FAULTS = 3
 CAUSES = {
     "timer_lateness_p99_s": "late timers",
     "generator_lateness_p99_s": "requests sent late",
@@ -73,7 +75,15 @@ def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
             count = plural(sum(sizes), f"{model.world(runtime)} trial") + f" ({each} per cell)" * (len(sizes) > 1)
             said.append(f"{count} {_where(result)}" if runtime == "ray" else f"{count} ran in virtual time.")
     trials = [each for group in groups for each in group.trials]
-    return [*said, *_load(trials), *_sizes(trials), *result.description.stated]
+    return [*said, *_load(trials), *_schedule(trials), *_sizes(trials), *result.description.stated]
+
+
+def _schedule(trials: Sequence[Result]) -> list[str]:
+    """The faults, if all trials had the same few."""
+    schedules = {tuple(map(format_fault, each.spec.faults)) for each in trials}
+    if len(schedules) != 1 or not 0 < len(faults := schedules.pop()) <= NAMED_FAULTS:
+        return []
+    return [f"Scheduled faults: {'; '.join(faults)}."]
 
 
 def _sizes(trials: Sequence[Result]) -> list[str]:

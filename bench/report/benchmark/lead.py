@@ -23,6 +23,8 @@ CHANCE = 0.1
 MARGIN = 0.05
 """Intervals that are closer than this share of their value count as overlapping."""
 MOST_CHANGES = 3
+HEADLINE = ("throughput_ops_s", "p99_s", "unavailable_s")
+"""What clients experience is named before the metrics that explain it."""
 NOUNS = {
     "served_while_down": "the share served while a node was down",
     "waited_for_dead": "waits for a dead replica",
@@ -152,7 +154,7 @@ def _change(one: Group, other: Group, varying: Sequence[Compared]) -> str:
     gains, losses = (
         sorted(
             (each for each in varying if each.beats(*pair)),
-            key=lambda each: (not each.measure.harm, -each.size(one, other)),
+            key=lambda each: (not each.measure.harm, each.measure.name not in HEADLINE, -each.size(one, other)),
         )
         for pair in ((other, one), (one, other))
     )

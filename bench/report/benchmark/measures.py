@@ -92,6 +92,8 @@ class Measure:
         """The interval in the unit of the value; empty for one trial, or if both ends read the same."""
         if math.isnan(found.low) or self.text(found.low) == self.text(found.high):
             return ""
+        if not found.value and found.high < found.resolution:  # the upper bound that is shown covers all trials
+            return ""
         scale = SCALES.get(self.told(found).lstrip("< -0123456789.,"))
         if scale is None or not found.value or math.isinf(found.high) or found.low < 0:
             return f"({self.text(found.low) if found.low else 0} to {self.text(found.high)})"

@@ -17,6 +17,8 @@ from .project import write
     ("text", "runs"),
     [
         ("import common\ncommon.configure(7)", True),
+        ("import common\nlimit = common.configure(7)", True),
+        ("import common\ntrial = lambda: common.small()", False),
         ("from common import TABLE\nfor key in 'ab':\n    TABLE[key] += 1", True),
         ("import common\ndef setup():\n    common.LIMIT = 5\nsetup()", True),
         ("from common import register\n@register('a')\ndef model(): ...", True),

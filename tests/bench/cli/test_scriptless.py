@@ -98,6 +98,7 @@ def test_it_runs_on_actors_unless_simulation_is_asked_for(given, seeds, live):
         ("raft nodes=3,5 --fault 'crash n5 at 1s'", "cell nodes 3"),
         ("raft --show needless_election", "did you mean 'needless_elections'"),
         ("raft --faults 'crash n1 at 1s'", "write --fault 'crash n1 at 1s'"),
+        ("raft nodes=3..5", "as in nodes=3,5"),
         ("raft --publish", "--publish-as SECTION/NAME"),
         ("etcd --no-live", "cannot be simulated"),
         ("epaxos value_bytes=1,2", "--protocol epaxos"),
