@@ -27,7 +27,7 @@ class Sender:
         code, archive = ("", b"") if embedded else shipping.product()
         self._product = (code, [ray.put(archive)], receiving.__name__)  # in a list, it is fetched only on demand
         shipping.by_value()
-        self._task: Any = ray.remote(num_cpus=1, max_retries=retries)(bootstrap.call)
+        self._task: Any = ray.remote(num_cpus=1, max_retries=retries)(bootstrap.call).options(name="trial")
 
     def check(self, packages: Sequence[str] = (), modules: Sequence[str] = ()) -> None:
         """Have each machine with a CPU load the code and these modules, and look for these packages.

@@ -109,7 +109,7 @@ def main(arguments: list[str]) -> int:
     trees = {"here": ROOT} | ({} if given.beside is None else {"beside": given.beside.resolve()})
     with tempfile.TemporaryDirectory() as folder:
         if "command" in rows:
-            print(f"command: bench {COMMAND} (target: 6.5 s where commit fe76420 takes 9.7 s)")
+            print(f"command: bench {COMMAND}")
             for name, found in command(trees, given.rounds, folder).items():
                 show(name, found, "took_s", " s")
         if "raft" in rows:

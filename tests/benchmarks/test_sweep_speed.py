@@ -106,10 +106,10 @@ def _swept(sweep: Sweep, pool: Any, seeds: int) -> float:
     with tempfile.TemporaryDirectory() as folder:
         description = Description(name="speed", question="?", seeds=seeds, metric="p99_s")
         options = Options(seeds=seeds, live=0, out=Path(folder) / "run", plain=True)
-        runner = Runner(description, sweep.cells(), options)
+        runner = Runner(description, sweep.cells(), options, entry=pool.entry)
         runner._pool = pool
         runner.workers = pool.workers
-        runner._first_look = lambda: None  # type: ignore[method-assign]
+        runner._first_look = runner._check_hosts = lambda: None  # type: ignore[method-assign]
         closing, pool.close = pool.close, lambda: None
         began = time.perf_counter()
         result = runner.run()

@@ -31,7 +31,9 @@ class Harm(msgspec.Struct, frozen=True):
 
     @property
     def amount(self) -> str:
-        """The count for people: ``1,200`` or ``at least 1,200``."""
+        """The count for people: ``1,200``, ``at least 1,200`` or ``none seen``."""
+        if self.at_least and not self.count:
+            return "none seen"
         return f"at least {self.count:,}" if self.at_least else f"{self.count:,}"
 
 

@@ -103,7 +103,7 @@ def check(out: Path) -> SweepResult:
 def test_a_worker_that_is_killed_loses_no_trial(driver: Any) -> None:
     running = driver()
     running.until(10)
-    workers = [each for each in running.children("ray::run_encoded") if each.is_running()]
+    workers = [each for each in running.children("ray::trial") if each.is_running()]
     assert workers, "a worker of Ray runs trials"
     workers[0].send_signal(signal.SIGKILL)
     printed = running.finish()
