@@ -81,12 +81,10 @@ def together(nodes: int, rate: float) -> Samples | None:
 
     An operation is at the leader twice, to be proposed and to be answered, for one message each time; the turn it
     shares costs a wake-up and a message to or from each follower. A sync takes all that came since the last. The answer
-    leaves once all that the leader has written by then is durable, later operations included (prefix durability); for
-    one that had to wait for that, the simulator charges no CPU.
+    leaves once all that the leader has written by then is durable, later operations included (prefix durability).
     """
     proposed = batches(rate, SYNC, 0.0, DRAWS, 3)
-    held = float((proposed.pending_s > 0).mean())
-    visits = rate * (2 - held)
+    visits = 2 * rate
     if visits * MESSAGE >= 1:
         return None
     turns = [batches(visits, WAKEUP + (nodes - 1) * MESSAGE, MESSAGE, DRAWS, seed).response_s for seed in (1, 2)]
@@ -167,8 +165,6 @@ sweep = Sweep(
     biases=(
         "A simulated message costs the leader 15 us and a sync 250 us, on any machine. With --service calibrated "
         "they come from this machine's floor, and the models no longer apply.",
-        "The simulator charges no CPU for messages that wait for a sync before they leave, as nearly every answer "
-        "does under load. A real leader saturates earlier.",
         "The load lasts 0.3 s. A rate just above saturation has little time to build a queue, so the limit found is "
         "a little high.",
         "The models treat the stages as independent, although at the leader they share one CPU.",

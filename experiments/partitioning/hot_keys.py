@@ -38,9 +38,8 @@ if TYPE_CHECKING:
 SERVERS = 8
 KEYS = 1000
 MESSAGE_S = 0.0005
-READ_S, WRITE_S = 2 * MESSAGE_S, MESSAGE_S
-"""Of a server's time. A read is a question and an answer; a write's answer leaves with others when the disk has synced,
-which the simulator does not charge for."""
+READ_S = WRITE_S = 2 * MESSAGE_S
+"""A server's time for one operation: it receives the request and sends the answer."""
 HOT_SKEW = 1.2
 RATE = 3200.0
 """Of the open loop with a cache: 40% of what eight servers could do, and 92% of what the busiest can."""
@@ -121,8 +120,7 @@ def model(row: dict[str, Any]) -> float | None:
         return predicted(shares(row["skew"]), TABLES[row["table"]][1].get("salts", 1), 1.0)
     if row["part"] == "keys in order":
         return 1 / (WRITE_S * share_of_busiest(*INSERTS[row["insert"]]))
-    # In a mix an answer to a read may have to wait for a sync, and then costs nothing: no prediction.
-    if row["part"] == "salts" and row["writes"] in (0.0, 1.0):
+    if row["part"] == "salts":
         return predicted(shares(HOT_SKEW), row["salts"], row["writes"], row["cut"])
     return None
 
@@ -328,7 +326,7 @@ sweep = Sweep(
         "clients": "Number of clients, each with one operation in flight. Trials with a cache always have 24.",
     },
     renamed={"duration": "duration_s", "skews": "skew", "ttls": "ttl_s"},
-    biases=("An answer that waits for the disk costs no simulated CPU time, so a write is cheaper than a read.",),
+    biases=("A write costs a server as much CPU time as a read. In a real store it usually costs more.",),
 )
 
 if __name__ == "__main__":

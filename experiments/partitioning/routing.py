@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 SERVERS = 4
 MESSAGE_S = 0.0001
 READS = (("read", 0.998), ("write", 0.002))
-"""Few writes, since the simulator charges no CPU time for an answer that waits for the disk."""
+"""Few writes, so that the CPU limits the throughput, and not the wait for the disk."""
 WAYS: dict[str, dict[str, Any]] = {
     "client": {"routing": "client"},
     "any server": {"routing": "any"},

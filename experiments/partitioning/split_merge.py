@@ -27,6 +27,7 @@ if TYPE_CHECKING:
 
 SERVERS, KEYS = 8, 1000
 WRITE_S = 0.002
+"""A server's time for the two messages of a write."""
 IDLE_S = 0.0001
 SETTLED_S, MEASURED_S = 12.0, 4.0
 """Seconds in which partitions are split and moved before anything is measured, and those in which it is."""
@@ -63,7 +64,7 @@ def trial(part: str, store: str = "", skew: float = 0.0, size: int = 0, join: st
     """A closed loop of writes to keys that are hot together, or come in order; a store that fills; one that grows."""
     message_s, nodes, warmup_s = IDLE_S, 4, 1.0
     if part in ("load", "insert"):
-        message_s, nodes, warmup_s, duration_s = WRITE_S, SERVERS, SETTLED_S, SETTLED_S + MEASURED_S
+        message_s, nodes, warmup_s, duration_s = WRITE_S / 2, SERVERS, SETTLED_S, SETTLED_S + MEASURED_S
         choice: dict[str, Any] = {"keys": KEYS, "distribution": "uniform"}
         if part == "insert":
             choice = {"keys": 40_000, "distribution": "sequential"}

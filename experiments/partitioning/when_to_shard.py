@@ -30,7 +30,7 @@ SIZES = range(30, 151, 5)
 """Sizes of the table at which the fullest server is noted, in percent of a server."""
 HOP_S = 0.00001
 READS = (("read", 0.998), ("write", 0.002))
-"""Few writes, since the simulator charges no CPU time for an answer that waits for the disk."""
+"""Few writes, so that the CPU limits the throughput, and not the wait for the disk."""
 SETTING = ["preset", "move_mb_per_s", "capacity_gb", "growth_gb_per_day", "lead_days"]
 PARTS = {"growth": (*SETTING, "begin_at"), "throughput": ("servers",)}
 

@@ -5,7 +5,7 @@ receiver 100 microseconds, and a sync takes 0.25 ms.
 
 - capacity: 64 clients in a closed loop saturate the servers. The capacity is the rate of operations at which the
   busiest server spends all its time on the messages that it sent and received in that run. The run's own throughput is
-  not used, because the simulator charges nothing for sending a message that waited for the disk.
+  lower, because the clients' writes move along a chain as one batch, which keeps one server busy at a time.
 - latency: two clients, so that nothing queues.
 """
 

@@ -3,16 +3,13 @@
 Replication is asynchronous in all parts.
 
 - capacity: 64 clients in a closed loop read from all servers alike. Every message costs its sender and its receiver
-  100 microseconds, and applying a write costs only its messages. The capacity is the rate of reads at which the busiest
-  server spends all its time on the messages that it sent and received in that run. The run's own throughput is not
-  used, because the simulator charges nothing for sending a message that waited for the disk.
+  100 microseconds, and applying a write costs only its messages. The capacity is the rate of reads that they get.
 - regions: the primary is in Virginia, and one user each is there, in Oregon, in Ireland and in Japan.
 - outage: the primary is down for 2 s and is not replaced. It ships each write 50 ms after the commit.
 """
 
 from __future__ import annotations
 
-from collections import Counter
 from typing import Any
 
 import msgspec
@@ -69,7 +66,6 @@ def _capacity(replicas: int, write_share: float) -> Trial:
         params={"sync_replicas": 0, "read_from": "any", "retransmit_s": 1.0},
         service=ServiceTimes(message=MESSAGE_NS, byte=0.0, wakeup=0),
         invariants=False,
-        trace=True,
     )
 
 
@@ -117,11 +113,9 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
     history, begin, end = record.history, result.spec.warmup, result.spec.duration
     reads, ok = history.function == READ, history.outcome == OK
     took = (history.completed - history.intended) / 1e9
-    if record.trace is not None:
+    if result.spec.workload.closed:
         done = reads & ok & (history.completed >= begin) & (history.completed < end)
-        handled = (each for each in record.trace if each.kind in ("send", "deliver") and begin <= each.at < end)
-        busiest = max(Counter(each.node for each in handled if each.node.startswith("n")).values())
-        return {"capacity": float(done.sum()) * 1e9 / (busiest * MESSAGE_NS)}
+        return {"capacity": float(done.sum()) * 1e9 / (end - begin)}
     if result.spec.faults:
         since = history.intended / 1e9 - CRASH_S
         during = reads & (since >= 0) & (since < DOWN_S - IN_TIME_S)

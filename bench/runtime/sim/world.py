@@ -2,7 +2,8 @@
 
 A machine that is idle handles an arrival at once and is then busy for as long as the work costs; whatever arrives
 meanwhile waits and is the next batch. Effects leave when the batch ends, those behind unsynced writes when the disk
-has caught up. So throughput, queueing and group commit follow from the service times, as they do live.
+has caught up and the CPU has had the time to send them. So throughput, queueing and group commit follow from the
+service times, as they do live.
 """
 
 from __future__ import annotations
@@ -285,12 +286,7 @@ class World(Effects):
             elif self.observing:
                 self.after_turn(machine, WORK, "batch end", None)
         sends = engine.sends
-        cost = self._wakeup + (handled + len(sends)) * self._per_message
-        if self._per_byte and sends:
-            cost += int(self._per_byte * sum(size_of(message) for _, message in sends))
-        if machine.slow != 1.0:
-            cost = int(cost * machine.slow)
-        leave = self.now + cost
+        leave = self._done_at(machine, self._wakeup + handled * self._per_message, sends)
         if machine.stall:
             # computed, then the node stands still: what it checked may be false by the time its effects leave
             leave += machine.stall
@@ -304,9 +300,21 @@ class World(Effects):
         if machine.inbox and not machine.scheduled:
             self._schedule(machine)
 
+    def _done_at(self, machine: Machine, work: int, sends: Sequence[tuple[str, Any]]) -> int:
+        """When the machine's CPU will have finished its present batch, ``work`` ns more, and these sends."""
+        cost = work + len(sends) * self._per_message
+        if self._per_byte and sends:
+            cost += int(self._per_byte * sum(size_of(message) for _, message in sends))
+        if machine.slow != 1.0:
+            cost = int(cost * machine.slow)
+        return (machine.busy_until if self.now < machine.busy_until < NEVER else self.now) + cost
+
     def _synced(self, machine: Machine, engine: Engine, turn: int) -> None:
         if machine.engine is not engine:
             return  # that life is over, and so is its sync
+        if machine.stalled_until > self.now:  # the process learns of the sync when it runs again
+            heappush(self._heap, (machine.stalled_until, next(self._sequence), SYNCED, machine, engine, turn))
+            return
         machine.syncing = False
         promise = self.on_promise is not None and machine.disk.holds_key(turn)
         machine.disk.sync(turn)
@@ -325,7 +333,8 @@ class World(Effects):
         if engine.at_end and machine.engine is engine:
             self._finish(machine, 0)
         if engine.sends or engine.outs:
-            self._release(machine, engine, self.now)  # beside the batch under way, not after it
+            machine.busy_until = self._done_at(machine, 0, engine.sends)
+            self._release(machine, engine, machine.busy_until)
         if engine.unsynced_turn > engine.synced_turn and not machine.syncing and machine.engine is engine:
             self._sync(machine, self.now)
         if promise and self.on_promise is not None:

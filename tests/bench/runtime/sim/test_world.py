@@ -11,8 +11,10 @@ from typing import Any
 import pytest
 
 from bench.network import Constant, Network, Uniform
+from bench.run import run_trial
 from bench.runtime.sim.world import World
-from bench.trial import ServiceTimes
+from bench.trial import ServiceTimes, Trial
+from bench.workload.spec import Workload
 from protocols.audit import Audit
 from protocols.node import Drain
 from tests.toys.small import (
@@ -145,6 +147,15 @@ def test_throughput_follows_from_the_service_time() -> None:
     world.run(60 * MS)
     assert len(numbers(world, "n2")) == 1000, "accepted in batches"
     assert world.machines["n2"].busy_until == pytest.approx(1000 * 100_000, rel=0.05)
+
+
+@pytest.mark.parametrize("protocol", ["primary", "raft"])
+def test_an_answer_that_waited_for_the_disk_costs_cpu_time(protocol: str) -> None:
+    """A request and its answer take 1 ms each, so one server cannot acknowledge more than 500 writes per second."""
+    load = Workload(clients=8, mix=(("write", 1.0),))
+    service = ServiceTimes(message=MS, byte=0.0, wakeup=0)
+    result, _ = run_trial(Trial(protocol=protocol, nodes=1, duration=500 * MS, workload=load, service=service))
+    assert 300 < result.throughput_ops_s < 520
 
 
 def test_what_a_batch_adds_up_to_is_held_back_with_it() -> None:

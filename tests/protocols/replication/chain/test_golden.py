@@ -134,8 +134,7 @@ class Pinned(Client):
 def as_links(world: Any) -> None:
     """Make each server's time that of its network link, which was the testbed's bottleneck.
 
-    A link sends one message after the other, while a simulated server sends all of a batch at its end. And the paper's
-    servers have no disk, while the simulator charges nothing for sending a message that has waited for one.
+    A link sends one message after the other, while a simulated server sends all of a batch at its end.
     """
     batch = world._batch
 
@@ -147,8 +146,6 @@ def as_links(world: Any) -> None:
             world._schedule(machine)
 
     world._batch = one
-    for machine in world.servers:
-        machine.engine.synced_turn = 2**62
 
 
 @functools.cache
