@@ -98,7 +98,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="orders",
         edits=(("        self._advance(ctx, max(each.rank for each in messages))\n", ""),),
         caught_by=("broadcast",),
-        seed=1,
+        seed=8,
         params={"order": "timestamps"},
     ),
     Mutant(

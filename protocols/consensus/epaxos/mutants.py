@@ -58,7 +58,7 @@ RECOVERY = (
             ),
         ),
         caught_by=("visibility", "execution_consistency", "linearizable"),
-        seed=15,
+        seed=28,
     ),
     Mutant(
         name="promise-taken-for-acceptance",

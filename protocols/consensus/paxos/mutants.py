@@ -76,7 +76,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="learner",
         edits=(("if vote is None or vote.ballot != ballot:", "if vote is None:"),),
         caught_by=("one_value_chosen",),
-        seed=10,
+        seed=1,
     ),
     Mutant(
         name="quorums-that-do-not-meet",
@@ -85,6 +85,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("    return phase1 + phase2 > n\n", "    return phase1 + phase2 > 0\n"),),
         caught_by=("chosen_stays", "one_value_chosen"),
         params={"phase1_quorum": 2, "phase2_quorum": 2},
+        seed=3,
     ),
     Mutant(
         name="gaps-closed-up",
@@ -139,7 +140,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("chosen_stays", "one_value_chosen"),
-        seed=156,
+        seed=631,
         extremes=(),
     ),
     Mutant(

@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("return (n + faults(n)) // 2 + 1", "return n // 2 + 1"),),
         caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable"),
-        seed=12,
+        seed=13,
         extremes=(),
     ),
     Mutant(
@@ -45,7 +45,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("sum(not votes for votes in heard) >= q else None", "any(not votes for votes in heard) else None"),),
         caught_by=("committed_agree", "executed_agree", "linearizable"),
-        seed=258,
+        seed=59,
     ),
     Mutant(
         name="state-from-one",

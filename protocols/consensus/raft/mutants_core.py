@@ -25,7 +25,7 @@ CORE: tuple[Mutant, ...] = (
         file="core",
         edits=(("HardState(self.term, self.voted_for))", "HardState(0, self.voted_for))"),),
         caught_by=("election_safety",),
-        seed=4,
+        seed=15,
     ),
     Mutant(
         name="double-vote",
@@ -60,7 +60,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=11,
+        seed=15,
         extremes=(),
         params={"max_entries": 1},
     ),
@@ -70,7 +70,7 @@ CORE: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("return (last_term, last_index) >= (my_term, my_index)", "return last_index >= my_index"),),
         caught_by=("leader_completeness", "state_machine_safety"),
-        seed=199,
+        seed=594,
         extremes=(),
     ),
     Mutant(
@@ -112,7 +112,7 @@ CORE: tuple[Mutant, ...] = (
         file="reads",
         edits=(("if not self.term_committed or not self.reads:", "if not self.reads:"),),
         caught_by=("linearizable",),
-        seed=25,
+        seed=27,
         extremes=(),
     ),
     Mutant(

@@ -23,6 +23,7 @@ SESSIONS: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable",),
         params=_FEW,
+        seed=3,
     ),
     Mutant(
         name="expired-command-tried-anew",

@@ -30,7 +30,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="recovery",
         edits=(("if len(self.histories) < self.quorum or", "if len(self.histories) < self.quorum - 1 or"),),
         caught_by=_LOST,
-        seed=24,
+        seed=115,
         extremes=(),
     ),
     Mutant(
@@ -71,7 +71,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="broadcast",
         edits=((_ACK, _ACK.replace("self.history.last", "message.after + len(message.transactions)")),),
         caught_by=_LOST,
-        seed=47,
+        seed=80,
         extremes=(),
     ),
     Mutant(
@@ -139,7 +139,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("snapshot_safety", "linearizable"),
-        seed=4,
+        seed=6,
         params=SMALL,
     ),
     Mutant(

@@ -35,7 +35,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="coordinator",
         edits=(('"ongoing" and request.epoch == self.epoch:', '"ongoing" and request.epoch >= self.granted[1]:'),),
         caught_by=_EITHER,
-        seed=49,
+        seed=147,
         params=_IMPATIENT,
     ),
     Mutant(
@@ -82,7 +82,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("log",),
-        seed=1,
+        seed=3,
     ),
     Mutant(
         name="read-past-the-stable-offset",

@@ -63,7 +63,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("            applied = number\n", "            applied = max(applied, number)\n"),
         ),
         caught_by=("nothing_missing", "nothing_left_over", "convergence"),
-        seed=2,
+        seed=3,
         params={**ASYNC, "attributes": 2},
     ),
     Mutant(

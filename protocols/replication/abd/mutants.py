@@ -77,7 +77,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("self.silent = durable.lost or", "self.silent = False and"),),
         caught_by=("linearizable",),
-        seed=149,
+        seed=442,
         extremes=(),
     ),
 )

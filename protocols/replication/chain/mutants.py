@@ -80,7 +80,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('elif mode == "any" or message.key not in history.dirty:', "elif self.member:"),),
         caught_by=("linearizable",),
         params={"reads": "craq"},
-        seed=6,
+        seed=10,
     ),
     Mutant(
         name="version-without-epoch",
@@ -89,7 +89,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("message.epoch == self.chain.epoch and ", ""),),
         caught_by=("linearizable", "roles_are_kept"),
         params={"reads": "craq"},
-        seed=16,
+        seed=142,
     ),
     Mutant(
         name="new-tail-stays-dirty",
@@ -101,7 +101,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("        self._commit(ctx, min(", "        if message.updates:\n            self._commit(ctx, min("),
         ),
         caught_by=("tail_commits", "liveness"),
-        seed=2,
+        seed=3,
     ),
     Mutant(
         name="joiner-reads-early",

@@ -58,7 +58,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="participant",
         edits=(("            self.locks.ask(name, held.age, *keys_of(held.steps))\n", ""),),
         caught_by=("list-append", "locks_exclude"),
-        seed=13,
+        seed=121,
         params={"retry_s": 0.2},
     ),
     Mutant(
@@ -94,7 +94,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=1,
+        seed=4,
     ),
     Mutant(
         name="members-not-on-disk",
@@ -116,7 +116,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="participant",
         edits=(('if not held.writes and self.config.readers == "leave":', "if not held.writes:"),),
         caught_by=("list-append",),
-        seed=3,
+        seed=8,
         params={"work": "at-once", "readers": "stay"},
     ),
 )

@@ -27,7 +27,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if primary == ctx.id:\n", "        if primary:\n"),),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=1,
+        seed=2,
     ),
     Mutant(
         name="reads-past-locks",

@@ -24,7 +24,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("if self.epoch == history[-1][0]:", "if self.epoch == history[-1][0] or self.epoch not in dict(history):"),
         ),
         caught_by=("timelines", "convergence"),
-        seed=9,
+        seed=7,
     ),
     Mutant(
         name="restart-unfenced",
