@@ -17,6 +17,7 @@ _BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 _SAVED = re.compile(r"[Ss]ave this as\s+`([^`]+)`:\s*$")
 _NOTE = re.compile(r"<!-- ((?:not run: |needs )[^>]*?) -->\s*$")
 _GENERATED = re.compile(r"<!-- \[\[\[cog.*?\[\[\[end]]] -->", re.DOTALL)
+FILE_TABLE = re.compile(r"^\| file \| holds \|\n(?:\|.*\n)+", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -59,8 +60,9 @@ def written(text: str) -> str:
 
 
 def words(page: Path) -> int:
-    """The written words of a page, those of its tables and commands included, but not addresses or markup."""
-    text = re.sub(r"\]\([^)]*\)|<!--.*?-->|<a id=[^>]*></a>|```\w*", " ", written(page.read_text()), flags=re.DOTALL)
+    """The written words of a page, with its tables and commands, but without addresses, markup or tables of files."""
+    text = FILE_TABLE.sub("", written(page.read_text()))
+    text = re.sub(r"\]\([^)]*\)|<!--.*?-->|<a id=[^>]*></a>|```\w*", " ", text, flags=re.DOTALL)
     return sum(any(map(str.isalnum, word)) for word in text.split())
 
 
