@@ -2,7 +2,6 @@
 
 from ...family import Family
 from ...statemachine import REPLICATED
-from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import invariants, lagging
@@ -30,7 +29,6 @@ family = Family(
     ),
     kinds={"queue": REPLICATED["queue"]},
     lagging=lagging,
-    audits=audits,
     knobs={
         "hash_function": ("murmur3", "md5", "blake2b"),
         "reads": ("log", "lease"),
