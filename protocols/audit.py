@@ -2,6 +2,8 @@
 
 An invariant compares the views of servers. An audit also sees clients and disks, so it finds a mistake when it is made,
 without the rare schedule that would turn it into harm. It appears among a run's checks only if it fails.
+
+An audit states a rule that every correct implementation satisfies. What one handler does belongs in an example test.
 """
 
 from __future__ import annotations
@@ -66,10 +68,10 @@ class Audit(NamedTuple):
         on: the causes of the only turns, besides the boot, in which ``step`` finds or remembers anything: types of
             messages, names of timers, :data:`REQUEST`, :data:`OTHER` or :data:`REPLY`. None stands for all.
         of: the only types of messages, besides the operator's, on which ``received`` does. None stands for all.
-        make: see :func:`each_incarnation`.
+        make: what was given to :func:`each_incarnation`. The simulator does not use it.
         findings: of an audit that makes several checks; see :mod:`protocols.fused`.
 
-    ``on``, ``of`` and ``make`` only allow the simulator to save calls. An audit must find the same if it ignores them.
+    ``on`` and ``of`` only allow the simulator to save calls. An audit must find the same if it ignores them.
     """
 
     name: str
@@ -94,7 +96,7 @@ class Watch(NamedTuple):
         inspect: the method that makes their views. A server with another one is inspected after every turn.
         summary: node -> a value that changes whenever anything does that a step, or ``Family.lagging``, reads of
             its view.
-        together: (invariants, their steps one after the other) -> a faster function that finds the same.
+        together: accepted for compatibility, and ignored.
     """
 
     inspect: Callable[[Any], Any]

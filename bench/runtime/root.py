@@ -44,7 +44,6 @@ class Root:
         attempts: for each operation under way, the number of attempts whose outcome is unknown.
         host: any object that the world wants to find quickly.
         parental: whether this node has had children in this life.
-        replied: whether it has ended an operation in this life, which a server never does.
         monotonic: see :class:`Context`; called once per operation, so it is the world's function itself.
         at_end: nodes that asked for a turn at the end of the batch.
         timers: the node's handler of each timer, by name.
@@ -72,7 +71,6 @@ class Root:
         "node",
         "outs",
         "parental",
-        "replied",
         "sends",
         "thaw",
         "timers",
@@ -111,7 +109,7 @@ class Root:
         self._rng_seed = rng_seed
         self._rng: Random | None = None
         self._children: dict[str, Child] = {}
-        self.parental = self.replied = False
+        self.parental = False
         self.attempts: dict[int, int] = {}
         self._inherited: Durable | None = None
         self._stored = type(node).stored
@@ -172,7 +170,6 @@ class Root:
             return  # answered before; the first answer counts
         if attempts and type(outcome) is Fail:
             outcome = unaccounted(outcome)
-        self.replied = True
         self.outs.append((REPLY, operation, outcome))
 
     def attempt(self, operation: int) -> None:

@@ -32,15 +32,13 @@ class Machine:
     lie: rewrites what leaves, while a fault makes this node a liar.
     slow: factor on CPU time. stall: ns to stand still after the next batch, before its effects leave.
     stalled_until: when its last stall ends.
-    plans: what is checked after a turn, by its cause; shared with other machines.
-    checks, shown: for audits: the checks of this incarnation, and the latest held effects that they have seen.
+    shown: for audits: the latest held effects that they have seen.
     summary, seen: for invariants: the function that tells what they watch of the node, and its last value.
     """
 
     __slots__ = (
         "armed",
         "busy_until",
-        "checks",
         "clock",
         "crashes",
         "deadlines",
@@ -56,7 +54,6 @@ class Machine:
         "make",
         "name",
         "paused",
-        "plans",
         "rng",
         "scheduled",
         "seen",
@@ -99,8 +96,6 @@ class Machine:
         self.torn = 0
         self.crashes = 0
         self.down_for_good = False
-        self.plans: dict[Any, Callable[[Machine, Engine, Any, Any], None]] = {}
-        self.checks: dict[int, Any] = {}
         self.shown: object = None
         self.summary: Callable[[Node], Any] | None = None
         self.seen: object = None

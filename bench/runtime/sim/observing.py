@@ -9,26 +9,17 @@ from typing import Any
 import msgspec
 import xxhash
 
-from protocols.audit import OTHER, Audit, watch_of
-from protocols.audit import REQUEST as REQUESTED
+from protocols.audit import Audit, watch_of
 from protocols.family import Invariant
 from protocols.node import Node
 
 from ...checkers.verdict import Verdict, inapplicable
 from ...trial.record import TraceEvent, one_line
-from .machine import ADMIN, MESSAGE, REQUEST, SYNCED, TIMER, WORK, Machine
-from .unrolled import BOOT, ORDER, SYNC, Plans
+from .auditing import Auditor
+from .machine import MESSAGE, REQUEST, SYNCED, TIMER, Machine
 
 _encode = msgspec.msgpack.Encoder().encode
 _pack = struct.Struct("<qii").pack
-_PLAIN_CAUSES = {REQUEST: REQUESTED, SYNCED: SYNC, ADMIN: ORDER}
-
-
-def _cause(kind: int, a: Any) -> str:
-    """Of a turn that has no message, and is not of a kind that names its cause."""
-    if kind == TIMER:
-        return a if type(a) is str else f"{a[0].rstrip('/')}/{a[1]}" if a[0] else a[1]
-    return BOOT if kind == WORK and a == "boot" else OTHER
 
 
 class Observer:
@@ -43,20 +34,19 @@ class Observer:
         views: the last ``inspect`` of each server, as invariants see them; renewed when what they watch has changed.
         stopped: nothing more is handled.
         observing: whether each turn is to be shown to :meth:`after_turn`.
-        only_checks: whether that does nothing but call a machine's plan, so that a loop may call it itself.
     """
 
     # A world has more attributes than CPython looks up quickly in an object's dictionary.
     __slots__ = (
+        "_auditor",
         "_booted",
+        "_examined",
         "_hash",
-        "_plans",
         "findings",
         "invariants",
         "nodes",
         "now",
         "observing",
-        "only_checks",
         "stopped",
         "trace",
         "views",
@@ -73,9 +63,9 @@ class Observer:
         self.nodes: dict[str, Any] = {}
         self.stopped = False
         self.invariants = tuple(invariants)
-        self._plans = Plans(self.invariants, self.nodes, self.views, self._found, self._violation)
+        self._examined = 0  # states that the invariants were shown
+        self._auditor = Auditor(self.nodes, self._found)
         self.observing = bool(self.invariants) or hashing or tracing
-        self.only_checks = not (hashing or tracing) and type(self).after_turn is Observer.after_turn
         self._hash = xxhash.xxh3_128() if hashing else None
 
     def after_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int = -1) -> None:
@@ -86,17 +76,30 @@ class Observer:
         if self.trace is not None:
             self._trace_turn(machine, kind, a, b, sequence)
         if (engine := machine.engine) is not None:
-            cause = type(b) if kind == MESSAGE else _PLAIN_CAUSES.get(kind) or _cause(kind, a)
-            plan = machine.plans.get(cause) or self._plans.plan(machine.is_server, cause)
-            if kind == TIMER and type(a) is not str and a[0]:
-                machine.plans[a[:2]] = plan  # the loop finds a child's timer by path and name, without joining them
-            plan(machine, engine, a, b)
+            if self._auditor.audits:
+                self._auditor.check(machine, engine, kind, a, b)
+            if self.invariants and machine.is_server:
+                self._step_invariants(machine, engine.node)
+
+    def _step_invariants(self, machine: Machine, node: Node) -> None:
+        if machine.summary is not None:
+            summary = machine.summary(node)
+            if summary == machine.seen:
+                return
+            machine.seen = summary
+        name, views = machine.name, self.views
+        view = views[name] = node.inspect()
+        self._examined += 1
+        for invariant in self.invariants:
+            if (problem := invariant.step(name, view, views)) is not None:
+                self._violation(name, invariant, problem)
+                return
 
     def verdict_of(self, invariant: Invariant) -> Verdict:
         """Of an invariant that was not violated: valid in the states that it was shown, unless it did not apply."""
         if hasattr(invariant, "not_applicable") and (reason := invariant.not_applicable(self.views)):
             return inapplicable(invariant.name, reason)
-        return Verdict(name=invariant.name, verdict="valid", examined=self._plans.examined)
+        return Verdict(name=invariant.name, verdict="valid", examined=self._examined)
 
     def _violation(self, node: str, invariant: Invariant, problem: str) -> None:
         self.violations.append(Verdict(name=invariant.name, verdict="invalid", reason=problem, at=self.now))
@@ -106,8 +109,6 @@ class Observer:
     def _before_boot(self, machine: Machine, node: Node) -> None:
         """Begin to observe a new incarnation."""
         self._booted = True
-        machine.checks = {}
-        machine.plans = self._plans.of_servers if machine.is_server else self._plans.of_clients
         if machine.is_server:
             self.nodes[machine.name] = node
             machine.summary, machine.seen = watch_of(self.invariants, node), object()
@@ -117,12 +118,13 @@ class Observer:
     def add_audits(self, audits: Sequence[Audit]) -> None:
         """Make these audits after each turn from now on."""
         # Those that have missed a boot take the first turn that they see for it, so none is left out for them.
-        self._plans.add([each._replace(on=None, make=None) for each in audits] if self._booted else audits)
+        added = [each._replace(on=None) for each in audits] if self._booted else audits
+        self._auditor.use([*self._auditor.audits, *added])
         self.observing = self.observing or bool(audits)
 
-    def _found(self, audit: Audit, node: str, problem: str) -> None:
-        self.findings.append(Verdict(name=audit.name, verdict="invalid", reason=problem, at=self.now))
-        self.note("violation", node, "", audit.name, detail=problem)
+    def _found(self, audit: str, node: str, problem: str) -> None:
+        self.findings.append(Verdict(name=audit, verdict="invalid", reason=problem, at=self.now))
+        self.note("violation", node, "", audit, detail=problem)
 
     def _trace_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int) -> None:
         if kind == MESSAGE:

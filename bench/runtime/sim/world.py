@@ -13,8 +13,6 @@ from heapq import heappop, heappush
 from random import Random
 from typing import Any
 
-from protocols.audit import OTHER
-from protocols.audit import REQUEST as REQUESTED
 from protocols.family import Invariant
 from protocols.node import Outcome
 
@@ -40,7 +38,6 @@ from .machine import (
     WORK,
     Machine,
 )
-from .unrolled import SYNC
 
 NETWORK = Network()
 SERVICE = ServiceTimes()
@@ -95,10 +92,8 @@ class World(Effects):
         heap, pop, after_turn = self._heap, heappop, self.after_turn
         heappush(heap, (until, NEVER, STOP, None, None, None))  # after all else at that time
         tracing, observing = self.trace is not None, self.observing
-        only_checks = observing and self.only_checks
         per_message, well = self._per_message, 0.0 if self._per_byte else 1.0  # no machine has the speed 0
         alone = self._wakeup + per_message
-        kind: Any  # the cause of a turn, under which its plan is found
         while not self.stopped:
             time, sequence, code, machine, a, b = pop(heap)
             self.now = time
@@ -115,9 +110,8 @@ class World(Effects):
                     if not machine.scheduled:
                         self._schedule(machine)
                     continue
-                kind = type(b)
                 try:
-                    if (handler := engine.messages.get(kind)) is None:
+                    if (handler := engine.messages.get(type(b))) is None:
                         engine.receive(a, b)  # which says what is wrong
                     else:  # Engine.receive(), for an idle node: no effects of earlier turns need to be marked off
                         engine.turn += 1
@@ -127,9 +121,7 @@ class World(Effects):
                 except Exception as error:
                     self._failed(machine, error)
                     continue
-                if only_checks and (plan := machine.plans.get(kind)) is not None:
-                    plan(machine, engine, a, b)
-                elif observing:
+                if observing:
                     after_turn(machine, MESSAGE, a, b, sequence)
             elif code == EXPIRE:
                 # Timers are put off far more often than they fire, so the heap keeps the old entry, and only here
@@ -152,20 +144,17 @@ class World(Effects):
                 del machine.deadlines[b]
                 try:
                     if type(b) is not str and b[0]:  # a child's
-                        kind = b[:2]
                         engine.fire(b)
                     else:  # Engine.fire(), likewise
-                        kind, key = (b, None) if type(b) is str else (b[1], b[2])
+                        timer, key = (b, None) if type(b) is str else (b[1], b[2])
                         engine.turn += 1
-                        engine.timers[kind](engine, key)
+                        engine.timers[timer](engine, key)
                         if engine.writes or engine.unsynced_turn > engine.synced_turn:
                             engine.end()
                 except Exception as error:
                     self._failed(machine, error)
                     continue
-                if only_checks and (plan := machine.plans.get(kind)) is not None:
-                    plan(machine, engine, b, None)
-                elif observing:
+                if observing:
                     after_turn(machine, TIMER, b, None, -1)
                 if self.stopped:
                     return
@@ -203,12 +192,12 @@ class World(Effects):
             if engine is not None and engine.parental:
                 engine.orphan_children()
         for machine in self.machines.values():
-            machine.engine, machine.checks, machine.shown, machine.disk = None, {}, None, SimDisk()
+            machine.engine, machine.shown, machine.disk = None, None, SimDisk()
             machine.links.clear()
         for each in (self._heap, self.marks, self.emitted, self.nodes, self.views, self._parents):
             each.clear()
         self.invariants = ()
-        self._plans.clear()
+        self._auditor.use(())
 
     # --- inside ------------------------------------------------------------------------------------------------------
 
@@ -235,36 +224,29 @@ class World(Effects):
         while inbox:
             kind, a, b = inbox.popleft()
             sequence = -1
-            cause: Any = None  # under which its plan is found; after_turn() knows that of the rare turns
             try:
                 if kind == MESSAGE:
                     if tracing:
                         sequence, b = b
-                    cause = type(b)
                     engine.receive(a, b)
                 elif kind == TIMER:
                     if machine.deadlines.get(a, NEVER) > self.now:
                         continue  # cancelled or put off by an earlier turn of this batch
                     del machine.deadlines[a]
-                    cause = a if type(a) is str else a[:2] if a[0] else a[1]
                     engine.fire(a)
                 elif kind == REQUEST:
-                    cause = REQUESTED
                     engine.request(a, b)
                 elif kind == ADMIN:
                     engine.admin(a)
                 elif kind == FENCED:
                     engine.fenced(a)
                 else:
-                    cause = OTHER
                     engine.disconnected(a)
             except Exception as error:
                 self._failed(machine, error)
                 return
             handled += 1
-            if self.only_checks and (plan := machine.plans.get(cause)) is not None:
-                plan(machine, engine, a, b)
-            elif self.observing:
+            if self.observing:
                 self.after_turn(machine, kind, a, b, sequence)
             if self.stopped:
                 return
@@ -281,9 +263,7 @@ class World(Effects):
             except Exception as error:
                 self._failed(machine, error)
                 return
-            if self.only_checks and (plan := machine.plans.get(OTHER)) is not None:
-                plan(machine, engine, None, None)
-            elif self.observing:
+            if self.observing:
                 self.after_turn(machine, WORK, "batch end", None)
         sends = engine.sends
         leave = self._done_at(machine, self._wakeup + handled * self._per_message, sends)
@@ -326,9 +306,7 @@ class World(Effects):
         except Exception as error:
             self._failed(machine, error)
             return
-        if self.only_checks and (plan := machine.plans.get(SYNC)) is not None:
-            plan(machine, engine, turn, None)
-        elif self.observing:
+        if self.observing:
             self.after_turn(machine, SYNCED, turn, None)
         if engine.at_end and machine.engine is engine:
             self._finish(machine, 0)

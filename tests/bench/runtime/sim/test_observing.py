@@ -146,23 +146,8 @@ def test_the_first_invariant_that_is_violated_ends_the_run() -> None:
     assert [each.views for each in invariants] == [[0, 1], [0, 1], [0]]
 
 
-def test_a_loop_that_calls_the_checks_itself_shows_them_the_same_turns() -> None:
-    def turns(*, hashing: bool) -> list[tuple[Any, ...]]:
-        seen: list[tuple[Any, ...]] = []
-        world = world_of({"n1": lambda: Alarms(None)}, boot=False, hashing=hashing)
-        world.add_audits([Audit("noting", lambda ctx, node, turn: seen.append((world.now, turn)), turns=True)])
-        world.boot(world.machines["n1"])
-        for at in (1, 1, 1, 1000 * MS):  # at an idle node, and in a batch
-            arrive(world, at, "n1", Ping())
-        world.run(2000 * MS)
-        assert world.only_checks != hashing
-        return seen
-
-    assert turns(hashing=False) == turns(hashing=True)
-
-
 @pytest.mark.parametrize("protocol", ["setnx", "kafka"])
-def test_so_it_does_with_keyed_timers_children_syncs_and_ends_of_batches(protocol: str) -> None:
+def test_audits_see_keyed_timers_children_and_replies_with_or_without_a_hash(protocol: str) -> None:
     trial = torture(protocol, 1, extremes=(), duration=200 * MS, nemesis=None)
 
     def turns(*, hashing: bool) -> list[tuple[str, int, Turn]]:
