@@ -157,7 +157,7 @@ def measure_cluster(address: str, length_s: float) -> dict[str, Found]:
     return survey(find_cluster(address), length_s)
 
 
-def run_checks(trial: Trial) -> tuple[list[Verdict], RunRecord]:
+def run_checks(trial: Trial, *, audits: bool = True) -> tuple[list[Verdict], RunRecord]:
     """Simulate a trial for its verdicts alone: without a trace hash, and without the metrics and the harm of a result.
 
     Raises:
@@ -168,7 +168,7 @@ def run_checks(trial: Trial) -> tuple[list[Verdict], RunRecord]:
     family, server_config, client_config = prepare(trial)
     if real_system(trial.protocol) is not None:
         raise _not_simulated(trial)
-    record = simulate(trial, family, server_config, client_config, hashing=False)
+    record = simulate(trial, family, server_config, client_config, hashing=False, audits=audits)
     return all_verdicts(trial, record, family), record
 
 

@@ -59,6 +59,7 @@ RANGES = {
 @option(MISTAKES, "--sample-seed", type=int, default=1, show_default=True, help="Seed that selects the mistakes.")
 @option(MISTAKES, "--mistake-seeds", type=int, default=40, show_default=True, help="Seeds that a mistake must survive.")
 @option(MISTAKES, "--mistake", multiple=True, metavar="ID", help="Test this mistake instead of a sample; repeatable.")
+@option(MISTAKES, "--no-audits", is_flag=True, help="Judge by histories and invariants only, without audits.")
 @option(CAMPAIGN, "--campaign", type=int, default=0, show_default=True, help="Run the real protocol up to this seed.")
 @option(
     CAMPAIGN,
@@ -89,8 +90,9 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
         raise UsageError("give either the names of protocols or --all ('bench list' shows the names)")
     if json_to not in (None, "-"):
         check_writable(Path(json_to))
+    file = published.WITHOUT_AUDITS if given["no_audits"] else published.FILE
     if publish := given.pop("publish"):
-        published.read(published.FILE)  # a damaged file is refused before the work
+        published.read(file)  # a damaged file is refused before the work
     jobs = given.pop("jobs") or len(os.sched_getaffinity(0))
     settings = Settings(**given)
     plans = plan(protocols or _loadable(), settings)
@@ -106,7 +108,7 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
     except KeyboardInterrupt:
         raise Interrupted(f"the finished trials are stored in {folder}; run the same command to resume") from None
     if publish:
-        published.publish(results, settings)
+        published.publish(results, settings, file)
     if json_to == "-":
         click.echo(covered.as_json(results, settings), nl=False)
     else:

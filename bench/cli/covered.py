@@ -41,6 +41,8 @@ def details(result: Measured, settings: Settings) -> str:
         lines.append(f"  To see the first: bench run {name} --torture --seed {failed[0].seed}")
     if result.mistakes:
         chosen = "named" if settings.mistake else f"sample seed {settings.sample_seed}"
+        if settings.no_audits:
+            chosen = f"without audits; {chosen}"
         lines += [
             "",
             f"{name}: {result.score.caught} of {plural(result.score.tested, 'mistake')} caught "

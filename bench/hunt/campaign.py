@@ -68,20 +68,20 @@ class Outcome(msgspec.Struct, frozen=True, kw_only=True):
         return "invalid" if self.failed else "unknown" if self.unknown else "valid"
 
 
-def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = False) -> Outcome:
+def judge(protocol: str, mutant: str | None, seed: int, *, corrected: bool = False, audits: bool = True) -> Outcome:
     """Run one torture trial and sum it up; ``corrected``: the mutant's trial and parameters without the mistake."""
     trial = torture(protocol, seed, mutant)
     # All that a seed builds is garbage at its end. To look for cycles before, while it is checked, only ages it.
     thresholds = gc.get_threshold()
     gc.set_threshold(max(500_000, thresholds[0]))
     try:
-        return _outcome(msgspec.structs.replace(trial, mutant=None) if corrected else trial)
+        return _outcome(msgspec.structs.replace(trial, mutant=None) if corrected else trial, audits)
     finally:
         gc.set_threshold(*thresholds)
 
 
-def _outcome(trial: Trial) -> Outcome:
-    verdicts, record = run_checks(trial)
+def _outcome(trial: Trial, audits: bool) -> Outcome:
+    verdicts, record = run_checks(trial, audits=audits)
     checks, violations = by_name(verdicts), [each for each in verdicts if each.verdict == "invalid"]
     ok = operations(record.history, trial.warmup, record.load_end or trial.duration).ok
     failed = tuple(sorted(name for name, word in checks.items() if word == "invalid"))

@@ -104,8 +104,11 @@ class Includes:
         """What ``bench coverage --publish`` has measured."""
         from ..hunt.strength import published
 
-        file = self.results.parent / published.FILE
-        return f"{published.table(published.read(file))}\n\nFrom [`bench coverage --publish`]({self._link(file)})."
+        file, bare = (self.results.parent / each for each in (published.FILE, published.WITHOUT_AUDITS))
+        source = f"[`bench coverage --publish`]({self._link(file)})"
+        if bare.exists():
+            source += f", and the same with [`--no-audits`]({self._link(bare)})"
+        return f"{published.table(published.read(file), published.read(bare))}\n\nFrom {source}."
 
     def index(self) -> str:
         """Every published result, by section."""

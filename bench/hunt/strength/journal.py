@@ -43,8 +43,8 @@ class Run(msgspec.Struct, frozen=True, kw_only=True, omit_defaults=True):
 class Journal:
     """The trials of one protocol. The file's name holds a hash of the code that they run, so an edit starts anew."""
 
-    def __init__(self, folder: Path, protocol: str) -> None:
-        self.path = folder / f"{protocol}-{version_of(protocol)}.jsonl"
+    def __init__(self, folder: Path, protocol: str, *, audits: bool = True) -> None:
+        self.path = folder / f"{protocol}-{version_of(protocol)}{'' if audits else '-no-audits'}.jsonl"
         self.runs: dict[tuple[str, int], Run] = {}
         self._lock = threading.Lock()
         stored = self.path.read_bytes() if self.path.exists() else b""

@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Literal
 
 import msgspec
 
 from ...errors import unknown_name
+from ...trial.mutation import load_family
 from .branches import Arc, Branches, FileReport, analyze, branch_coverage
 from .harmless import harmless_file, read_arguments
 from .journal import CAMPAIGN, REAL, Ending, Journal, Run
@@ -37,6 +39,7 @@ class Settings:
     mistake: tuple[str, ...] = ()
     campaign: int = 0
     campaign_minutes: int = 10
+    no_audits: bool = False
 
 
 @dataclass(frozen=True)
@@ -149,8 +152,11 @@ def plan(protocols: Iterable[str], settings: Settings) -> list[Plan]:
 def measure(planned: Plan, settings: Settings, folder: Path, jobs: int, say: Callable[[str], None]) -> Measured:
     """Run the trials that the journal in the folder does not hold yet, and sum up."""
     protocol = planned.protocol
-    journal = Journal(folder, protocol)
+    journal = Journal(folder, protocol, audits=not settings.no_audits)
+    if settings.no_audits:
+        journal.runs = _same_without_audits(protocol, folder) | journal.runs
     paths = {function.module: str(function.path) for function in planned.functions}
+    task_of = partial(Task, protocol=protocol, paths=paths, audits=not settings.no_audits)
     seeds = range(1, max(settings.seeds, settings.mistake_seeds if planned.chosen else 0) + 1)
 
     def real() -> list[Run]:
@@ -158,7 +164,7 @@ def measure(planned: Plan, settings: Settings, folder: Path, jobs: int, say: Cal
 
     hung = any(run.ending == "hang" for run in real())
     todo = [] if hung else [(seed, REAL_LIMIT_S) for seed in seeds if (REAL, seed) not in journal.runs]
-    tasks = [Task(protocol=protocol, seeds=todo[job::jobs], paths=paths) for job in range(min(jobs, len(todo)))]
+    tasks = [task_of(seeds=todo[job::jobs]) for job in range(min(jobs, len(todo)))]
     run_tasks(tasks, journal, jobs, lambda: say(f"{protocol}: coverage, {len(real())} of {len(seeds)} seeds done"))
 
     early = [run for run in real() if run.seed <= settings.mistake_seeds]
@@ -176,7 +182,7 @@ def measure(planned: Plan, settings: Settings, folder: Path, jobs: int, say: Cal
         done = sum(not left(mistake) for mistake in planned.chosen)
         say(f"{protocol}: {done} of {len(planned.chosen)} mistakes done")
 
-    tasks = [Task(protocol=protocol, seeds=left(each), paths=paths, mistake=each) for each in planned.chosen]
+    tasks = [task_of(seeds=left(each), mistake=each) for each in planned.chosen]
     run_tasks([task for task in tasks if task.seeds], journal, jobs, tick)
 
     every = _campaign(protocol, settings, real(), journal, jobs, say)
@@ -205,6 +211,18 @@ def measure(planned: Plan, settings: Settings, folder: Path, jobs: int, say: Cal
     )
 
 
+def _same_without_audits(protocol: str, folder: Path) -> dict[tuple[str, int], Run]:
+    """The stored trials in which no audit failed. Audits only observe, so these need not run again without them."""
+    audits = load_family(protocol).own_audits()
+    names = {each.name for each in audits}
+    fused = any(each.findings for each in audits)  # their checks fail under names that are not known here
+    return {
+        key: run
+        for key, run in Journal(folder, protocol).runs.items()
+        if run.ending == "valid" or (run.checks and not fused and names.isdisjoint(run.checks))
+    }
+
+
 def _campaign(
     protocol: str, settings: Settings, covered: list[Run], journal: Journal, jobs: int, say: Callable[[str], None]
 ) -> list[Run]:
@@ -218,9 +236,8 @@ def _campaign(
     if left_s > 0 and not any(run.ending == "hang" for run in every()):
         todo = [(seed, REAL_LIMIT_S) for seed in seeds if (CAMPAIGN, seed) not in journal.runs]
         share = min(jobs, len(todo))
-        tasks = [
-            Task(protocol=protocol, seeds=todo[job::share], paths={}, budget_s=left_s / share) for job in range(share)
-        ]
+        task_of = partial(Task, protocol=protocol, paths={}, audits=not settings.no_audits)
+        tasks = [task_of(seeds=todo[job::share], budget_s=left_s / share) for job in range(share)]
         run_tasks(tasks, journal, jobs, lambda: say(f"{protocol}: {len(every())} of {settings.campaign} seeds done"))
     return every()
 

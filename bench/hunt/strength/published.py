@@ -1,4 +1,4 @@
-"""``bench coverage --publish``: one file with the latest measurement of each protocol, and its tables."""
+"""``bench coverage --publish``: the latest measurement of each protocol, with and without audits, and their table."""
 
 from __future__ import annotations
 
@@ -11,9 +11,10 @@ from ...errors import UsageError
 from ...history.readers.text import json_text
 from ...literal import markdown_row
 from ...provenance import provenance
-from .measure import Measured, Score, Settings, score
+from .measure import Measured, Settings, score
 
 FILE = Path("results/torture/coverage/coverage.json")
+WITHOUT_AUDITS = FILE.with_name("no-audits.json")
 
 
 class Entry(msgspec.Struct, frozen=True):
@@ -53,13 +54,14 @@ def publish(results: Sequence[Measured], settings: Settings, file: Path = FILE) 
         raise UsageError(f"the result cannot be written to {file}: {error.strerror}") from None
 
 
-def _row(name: str, results: Sequence[Measured], found: Score) -> list[str]:
+def _row(name: str, results: Sequence[Measured], unaudited: Sequence[Measured]) -> list[str]:
+    found, bare = (score([tried for each in some for tried in each.mistakes]) for some in (results, unaudited))
     reached, total = (sum(getattr(each.branches, field) for each in results) for field in ("reached", "total"))
     counted, seeds = (sum(getattr(each.campaign, field) for each in results) for field in ("counted", "seeds"))
     return [
         name,
         f"{reached:,} of {total:,} ({reached / max(total, 1):.1%})",
-        f"{found.caught} of {found.tested}",
+        *(f"{each.caught} of {each.tested} ({each.raw_rate:.0%})" if each.tested else "" for each in (bare, found)),
         str(found.only_by_crash + found.only_by_hang),
         str(found.harmless),
         f"{counted:,} of {seeds:,}",
@@ -67,11 +69,13 @@ def _row(name: str, results: Sequence[Measured], found: Score) -> list[str]:
     ]
 
 
-def table(entries: Sequence[Entry]) -> str:
+def table(entries: Sequence[Entry], without_audits: Sequence[Entry] = ()) -> str:
     """A row for all protocols together, then one for each, as Markdown."""
     results = [each.measured for each in entries]
-    head = ["protocol", "branches reached", "mistakes caught", "only by a crash or a hang", "harmless survivors"]
-    head += ["seeds that count", "seeds that failed"]
-    rows = [_row("**all**", results, score([tried for each in results for tried in each.mistakes]))]
-    rows += [_row(each.protocol, [each], each.score) for each in results]
+    unaudited = [each.measured for each in without_audits]
+    head = ["protocol", "branches reached", "mistakes caught without audits", "with audits"]
+    head += ["only by a crash or a hang", "harmless survivors", "seeds that count", "seeds that failed"]
+    rows = [_row("**all**", results, unaudited)]
+    for each in results:
+        rows.append(_row(each.protocol, [each], [other for other in unaudited if other.protocol == each.protocol]))
     return "\n".join(map(markdown_row, [head, ["---"] * len(head), *rows]))

@@ -43,6 +43,7 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
     paths: dict[str, str]
     mistake: Mistake | None = None
     budget_s: float | None = None
+    audits: bool = True
 
     @property
     def name(self) -> str:
@@ -62,7 +63,7 @@ def _out_of_time(number: int, frame: FrameType | None) -> None:
         raise _Hang
 
 
-def _trial(protocol: str, seed: int, limit_s: float, memory: int) -> Run:
+def _trial(task: Task, seed: int, limit_s: float, memory: int) -> Run:
     """How the trial of that seed ended. The limit is CPU time, so a busy machine causes no hang."""
 
     def ended(ending: Ending, reason: str, checks: tuple[str, ...] = (), *, counts: bool = False) -> Run:
@@ -75,7 +76,7 @@ def _trial(protocol: str, seed: int, limit_s: float, memory: int) -> Run:
     # The default action of SIGALRM also ends code that blocks, or that never returns to the interpreter.
     signal.alarm(round(20 * limit_s) + CHECKING_S)
     try:
-        outcome = judge(protocol, None, seed)
+        outcome = judge(task.protocol, None, seed, audits=task.audits)
     except _Hang:
         return ended("hang", f"the simulation had not ended after {limit_s:.0f} s of CPU time")
     except MemoryError:
@@ -120,7 +121,7 @@ def main() -> None:
         if task.budget_s is not None and spent_s >= task.budget_s:
             return
         began = time.process_time()
-        run = _trial(task.protocol, seed, limit_s, memory)
+        run = _trial(task, seed, limit_s, memory)
         cpu_s = round(time.process_time() - began, 3)
         spent_s += cpu_s
         arcs = {}

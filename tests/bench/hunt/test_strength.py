@@ -277,5 +277,17 @@ def test_publishing_replaces_only_the_protocols_that_were_measured(tmp_path, mon
     published.publish([abd.measured], abd.settings)
     assert bench("null", "--seeds", 2, "--sample", 0, "--jobs", 1, "--publish").exit_code == 0
     entries = published.read(published.FILE)
-    assert [(each.measured.protocol, each.settings.seeds) for each in entries] == [("abd", 200), ("null", 2)]
-    assert "| **all** | " in published.table(entries) and " of 1,002 | 0 |" in published.table(entries)
+    assert [(each.measured.protocol, each.settings.seeds) for each in entries] == [("abd", abd.settings.seeds), ("null", 2)]
+    table = published.table(entries)
+    assert "| **all** | " in table and f" of {abd.measured.campaign.seeds + 2:,} | 0 |" in table
+
+
+def test_without_audits_only_the_trials_in_which_one_failed_run_again(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    (mistake,) = [each.id for each in all_mistakes(handler_code("abd")) if 'persist("entry:' in each.before]
+    options = ("abd", "--seeds", 1, "--mistake", mistake, "--mistake-seeds", 1, "--out", tmp_path, "--publish")
+    assert bench(*options).exit_code == bench(*options, "--no-audits").exit_code == 0
+    (audited,), (bare,) = published.read(published.FILE), published.read(published.WITHOUT_AUDITS)
+    with_audits, without = (set(each.measured.mistakes[0].checks) for each in (audited, bare))
+    assert "state_is_persisted" in with_audits - without
+    assert list(Journal(tmp_path, "abd", audits=False).runs) == [(mistake, 1)]
