@@ -10,7 +10,7 @@ from typing import NamedTuple
 import msgspec
 
 from ..errors import UsageError
-from ..history import NEVER
+from ..history import NEVER, OK
 from ..history.operations import Operation
 from ..history.packed import Packed
 from ..history.readers import Recorded, names
@@ -88,6 +88,8 @@ def judge_recorded(
             reason = f"the verdict depends on {reading.doubt}"
             verdicts = [Verdict(name=each.name, verdict="unknown", reason=reason) for each in verdicts]
             break
+    if word == "valid" and "nil_reads" in chosen.options and options.nil_reads is None:
+        notes += _unchecked_reads(operations, options.of_format(recorded.format))
     verdicts = list(map(undecided_if_unread, verdicts))
     if timed and not unit_given:
         verdicts = _in_known_unit(verdicts, recorded, operations, timed, notes)
@@ -98,6 +100,14 @@ def judge_recorded(
     if model is None and chosen.weaker and any(each.verdict == "invalid" for each in verdicts):
         notes.append(f"if it only has to be eventually consistent, give --model {chosen.weaker}")
     return Judged(name, verdicts if recorded.clock else list(map(_without_durations, verdicts)), notes, options)
+
+
+def _unchecked_reads(operations: Sequence[Operation], options: Options) -> list[str]:
+    """A note if reads of nil were left out. Each of them may have seen a lost write."""
+    for each in operations if options.nil_reads == "unknown" else ():
+        if each.outcome == OK and each.function in ("read", "get") and each.result is None:
+            return [f"reads of nil (line {each.line}) are not checked; if they found no value, give --nil-reads value"]
+    return []
 
 
 def _refuse_anonymous(recorded: Recorded, operations: Sequence[Operation], model: Model, options: Options) -> None:

@@ -67,11 +67,13 @@ class Distribution:
         text: as it was given. :func:`distribution` reads it again, so this is what a worker process is sent.
         shape: the distribution, or the durations in the file.
         note: what was read or assumed, for people; empty if the text says it all.
+        assumed: whether it is the default of an input that the user left out.
     """
 
     text: str
     shape: Latency | Durations
     note: str = ""
+    assumed: bool = False
 
     @property
     def measured(self) -> Durations | None:

@@ -5,8 +5,10 @@ from __future__ import annotations
 import difflib
 import re
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any, TypeVar
 
+from ..durations.distribution import Distribution
 from ..errors import UsageError, unknown_name
 from ..report.results.answer import Given
 from .inputs import SYSTEM, Input, inputs_of, plain_name
@@ -43,6 +45,8 @@ def read(situation: type[S], typed: Sequence[tuple[str, object]]) -> tuple[S, tu
             others = " or ".join(f"{SYSTEM}={system}" for system in each.default)
             raise UsageError(f"{spelled[key]} does not apply to {SYSTEM}={values[SYSTEM]}, only to {others}")
         values[key] = None if default is None else each.read(key, texts.get(key, default))
+        if key not in texts and isinstance(values[key], Distribution):
+            values[key] = replace(values[key], assumed=True)
         if default is not None:
             note = notes.get(key, str(getattr(values[key], "note", "")))
             given.append(Given(key, texts.get(key, default), key not in texts, note))

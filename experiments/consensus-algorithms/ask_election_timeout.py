@@ -159,8 +159,8 @@ def search_of(given: Situation) -> Search:
     stall_s = float(f"{stalls.longest_s(max(given.allowed, 1e-3)):.2g}")
     current, choices = settings_of(given)
     left_out = {
-        "stalls": given.stalls.text == DEFAULT_STALLS,
-        "syncs": given.syncs.text == DEFAULT_SYNCS and system.waits_for_disk,
+        "stalls": given.stalls.assumed,
+        "syncs": given.syncs.assumed and system.waits_for_disk,
     }
     return Search(
         system=system,

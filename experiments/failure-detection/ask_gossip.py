@@ -220,7 +220,7 @@ def confirm(given: Situation, outcome: Outcome, trials: Trials) -> Confirmation:
 def diagnose(given: Situation, present: Setting, others: list[Setting], trials: Trials) -> Decision:
     """For flaps that the inputs do not explain: what they take, and how to find it."""
     listed = flap_causes.compared(present, others, given.detection)
-    explained = None if given.stalls.text == DEFAULT_STALLS else given.pausing.flaps(present.model)
+    explained = None if given.stalls.assumed else given.pausing.flaps(present.model)
     config = SwimConfig(**dict(present.cell.get("params", ())))
     return Decision(
         recommendation=flap_causes.headline(present, given.network.rtt_s, explained),
@@ -259,7 +259,7 @@ def model_assumes(given: Situation) -> list[str]:
 def decide(given: Situation, trials: Trials) -> Decision:
     """Choose among the settings, and say what the choice rests on."""
     pausing, (present, others) = given.pausing, settings(given)
-    guessed = given.stalls.text == DEFAULT_STALLS
+    guessed = given.stalls.assumed
     if given.flaps_seen and not present.fault and (guessed or pausing.tolerated(present.model)):
         return diagnose(given, present, others, trials)
     outcome = flapping.choose(pausing, present, others, trials, membership.swim, seeds=20)
