@@ -77,5 +77,6 @@ def table(entries: Sequence[Entry], without_audits: Sequence[Entry] = ()) -> str
     head += ["only by a crash or a hang", "harmless survivors", "seeds that count", "seeds that failed"]
     rows = [_row("**all**", results, unaudited)]
     for each in results:
-        rows.append(_row(each.protocol, [each], [other for other in unaudited if other.protocol == each.protocol]))
+        same = [other for other in unaudited if other.protocol == each.protocol]
+        rows.append(_row(each.protocol, [each], same))
     return "\n".join(map(markdown_row, [head, ["---"] * len(head), *rows]))

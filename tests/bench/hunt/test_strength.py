@@ -277,7 +277,8 @@ def test_publishing_replaces_only_the_protocols_that_were_measured(tmp_path, mon
     published.publish([abd.measured], abd.settings)
     assert bench("null", "--seeds", 2, "--sample", 0, "--jobs", 1, "--publish").exit_code == 0
     entries = published.read(published.FILE)
-    assert [(each.measured.protocol, each.settings.seeds) for each in entries] == [("abd", abd.settings.seeds), ("null", 2)]
+    seeds = [(each.measured.protocol, each.settings.seeds) for each in entries]
+    assert seeds == [("abd", abd.settings.seeds), ("null", 2)]
     table = published.table(entries)
     assert "| **all** | " in table and f" of {abd.measured.campaign.seeds + 2:,} | 0 |" in table
 
