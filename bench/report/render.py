@@ -17,7 +17,7 @@ from . import clocks, downloads, flagged, harm, live, mislead, model, one, setup
 from .benchmark import plots as benchmark
 from .benchmark.conditions import disturbances
 from .labels import draw_as_typed
-from .opening import answer_lines, opening
+from .opening import opening
 from .results.answer import Comparison
 from .results.hosts import hosts_of
 from .results.result import Conclusion, Panel, SweepResult
@@ -279,11 +279,6 @@ def all_figures(result: SweepResult, kept: Kept) -> list[Drawn]:
         traced(result) + over_time(result) + in_doubt(result) + general_panels(result, curves=not kept.figures),
         "general",
     )
-
-
-def first_words(result: SweepResult, kept: Kept) -> list[str]:
-    """The answer, a paragraph a line: violations, then what the script says, or else what follows from the rows."""
-    return answer_lines(result, kept.answer)
 
 
 def deciding(figures: list[Drawn]) -> Drawn | None:

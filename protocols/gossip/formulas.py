@@ -1,12 +1,11 @@
 """What epidemics are expected to do. Pure functions.
 
-A. Demers et al.: *Epidemic algorithms for replicated database maintenance*, PODC 1987, sections 1.3 and 1.4; B. Pittel:
-*On spreading a rumor*, SIAM Journal on Applied Mathematics 47(1), 1987.
+A. Demers et al.: *Epidemic algorithms for replicated database maintenance*, PODC 1987, sections 1.3 and 1.4.
 """
 
 from __future__ import annotations
 
-from math import exp, log, log2
+from math import exp
 
 
 def rumor_residue(k: float) -> float:
@@ -23,11 +22,6 @@ def rumor_residue(k: float) -> float:
 def residue_of_traffic(messages: float) -> float:
     """The residue of any push epidemic that sends so many updates a member: s = e^-m (section 1.4)."""
     return exp(-messages)
-
-
-def push_rounds(members: int) -> float:
-    """Rounds of pushing until everybody knows: log2 n + ln n, but for a constant (Pittel)."""
-    return log2(members) + log(members)
 
 
 def missing_after(push: bool, missing: float, members: int) -> float:

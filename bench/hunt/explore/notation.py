@@ -21,7 +21,7 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from typing import Any
 
 import msgspec
@@ -189,9 +189,3 @@ def _parse(text: str, number: int, family: Family) -> Step:
     if not fields["node"]:
         raise UsageError("it names no node")
     return Step(**fields)
-
-
-def format_steps(steps: Sequence[Step]) -> str:
-    """The lines of the steps, numbered."""
-    width = len(str(len(steps)))
-    return "\n".join(f"{number:>{width}}  {format_step(step)}" for number, step in enumerate(steps, 1))

@@ -112,11 +112,6 @@ def stalls_of(path: Path) -> tuple[list[float], float]:
     return [each for each, count in found.counts.items() for _ in range(count)], found.observed_s or found.longest
 
 
-def longest_of(path: Path) -> float:
-    """The longest stall in a file, in seconds; see :func:`read_durations`."""
-    return read_durations(path, "stall").longest
-
-
 def of_one_machine(path: Path) -> bool:
     """Whether a file is a table of stalls or syncs that :func:`write` wrote: its times would pass for delays."""
     try:

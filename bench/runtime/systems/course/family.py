@@ -80,12 +80,6 @@ class NoSettings(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
         """Accept anything: there is nothing to check."""
 
 
-def settings_type(system: System | Description[Any]) -> type[msgspec.Struct]:
-    """The settings of a system's servers, with its defaults."""
-    settings: type[msgspec.Struct] = described(system).settings
-    return settings
-
-
 def _checked(system: Description[Any]) -> type[msgspec.Struct]:
     """Its settings, which also refuse a number of members that it cannot have."""
 
