@@ -16,11 +16,11 @@ from typing import Any
 
 import xxhash
 
+from .version import __version__
+
 ROOT = Path(__file__).resolve().parent.parent
 SOURCES = ("protocols", "bench")
-PACKAGES = (
-    "quorumbench", "ray", "msgspec", "uvloop", "numpy", "scipy", "pandas", "pyarrow", "xxhash", "rustworkx", "optuna",
-)  # fmt: skip
+PACKAGES = ("ray", "msgspec", "uvloop", "numpy", "scipy", "pandas", "pyarrow", "xxhash", "rustworkx", "optuna")
 
 
 @functools.cache
@@ -115,7 +115,8 @@ def machine() -> dict[str, Any]:
 @functools.cache
 def versions() -> dict[str, str]:
     """Version of Python and of each package a result may depend on; packages that are not installed are left out."""
-    found = {"python": platform.python_version()}
+    # The metadata of an editable installation keeps the version that it was installed with.
+    found = {"python": platform.python_version(), "quorumbench": __version__}
     for name in PACKAGES:
         try:
             found[name] = importlib.metadata.version(name)

@@ -66,5 +66,6 @@ def test_it_names_the_machine_but_neither_its_host_nor_its_paths() -> None:
     assert found["argv"] == ["experiments/x.py", "--seeds", "3"]
     assert found["machine"]["cores"] >= 1
     assert found["versions"]["python"].startswith("3.")
+    assert found["versions"]["quorumbench"] == bench.__version__
     assert str(PACKAGE) not in repr(found)
     assert provenance.provenance(["/opt/elsewhere/bench", "run"])["argv"] == ["bench", "run"]
