@@ -1,5 +1,6 @@
 """What the import contracts do not hold: no circle within a room, and the picture of the rooms."""
 
+import pkgutil
 import re
 from graphlib import TopologicalSorter
 
@@ -29,3 +30,14 @@ def test_the_picture_has_a_path_for_each_import_between_rooms(imports: dict[str,
 
     used = {(f"{one}.".split(".")[1], f"{other}.".split(".")[1]) for one in imports for other in imports[one]}
     assert not [(one, other) for one, other in used if {one, other} <= rooms and other not in below(one)]
+
+
+def test_each_step_of_a_sweep_names_a_function_in_the_linked_file() -> None:
+    page = (ROOT / "docs" / "house.md").read_text()
+    link = r"\[`([\w.]+)`\]\(\.\./([\w/]+)\.py\)"
+    steps = re.findall(r"^\| \d+ \| (.*?) \|", page, re.MULTILINE)
+    assert steps and all(re.fullmatch(link, step) for step in steps)
+    for name, file in re.findall(link, page):
+        module = file.replace("/", ".")
+        found = pkgutil.resolve_name(f"{module}:{name}")
+        assert getattr(found, "callback", found).__module__ == module, name  # Click wraps a command's function.

@@ -9,7 +9,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).parents[2]
 FOLDERS = ("docs", "experiments", "protocols")
-PAGES = [ROOT / "README.md", *sorted(page for folder in FOLDERS for page in (ROOT / folder).rglob("*.md"))]
+TOP = [ROOT / name for name in ("README.md", "CHANGELOG.md", "CONTRIBUTING.md")]
+PAGES = [*TOP, *sorted(page for folder in FOLDERS for page in (ROOT / folder).rglob("*.md"))]
 WRITTEN = [page for page in PAGES if page.parent != ROOT / "docs" / "reference"]
 """The reference is generated from docstrings."""
 

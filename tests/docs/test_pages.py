@@ -13,7 +13,7 @@ from bench.cli import VERBS
 from bench.sweep.scripts import discover
 from tests.docs.pages import PAGES, ROOT, WRITTEN, blocks, prose, words, written
 
-LINKED = [*PAGES, ROOT / "results" / "README.md"]
+LINKED = [*PAGES, ROOT / "results" / "README.md", ROOT / "tests" / "released" / "README.md"]
 DIARY = re.compile(r"Section E\.\d|\b20\d\d-\d\d-\d\d\b|\bnot met\b|busy machine|\bcurriculum\b", re.IGNORECASE)
 COMMAND = re.compile(r"^\s*(?:\$ )?(?:\.venv/bin/)?(?:bench|python3?|make|ray|pip) ", re.MULTILINE)
 
