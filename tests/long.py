@@ -62,7 +62,7 @@ PARTS = (
     Part("mutants", (*AT_ONCE, MUTANTS), background=True),
     Part("protocols", (*AT_ONCE, "tests/protocols", f"--ignore={BATTERY}", f"--ignore={MUTANTS}"), background=True),
     Part("checkers", (*AT_ONCE, "tests/bench/checkers"), background=True),
-    Part("harness", (*AT_ONCE, "tests/bench", "--ignore=tests/bench/checkers")),
+    Part("harness", (*AT_ONCE, "tests/bench", "tests/released", "--ignore=tests/bench/checkers")),
     Part("pages", (*AT_ONCE, "tests/docs", "tests/experiments"), (*SOURCES, ".md")),
     Part("alone", ("-m", "alone")),
     Part("speed", ("--benchmark-enable", "--benchmark-quiet", "-m", "not alone", "tests/benchmarks")),

@@ -1,0 +1,129 @@
+"""What earlier releases stored opens whole. Commands run in this process, on a copy of ``stored/``."""
+
+from __future__ import annotations
+
+import gzip
+import json
+import re
+import shlex
+import shutil
+from pathlib import Path
+
+import msgspec
+import pyarrow.parquet
+import pytest
+from click.testing import CliRunner
+
+import bench
+from bench.cli import main
+from bench.report.results.answer import Answer
+from bench.report.results.store import Description
+from tests.released.areas import fields
+
+STORED = Path(__file__).with_name("stored")
+TYPES = {"trial.json": bench.Trial, "result.json": bench.Result, "sweep.json": Description, "answer.json": Answer}
+RUNS = {  # The exit code of bench check, and some of its output.
+    "c21b84f/sim-run": (0, "117 operations", "linearizable: valid"),
+    "c21b84f/violation": (1, "43 operations", "election_safety: invalid"),
+    "c21b84f/live-run": (0, "60 operations", "linearizable: valid"),
+    "c21b84f/killed-live-run": (0, "141 operations", "holds no result"),
+    "fe76420/transactions-run": (0, "all 28 reads saw a total of 1600", "committed 63, aborted 172"),
+    "fe76420/append-run": (0, "64 operations", "list-append: valid"),
+    "fe76420/redis-run": (0, "171 operations", "linearizable: valid"),
+    "43918b0/counter-run": (0, "96 operations", "12 of 18 reads stale"),
+    "43918b0/audit-run": (1, "audited is not installed", "state_is_persisted: invalid"),
+    "43918b0/removed-audit-run": (1, "71 operations", "nearest_is_used: invalid"),
+}
+
+
+@pytest.fixture(autouse=True)
+def _in_a_copy(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(shutil.copytree(STORED, tmp_path / "stored"))
+
+
+def output(command: str, *codes: int) -> str:
+    done = CliRunner().invoke(main, shlex.split(command))
+    assert done.exit_code in (codes or (0,)) and "Traceback" not in done.output, done.output
+    return done.output
+
+
+@pytest.mark.parametrize("name", TYPES)
+def test_every_field_is_read_with_its_value(name: str) -> None:
+    files = list(STORED.rglob(name))
+    assert files
+    for file in files:
+        read = msgspec.json.encode(msgspec.json.decode(file.read_bytes(), type=TYPES[name]))
+        assert not set(fields(json.loads(file.read_bytes()))) - set(fields(json.loads(read))), file
+
+
+@pytest.mark.parametrize("run", RUNS)
+def test_a_run_is_checked(run: str) -> None:
+    code, *expected = RUNS[run]
+    printed = output(f"check {run}", code)
+    assert all(text in printed for text in expected), printed
+
+
+@pytest.mark.parametrize("run", ["c21b84f/sim-run", "43918b0/removed-audit-run"])
+def test_a_run_is_replayed(run: str) -> None:
+    """The trace is not promised, so it may differ."""
+    assert re.search("(identical|different): trace hash", output(f"replay {run}", 0, 70))
+
+
+def test_a_scenario_shows_its_violation() -> None:
+    assert "INVALID: election_safety" in output("run c21b84f/scenario.py", 1)
+
+
+def test_interrupted_sweeps_have_their_trials() -> None:
+    assert list(bench.load("c21b84f/half-sweep")["verdict"]) == ["valid"] * 6
+    assert list(bench.load("fe76420/half-measured")["grants"] > 0) == [True] * 5
+
+
+def test_an_old_run_is_a_baseline() -> None:
+    run = "run raft --duration 0.5 --rate 200 --seed 3 --fault 'crash leader at 200ms for 100ms'"
+    assert "verdicts: no change" in output(f"{run} --baseline c21b84f/sim-run --force --tolerate p99_s=900%", 0, 3)
+
+
+@pytest.mark.parametrize(
+    ("folder", "text"),
+    [
+        ("43918b0/removed-audit-run", "c1 does not keep to the replica"),
+        ("43918b0/answer", "Unsafe"),
+        ("c21b84f/study", "Which read and write quorums"),
+        pytest.param("c21b84f/half-sweep", "How fast is Raft", marks=pytest.mark.long),
+        pytest.param("c21b84f/live-run", "linearizable", marks=pytest.mark.long),
+        pytest.param("c21b84f/killed-live-run", "raft", marks=pytest.mark.long),
+        pytest.param("fe76420/transactions-run", "atomic-commitment", marks=pytest.mark.long),
+        pytest.param("fe76420/redis-run", "linearizable", marks=pytest.mark.long),
+    ],
+)
+def test_a_report_is_drawn(folder: str, text: str) -> None:
+    output(f"report {folder}")
+    assert text in Path(folder, "report.html").read_text()
+
+
+@pytest.mark.long
+def test_a_sweep_is_resumed_and_compared() -> None:
+    shutil.copytree("c21b84f/half-sweep", "resumed")
+    assert "6 of other code" in output("sweep c21b84f/speed.py --out resumed --seeds 4 --jobs 1")
+    assert len(bench.load("resumed")) == 8
+    assert "verdicts: no change in 2 cells" in output("compare c21b84f/half-sweep resumed --force", 3)
+
+
+@pytest.mark.long
+def test_a_study_is_resumed() -> None:
+    assert "report: c21b84f/study" in output("tune c21b84f/quorum.py --out c21b84f/study --confirm 25 --jobs 1")
+
+
+@pytest.mark.long
+def test_a_measurement_is_an_input() -> None:
+    assert "stall_s 0.026" in output("tune tune_election stall=fe76420/measured/stalls-here.csv --dry-run")
+
+
+def test_no_file_names_a_path_of_its_machine() -> None:
+    for file in filter(Path.is_file, STORED.rglob("*")):
+        content = file.read_bytes()
+        if file.suffix == ".parquet":
+            content = str(pyarrow.parquet.read_table(file).to_pylist()).encode()
+        elif file.suffix == ".gz":
+            content = gzip.decompress(content)
+        assert not re.findall(rb"""["' =]/\w+/\w+""", content), file
