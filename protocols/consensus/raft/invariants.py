@@ -15,7 +15,6 @@ from ...family import Invariant, Occasional
 from .core import Core, View
 from .messages import Entry, Snapshot
 from .sessions import SessionExpired, state_machine
-from .steady import together
 
 
 def _summary(node: Core) -> tuple[Any, ...]:
@@ -30,7 +29,7 @@ def _summary(node: Core) -> tuple[Any, ...]:
     )  # fmt: skip
 
 
-_WATCH = Watch(Core.inspect, _summary, together)
+_WATCH = Watch(Core.inspect, _summary)
 
 
 class ElectionSafety:

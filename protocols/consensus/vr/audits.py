@@ -20,7 +20,7 @@ from .rules import lacks, rules
 def _stored(ctx: Context, node: Core) -> dict[str, Any]:
     if not node.config.durable or node.status == RECOVERING:  # it counts its own crash before it stores that
         return {"promise": ctx.read("promise"), "snapshot": ctx.read("snapshot"), "base": ctx.read("base")}
-    return {"promise": Promise(node.view, node.normal, node.crashes, False), **compaction(node.log)}
+    return {"promise": Promise(node.view, node.normal, node.crashes, False), **compaction(ctx, node.log)}
 
 
 def _supported(ctx: Context, node: Core, servers: Servers) -> str | None:

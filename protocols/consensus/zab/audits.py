@@ -22,7 +22,7 @@ def _stored(ctx: Context, node: Core) -> dict[str, Any]:
     return {
         "epochs": Epochs(node.promised, node.current) if node.promised else None,
         "amnesiac": node.status == AMNESIAC or None,
-        **compaction(node.history),
+        **compaction(ctx, node.history),
     }
 
 
