@@ -1,71 +1,90 @@
-"""What the simulator checks of Paxos besides its invariants: disks, silence, and that learners catch up."""
+"""The rules that every Paxos server keeps: what is on disk, what a promise reports, and when it may propose."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, hands_over, persisted
-from ...common_audits import ignores_stale
+from ...audit import Audit, Turn, each_incarnation, persisted
+from ...common_audits import Check, ignores_stale
 from ...node import Context
-from ..audits import behind, log_client_audits, on_change, stays_silent, supporters
-from ..client_audits import tracks_the_leader
-from ..log_audits import compacts_when_due, sessions_are_bounded
-from .messages import NO_BALLOT, Accept, Accepted, Ballot, Prepare, Promise, Rejected
+from ..audits import (
+    behind,
+    commits_are_final,
+    log_is_compacted,
+    sessions_are_bounded,
+    stays_silent,
+    unless_initial,
+)
+from .messages import NO_BALLOT, Accept, Accepted, Ballot, Prepare, Promise
 from .proposer import LEADER, SILENT, Proposer
-from .rules import rules
 from .server import View
 
 
 def _stored(ctx: Context, node: Proposer) -> dict[str, Any]:
-    # After a boot, the snapshot may know more to be chosen than the note does.
-    noted = node.noted > (node.snapshot.slot if node.snapshot else 0)
     return {
-        "promised": None if node.promised == NO_BALLOT else node.promised,
+        "promised": unless_initial(ctx, "promised", node.promised, NO_BALLOT),
         "snapshot": node.snapshot,
-        "chosen": node.noted if noted else ctx.read("chosen"),
-        "silent": node.silent or None,
+        "silent": unless_initial(ctx, "silent", node.silent, False),
     }
 
 
-def _promised(ctx: Context, node: Proposer, servers: Servers) -> str | None:
-    if node.role != LEADER:
-        return None
-    config, n = node.config, len(ctx.bootstrap)
+def _promised(node: Proposer) -> Check:
+    """A server proposes only after a phase 1 quorum has promised its ballot for all slots that are still open."""
+    config, n = node.config, node.size
     needed = config.phase1_quorum or (n - config.phase2_quorum + 1 if config.phase2_quorum else n // 2 + 1)
-    if config.phase1_quorum not in (0, node.phase1) or config.phase2_quorum not in (0, node.phase2):
-        return f"{ctx.id} uses quorums of {node.phase1} and {node.phase2}, which are not the configured ones"
-    count = supporters(ctx, servers, lambda each: each.silent or each.promised >= node.ballot)
-    count = min(count, len(node.promises))  # a promise that has not arrived tells the proposer of no votes
-    return f"{ctx.id} proposes with the promises of {count} acceptors, not {needed}" if count < needed else None
+    needed = min(needed, n - node.phase2 + 1)  # it is enough to meet every phase 2 quorum
+    promised: dict[str | None, Ballot] = {}
+    led = NO_BALLOT
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        nonlocal led
+        message = turn.message
+        if type(message) is Promise and message.ballot == node.ballot and message.first <= node.chosen + 1:
+            promised[turn.source] = message.ballot
+        if node.role != LEADER or node.ballot == led:
+            return None
+        led, promised[ctx.id] = node.ballot, node.promised
+        count = list(promised.values()).count(led)
+        return f"proposes with the promises of {count} acceptors, not {needed}" if count < needed else None
+
+    return check
 
 
-def _prepared(ctx: Context, node: Proposer, source: str, message: Any) -> str | None:
-    """An acceptor withholds a promise only if it has forgotten the votes, or in Multi-Paxos for a live leader."""
-    if type(message) is not Prepare or node.silent or node.promised >= message.ballot:
+def _answers(node: Proposer) -> Check:
+    """An acceptor reports only promises and votes that it has made, and a promise leaves out none of its votes."""
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        if type(turn.message) not in (Prepare, Accept):
+            return None
+        for _, sent in turn.sends:
+            if type(sent) is Promise:
+                if sent.ballot > node.promised:
+                    return f"promises ballot {sent.ballot.round} without recording it"
+                forgotten = sent.first <= node.chosen and sent.first not in node.votes
+                cast = {slot for slot in range(sent.first, node.last + 1) if slot in node.votes}
+                if forgotten or cast - {slot for slot, _ in sent.votes}:
+                    return f"leaves votes out of its promise for ballot {sent.ballot.round}"
+            elif type(sent) is Accepted:
+                for slot in range(max(sent.first, node.chosen + 1), sent.first + sent.count):
+                    if slot not in node.votes or node.votes[slot].ballot != sent.ballot:
+                        return f"reports a vote for slot {slot} in ballot {sent.ballot.round} that it has not cast"
         return None
-    forgotten = message.first <= node.chosen and message.first not in node.votes
-    led = node.leader not in ("", source) and ctx.monotonic() - node.heard_at < node.config.election_timeout[0]
-    if forgotten or (led and node.config.mode == "multi" and not message.named):
-        return None
-    return f"{ctx.id} did not promise ballot {message.ballot.round} of {source}, although nothing forbids it"
+
+    return check
 
 
 def _progress(node: Proposer) -> tuple[Any, ...]:
-    counted = len(node.promises), len(node.answered), sum(map(len, node.proposals.values()))
-    return (node.silent, node.ballot, node.promised), node.role, node.leader, node.chosen, node.kept, counted
+    counted = len(node.promises), len(node.proposals), sum(map(len, node.proposals.values()))
+    return (node.ballot, node.promised), node.kept, counted
 
 
-def _is_stale(message: Any, standing: tuple[bool, Ballot, Ballot]) -> bool:
-    """Answers count in their own ballot, and requests from the promised one on. A silent server heeds nothing."""
-    silent, ballot, promised = standing
-    if type(message) in (Promise, Accepted, Rejected):
+def _is_stale(message: Any, standing: tuple[Ballot, Ballot]) -> bool:
+    """Answers count in their own ballot, and requests from the promised one on."""
+    ballot, promised = standing
+    if type(message) in (Promise, Accepted):
         return bool(message.ballot != ballot)
-    return silent or (type(message) in (Prepare, Accept) and message.ballot < promised)
-
-
-def _is_due(node: Proposer) -> bool:
-    return node.chosen - (node.snapshot.slot if node.snapshot else 0) >= node.config.snapshot_slots
+    return type(message) in (Prepare, Accept) and message.ballot < promised
 
 
 def audits() -> list[Audit]:
@@ -74,15 +93,16 @@ def audits() -> list[Audit]:
         persisted(_stored),
         persisted(lambda ctx, node: {f"vote:{slot}": vote for slot, vote in node.votes.items()}),
         stays_silent(lambda node: node.role == SILENT, lambda node: (node.promised, node.last)),
-        on_change("quorum_reached", lambda node: (node.role, node.ballot), _promised),
+        each_incarnation("quorum_reached", _promised),
+        each_incarnation("answers_are_true", _answers, on=(Prepare, Accept)),
         ignores_stale(_progress, _is_stale),
-        rules(),
-        compacts_when_due(_is_due),
-        sessions_are_bounded(),
-        *log_client_audits(),
-        tracks_the_leader(),
-        Audit("prepares_answered", received=_prepared),
-        hands_over(lambda ctx, node: node.role == LEADER and node.size > 1 and not (node.basic or node.leaving)),
+        commits_are_final(lambda node: node.chosen),
+        log_is_compacted(
+            "quorum",
+            lambda node: range(min(node.votes, default=node.chosen), node.chosen),
+            lambda config: config.snapshot_slots + config.snapshot_trailing,
+        ),
+        sessions_are_bounded(lambda node: [node.machine]),
     ]
 
 
