@@ -1,32 +1,42 @@
-"""What the simulator checks of Zab besides its invariants: disks, silence, quorums, and that followers catch up."""
+"""The rules that every Zab server keeps: what is on disk, and the quorums of its phases."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from typing import Any
 
-from ...audit import Audit, Servers, Turn, each_incarnation, hands_over, is_majority, persisted
+from ...audit import Audit, Servers, Turn, each_incarnation, is_majority, persisted
 from ...common_audits import Check, ignores_stale
 from ...node import Context
-from ..audits import behind, compaction, lacks_majority, log_client_audits, on_change, stays_silent
-from ..client_audits import tracks_the_leader
-from ..log_audits import Page, fetches_patiently, log_is_persisted, sessions_are_bounded, snapshots_are_timely
-from ..rules import keeps_its_word, sent
-from .core import AMNESIAC, BROADCAST, LEADING, LONG, Core, View, leads
-from .handover import Succeed
-from .messages import Ack, AckEpoch, Commit, Epochs, NewEpoch, NewLeader, Ping, Pong, Propose
-from .rules import rules
+from ..audits import (
+    behind,
+    commits_are_final,
+    compaction,
+    has_latest,
+    joins_with_whole_log,
+    keeps_its_word,
+    lacks_majority,
+    log_is_compacted,
+    log_is_persisted,
+    on_change,
+    sessions_are_bounded,
+    stays_silent,
+    unless_initial,
+)
+from .core import AMNESIAC, BROADCAST, LEADING, Core, View, leads
+from .messages import Ack, AckEpoch, Epochs, NewEpoch, NewLeader, Pong, Propose
 
 
 def _stored(ctx: Context, node: Core) -> dict[str, Any]:
     return {
-        "epochs": Epochs(node.promised, node.current) if node.promised else None,
-        "amnesiac": node.status == AMNESIAC or None,
+        "epochs": unless_initial(ctx, "epochs", Epochs(node.promised, node.current), Epochs(0, 0)),
+        "amnesiac": unless_initial(ctx, "amnesiac", node.status == AMNESIAC, False),
         **compaction(ctx, node.history),
     }
 
 
 def _supported(ctx: Context, node: Core, servers: Servers) -> str | None:
+    """An epoch begins only after a majority has promised it, and its leader delivers only what a majority has."""
     known = {name: each for name, each in servers.items() if each.status != AMNESIAC}
     if lacks_majority(ctx, known, lambda each: each.promised >= node.current):
         return f"{ctx.id} is in epoch {node.current}, which no majority has promised"
@@ -40,20 +50,23 @@ def _supported(ctx: Context, node: Core, servers: Servers) -> str | None:
 
 
 def _phases(node: Core) -> Check:
-    """A leader takes each step after it has heard a majority. Only a named successor may skip the first two."""
-    before = node.status, node.promised, node.current
+    """A leader begins its epoch with the latest history of a majority, and broadcasts only after a majority has
+    acknowledged that history."""
+    current, last = node.current, node.history.last
+    shown: dict[int, dict[str, tuple[int, int]]] = {}
 
     def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal before
-        (status, promised, current), before = before, (node.status, node.promised, node.current)
-        if node.status != LEADING or type(turn.message) is Succeed:
+        nonlocal current, last
+        own = current, last
+        current, last = node.current, node.history.last
+        if type(message := turn.message) is AckEpoch:
+            shown.setdefault(message.epoch, {})[turn.source or ""] = message.current, message.length
+        if node.status != LEADING:
             return None
-        if status != LEADING and not (is_majority(ctx, node.votes) or is_majority(ctx, node.epochs)):
-            return "begins to lead although no majority has chosen it"
-        if promised != node.promised and not is_majority(ctx, [n for n, e in node.epochs.items() if e < node.promised]):
-            return f"proposes epoch {node.promised} without knowing that it is above the promises of a majority"
-        if current != node.current and not is_majority(ctx, node.histories):
-            return f"begins epoch {node.current} with the best of {len(node.histories)} histories"
+        if current != own[0] and not has_latest(ctx, node.history, current, shown.pop(current, {}) | {ctx.id: own}):
+            return f"begins epoch {current} without the latest history of a majority"
+        if node.phase == BROADCAST and not is_majority(ctx, node.acked):
+            return f"broadcasts in epoch {current} after {len(node.acked)} acknowledgements of its history"
         return None
 
     return check
@@ -72,26 +85,12 @@ def _grows(node: Core) -> Check:
 
 
 def _progress(node: Core) -> tuple[Any, ...]:
-    counted = len(node.histories), len(node.active), len(node.acked), sum(node.acked.values())
-    return node.promised, node.current, node.history.last, node.delivered, node.heard_at, counted
+    counted = len(node.histories), len(node.acked), sum(node.acked.values())
+    return node.promised, node.current, node.history.last, counted
 
 
 def _is_stale(message: Any, promised: int) -> bool:
-    return type(message) in (NewEpoch, AckEpoch, NewLeader, Propose, Ack, Commit, Pong) and message.epoch < promised
-
-
-def _page(message: Any) -> Page | None:
-    return (message.after, message.transactions) if type(message) is NewLeader else None
-
-
-def _agreed(node: Core) -> int:
-    return node.history.last if node.current == node.promised else node.delivered
-
-
-def _lacks(node: Core, turn: Turn) -> bool:
-    if type(turn.message) is Ping and sent(turn, Pong):
-        return turn.message.length > node.history.last
-    return turn.timer == "fetch" and node.arrival is not None
+    return type(message) in (NewEpoch, AckEpoch, NewLeader, Propose, Ack, Pong) and message.epoch < promised
 
 
 def _position(node: Core) -> tuple[int, int] | None:
@@ -102,20 +101,21 @@ def audits() -> list[Audit]:
     """A fresh set, for one run."""
     return [
         persisted(_stored),
+        log_is_persisted("history", lambda node: node.history),
+        keeps_its_word({Ack: lambda ack: (ack.epoch, ack.length)}, _position),
         stays_silent(lambda node: node.status == AMNESIAC, lambda node: (node.promised, node.history.last)),
         on_change("quorum_reached", lambda node: (node.current, node.phase, node.delivered), _supported),
         each_incarnation("phases_have_quorums", _phases),
+        joins_with_whole_log(lambda node: None if node.status == AMNESIAC else (node.current, node.history)),
         each_incarnation("history_only_grows", _grows),
         ignores_stale(_progress, _is_stale),
-        rules(),
-        log_is_persisted("history", lambda node: node.history),
-        keeps_its_word({Ack: lambda ack: (ack.epoch, ack.length)}, _position),
-        snapshots_are_timely(lambda node: node.history, NewLeader, LONG),
-        fetches_patiently(_page, _agreed, _lacks),
-        sessions_are_bounded(),
-        *log_client_audits(),
-        tracks_the_leader(),
-        hands_over(lambda ctx, node: (node.status, node.phase) == (LEADING, BROADCAST) and len(node.active) > 1),
+        commits_are_final(lambda node: node.delivered),
+        log_is_compacted(
+            "leader",
+            lambda node: range(node.history.base, node.delivered if node.phase == BROADCAST else 0),
+            lambda config: config.snapshot_entries + config.snapshot_trailing,
+        ),
+        sessions_are_bounded(lambda node: [node.machine]),
     ]
 
 
