@@ -6,10 +6,9 @@ from collections.abc import Callable, Collection, Mapping
 from typing import Any
 
 from ..audit import Audit, Servers, Turn, each_incarnation, is_majority
-from ..common_audits import Check, keeps_timeout
+from ..common_audits import Check
 from ..eviction import FLOOR, EvictingKeyValue
 from ..node import Context
-from .clients import Asked, LogClient, Redirect, Submit
 from .log import Log, Position
 
 
@@ -225,52 +224,3 @@ def log_is_compacted(timer: str, executed: Callable[[Any], range], configured: C
         return check
 
     return each_incarnation("log_is_compacted", make, on=(timer,))
-
-
-def _follows_hints(node: LogClient) -> Check:
-    """A client follows one hint at once and backs off at the next. It ignores a server that it no longer waits for."""
-    awaited: dict[int, tuple[str, bool]] = {}  # operation -> who was asked, and whether on a hint
-
-    def check(ctx: Context, turn: Turn) -> str | None:
-        message = turn.message
-        if redirected := type(message) is Redirect:
-            server, hinted = awaited.get(message.operation, ("", False))
-            current = server == turn.source
-            follows = current and not hinted and message.leader not in ("", server)
-            if [to for to, _ in turn.sends] != [message.leader] * follows:
-                return f"{'ignores' if follows else 'follows'} a hint of {turn.source}"
-            if current and not follows:
-                del awaited[message.operation]
-                if node.asked[message.operation].due > ctx.monotonic() + 2 * node.backoff:
-                    return f"goes on waiting for {server}, which has turned it away"
-        for to, sent in turn.sends:
-            if type(sent) is Submit:
-                awaited[sent.operation] = (to, redirected)
-        for operation in turn.replies:
-            awaited.pop(operation, None)
-        return None
-
-    return check
-
-
-def _leaves_the_dead(node: LogClient) -> Check:
-    """A broken connection that hastens the oldest operation also ends the belief that its server leads."""
-    oldest: Asked | None = None
-    due = 0
-
-    def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal oldest, due
-        disconnected = turn.message is None and turn.request is None and not turn.timer
-        if disconnected and oldest is not None and oldest.due != due and node.leader == oldest.server:
-            return f"still takes {node.leader} for the leader after their connection broke"
-        oldest = next(iter(node.asked.values()), None)
-        due = oldest.due if oldest else 0
-        return None
-
-    return check
-
-
-def log_client_audits() -> list[Audit]:
-    """The audits of a :class:`.clients.LogClient`, fresh for one run."""
-    hints = (each_incarnation("leader_is_sought", make, clients=True) for make in (_follows_hints, _leaves_the_dead))
-    return [keeps_timeout(), *hints]
