@@ -7,6 +7,7 @@ another's memory, and the simulation would not be of a distributed system.
 from __future__ import annotations
 
 import enum
+import functools
 import types
 from typing import Any, Literal, Union, get_args, get_origin, get_type_hints
 
@@ -21,6 +22,12 @@ def union_members(annotation: Any) -> tuple[type, ...]:
     if get_origin(annotation) in (Union, types.UnionType):
         return get_args(annotation)
     return (annotation,)
+
+
+@functools.lru_cache(maxsize=256)
+def _hints(struct: type) -> dict[str, Any]:
+    """Cached, because many messages hold the same structs, and their annotations are text to be compiled."""
+    return get_type_hints(struct)
 
 
 def explain_mutability(annotation: Any, _seen: tuple[Any, ...] = ()) -> str:
@@ -49,7 +56,7 @@ def explain_mutability(annotation: Any, _seen: tuple[Any, ...] = ()) -> str:
     if isinstance(annotation, type) and issubclass(annotation, msgspec.Struct):
         if not annotation.__struct_config__.frozen:
             return f"{annotation.__name__} is not frozen: declare it with frozen=True"
-        for name, hint in get_type_hints(annotation).items():
+        for name, hint in _hints(annotation).items():
             if name.startswith("__") or name not in annotation.__struct_fields__:
                 continue
             problem = explain_mutability(hint, (*_seen, annotation))

@@ -201,6 +201,9 @@ def _check_timers(cls: type[Node]) -> None:
     for name, function in vars(cls).items():
         if not isinstance(function, FunctionType):
             continue
+        code = function.__code__
+        if {"set_timer", "cancel_timer"}.isdisjoint(code.co_names + code.co_varnames):
+            continue  # disassembling every method would slow down the import of each protocol
         waiting: str | None = None
         for instruction in dis.get_instructions(function):
             if instruction.argval in ("set_timer", "cancel_timer") and instruction.opname.startswith("LOAD_"):

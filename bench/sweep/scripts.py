@@ -6,6 +6,7 @@ They lie beside the packages, in a checkout as well as where quorumbench is inst
 from __future__ import annotations
 
 import ast
+import functools
 import shlex
 import sys
 from collections.abc import Sequence
@@ -48,27 +49,34 @@ def discover(folder: Path | None = None, what: str | None = "sweep") -> list[Scr
     found = []
     for path in sorted(base.glob("*/*.py")):
         try:
-            tree = ast.parse(path.read_text())
+            outline = _outline(path.read_text())
         except (SyntaxError, OSError, UnicodeDecodeError):
             continue
-        if "main" in _functions(tree) if what is None else _declares(tree, what):
-            lines = (ast.get_docstring(tree) or "").splitlines()
-            found.append(Script(f"{path.parent.name}/{path.stem}", path, lines[0] if lines else ""))
+        if "main" in outline.functions if what is None else what in outline.variables:
+            found.append(Script(f"{path.parent.name}/{path.stem}", path, outline.summary))
     return found
 
 
-def _functions(tree: ast.Module) -> set[str]:
-    return {node.name for node in tree.body if isinstance(node, ast.FunctionDef)}
+@dataclass(frozen=True)
+class _Outline:
+    """The first line of a script's docstring, and the names that its top level defines."""
+
+    summary: str
+    functions: frozenset[str]
+    variables: frozenset[str]
 
 
-def _declares(tree: ast.Module, what: str) -> bool:
-    for node in tree.body:
-        targets = (
-            node.targets if isinstance(node, ast.Assign) else [node.target] if isinstance(node, ast.AnnAssign) else []
-        )
-        if any(isinstance(target, ast.Name) and target.id == what for target in targets):
-            return True
-    return False
+@functools.lru_cache(maxsize=1024)
+def _outline(source: str) -> _Outline:
+    """Cached by text: parsing all scripts takes most of a second, and one command searches them up to four times."""
+    tree = ast.parse(source)
+    targets = [target for node in tree.body if isinstance(node, ast.Assign) for target in node.targets]
+    targets += [node.target for node in tree.body if isinstance(node, ast.AnnAssign)]
+    return _Outline(
+        summary=(ast.get_docstring(tree) or "").partition("\n")[0],
+        functions=frozenset(node.name for node in tree.body if isinstance(node, ast.FunctionDef)),
+        variables=frozenset(target.id for target in targets if isinstance(target, ast.Name)),
+    )
 
 
 def find(name: str | Path, what: str = "sweep") -> Path:

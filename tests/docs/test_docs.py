@@ -5,8 +5,6 @@ from __future__ import annotations
 import re
 from pathlib import Path
 
-import pytest
-
 from bench import reference
 from bench.cli import VERBS
 from tests.docs.pages import ROOT, WRITTEN, blocks
@@ -34,7 +32,7 @@ def test_every_verb_is_in_a_command_of_some_page() -> None:
     assert set(VERBS) - set(re.findall(r"^bench (\w+)", "\n".join(lines), re.MULTILINE)) == set()
 
 
-@pytest.mark.parametrize("page", sorted(reference.pages()))
-def test_the_reference_is_up_to_date(page: str) -> None:
-    written = (ROOT / reference.FOLDER / page).read_text()
-    assert written == reference.pages()[page], "docstrings have changed: python -m bench.reference"
+def test_the_reference_is_up_to_date() -> None:
+    for page, text in reference.pages().items():
+        written = (ROOT / reference.FOLDER / page).read_text()
+        assert written == text, f"docstrings of {page} have changed: python -m bench.reference"

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import functools
 from pathlib import Path
 from typing import Any
 
 from ...literal import printable
 
 
+@functools.cache
 def environment() -> Any:
     """The templates. Every value is escaped for HTML, and its control characters are shown as escapes."""
     import jinja2

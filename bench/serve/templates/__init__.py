@@ -14,6 +14,5 @@ def environment() -> Any:
     """The templates of the reports and these, with the same escaping."""
     import jinja2
 
-    found = templates.environment()
-    found.loader = jinja2.ChoiceLoader([jinja2.FileSystemLoader(Path(__file__).parent), found.loader])
-    return found
+    reports = templates.environment()
+    return reports.overlay(loader=jinja2.ChoiceLoader([jinja2.FileSystemLoader(Path(__file__).parent), reports.loader]))

@@ -39,6 +39,14 @@ def test_a_script_that_runs_by_itself_is_found() -> None:
     assert (script.name, script.summary) == ("partitioning/alone", "Runs by itself.")
 
 
+@pytest.mark.usefixtures("experiments")
+def test_a_script_is_found_as_it_is_after_an_edit() -> None:
+    (script,) = discover(what=None)
+    script.path.write_text('"""Is a sweep."""\n\nsweep: object = None\n')
+    assert discover(what=None) == []
+    assert [each.summary for each in discover()] == ["Is a sweep."]
+
+
 def test_an_unknown_value_of_an_axis_is_named_and_a_mistake_of_the_script_is_told_from_it() -> None:
     def build(network: str) -> Trial:
         return {"steady": Trial(protocol="raft")}[network]
