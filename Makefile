@@ -7,7 +7,7 @@ STAMP := $(VENV)/.installed
 # Tests start hundreds of processes, each of which would compile the whole package anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup demo test quick lint results docs long near bench fast lowest clean
+.PHONY: setup demo test quick live pure lint results docs long near bench fast lowest clean
 
 setup: $(STAMP)
 
@@ -39,22 +39,32 @@ docs: setup
 	@$(BIN)/python -m pip install --quiet --disable-pip-version-check -c constraints.txt -e ".[docs]"
 	$(BIN)/python -m bench.refresh.site
 
-# What starts real processes runs after the rest: the tests that share a Ray on one worker, a file at a time on the other.
-# What holds real time against a bound runs last, with nothing beside it. A machine that others use can hold up both
-# beyond any deadline: tests/reruns.py reruns a test once for a missed deadline or a void trial, and for nothing else.
 PYTEST := $(BIN)/python -m pytest
-REAL := $(shell grep -rlE "mark\.(live|alone)" tests --include="test_*.py")
-LIVE := --dist loadgroup -m "live and not alone and not long" $(REAL)
-ALONE := -m "alone and not long" $(REAL)
+QUICK := $(PYTEST) -n logical --dist worksteal -m "not live and not alone and not long"
+# These tests do not depend on real time.
+PURE := tests/protocols tests/bench/checkers
+# Naming the files that use a marker saves collecting all the others.
+marked = $$(grep -rlF "mark.$(1)" tests --include="test_*.py")
 
 quick: setup
-	$(PYTEST) -n logical --dist worksteal -m "not live and not alone and not long"
+	$(QUICK)
 
-# mypy uses one core only, so the tests begin beside it.
+# The live tests mostly wait, so the linters and the pure tests run beside them at low priority. Tests that hold real
+# time against a bound run last, with nothing beside them. tests/reruns.py deals with delays on a busy machine.
 test: setup
-	@$(MAKE) --no-print-directory -j2 lint quick
-	$(PYTEST) -n 2 $(LIVE)
-	$(PYTEST) $(ALONE)
+	@$(MAKE) --no-print-directory -j3 live background-lint background-pure
+	$(QUICK) $(addprefix --ignore=,$(PURE))
+	$(PYTEST) -m "alone and not long" $(call marked,alone)
+
+# One worker takes the tests that share a Ray, and the other takes a file at a time.
+live: setup
+	$(PYTEST) -n 2 --dist loadgroup -m "live and not alone and not long" $(call marked,live)
+
+pure: setup
+	$(QUICK) $(PURE)
+
+background-%:
+	@nice $(MAKE) --no-print-directory $*
 
 # Every test at full length, real servers and benchmarks included; after a kill it goes on where it was.
 long: lint

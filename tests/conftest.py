@@ -11,6 +11,11 @@ from typing import Any
 import pytest
 from hypothesis import HealthCheck, settings
 
+from tests.effort import repetitions
+
+# At the default of 700 allocations, garbage collection takes a seventh of the time that pytest needs to find the tests.
+gc.set_threshold(50_000)
+
 settings.register_profile("shared machines", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("shared machines")
 
@@ -50,6 +55,8 @@ def hosts(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
 @pytest.hookimpl(tryfirst=True)  # xdist has to find the groups
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """The longest tests first; live ones that share a Ray to one worker; benchmarks not beside other tests."""
+    for item in repetitions(items):
+        item.add_marker(pytest.mark.long)
     for item in items:
         file = item.nodeid.partition("::")[0]
         if file.startswith("tests/benchmarks/"):

@@ -3,6 +3,12 @@
 from __future__ import annotations
 
 import os
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    import pytest
 
 LONG = "QUORUMBENCH_LONG"
 """Set by ``make long``."""
@@ -28,3 +34,19 @@ COSTLY = (*OVER_CONSENSUS, *MANY_TYPES)
 def amount(whole: int, share: int = 4) -> int:
     """``whole`` in a long run, else one in ``share`` of it."""
     return whole if os.environ.get(LONG) else -(-whole // share)
+
+
+def repetitions(items: Iterable[pytest.Item]) -> Iterator[pytest.Item]:
+    """The cases that the marker ``representatives(count)`` leaves to ``make long``.
+
+    ``make test`` keeps ``count`` cases of such a test, evenly spaced from the first to the last.
+    """
+    tests: dict[tuple[str, int], list[pytest.Item]] = defaultdict(list)
+    for item in items:
+        marker = item.get_closest_marker("representatives")
+        if marker and not item.get_closest_marker("long"):
+            tests[item.nodeid.partition("[")[0], marker.args[0]].append(item)
+    for (_, count), cases in tests.items():
+        step = (len(cases) - 1) / max(count - 1, 1)
+        kept = {round(number * step) for number in range(count)}
+        yield from (case for place, case in enumerate(cases) if place not in kept)

@@ -34,6 +34,8 @@ SOURCES = (".py", ".toml", ".txt", ".csv", ".html", ".js", ".css")
 AT_ONCE = ("-n", "logical", "--dist", "worksteal", "-m", "not live and not alone")
 BATTERY = "tests/protocols/test_conformance.py"
 MUTANTS = "tests/protocols/test_mutants.py"
+OWN_PARTS = ("protocols", "bench/checkers", "docs", "experiments", "benchmarks")
+"""Folders of tests that other parts run. The part ``harness`` takes all the rest, so that no new folder is missed."""
 NICENESS = 10
 INTERRUPTED = 2
 """The exit code of pytest after Ctrl-C."""
@@ -62,7 +64,7 @@ PARTS = (
     Part("mutants", (*AT_ONCE, MUTANTS), background=True),
     Part("protocols", (*AT_ONCE, "tests/protocols", f"--ignore={BATTERY}", f"--ignore={MUTANTS}"), background=True),
     Part("checkers", (*AT_ONCE, "tests/bench/checkers"), background=True),
-    Part("harness", (*AT_ONCE, "tests/bench", "tests/released", "--ignore=tests/bench/checkers")),
+    Part("harness", (*AT_ONCE, "tests", *(f"--ignore=tests/{folder}" for folder in OWN_PARTS))),
     Part("pages", (*AT_ONCE, "tests/docs", "tests/experiments"), (*SOURCES, ".md")),
     Part("alone", ("-m", "alone")),
     Part("speed", ("--benchmark-enable", "--benchmark-quiet", "-m", "not alone", "tests/benchmarks")),
