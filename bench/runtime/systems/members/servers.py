@@ -315,8 +315,12 @@ class Servers:
         spent = {}
         for name, process in self._running.items():
             if process.poll() is None:
+                try:
+                    member = psutil.Process(process.pid)
+                except psutil.NoSuchProcess:  # a fault in another thread has just killed it
+                    continue
                 spent[name] = 0.0
-                for each in (psutil.Process(process.pid), *self._children(process.pid)):
+                for each in (member, *self._children(process.pid)):
                     with suppress(psutil.Error):
                         spent[name] += sum(each.cpu_times()[:4])  # its own, and of children that have ended
         return spent

@@ -11,6 +11,7 @@ import threading
 import time
 from pathlib import Path
 
+import psutil
 import pytest
 
 from bench.errors import HarnessError, UsageError
@@ -187,3 +188,16 @@ def test_nobody_starts_while_all_are_ended() -> None:
     assert len(pids) > 1
     assert not any(state_of(pid) not in ("", "Z", "X") for pid in pids)
     assert not servers.folder.exists()
+
+
+def test_a_member_that_is_killed_while_its_cpu_time_is_read_is_left_out(monkeypatch: pytest.MonkeyPatch) -> None:
+    with Servers("test") as servers:
+        servers.start("n1", ["sleep", "60"])
+
+        def killed_first(pid: int) -> psutil.Process:
+            monkeypatch.undo()
+            servers.signal("n1", signal.SIGKILL)
+            return psutil.Process(pid)
+
+        monkeypatch.setattr(psutil, "Process", killed_first)
+        assert servers.cpu_s() == {}
