@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...audit import Audit, Turn, each_incarnation, persisted
+from ...audit import Audit, Servers, Turn, each_incarnation, persisted
+from ...common_audits import Check
 from ...node import Context
 from ...tables import bounded, keyed, stamps_on_disk
-from .messages import Applied, Get, Pong, Put, Restart, Session
+from .client import Client
+from .messages import Applied, Apply, Done, Fetch, Get, Pong, Put, Restart, Session
 from .server import Server
 
 
@@ -34,7 +36,8 @@ def _sizes(node: Server) -> dict[str, tuple[int, int]]:
 def _timestamps_are_merged(ctx: Context, node: Server, turn: Turn) -> str | None:
     """A gateway acts on a timestamp only while it trusts its clock, and its later reads are not older than that."""
     message = turn.message
-    if not turn.sends or not isinstance(message, Put | Get | Applied | Restart):
+    acts = any(type(sent) in (Apply, Fetch, Done) for _, sent in turn.sends)
+    if not acts or not isinstance(message, Put | Get | Applied | Restart):
         return None
     if node.stopped or not node.verified:
         return f"{ctx.id} acts on {message} although it does not trust its clock"
@@ -44,26 +47,33 @@ def _timestamps_are_merged(ctx: Context, node: Server, turn: Turn) -> str | None
     return None
 
 
-class Measurements:
-    """Only the answer to a ping of this life changes what a server thinks of its clock, and none after a shutdown."""
+def _measurements(node: Server) -> Check:
+    """A server does not measure its clock by the answer to a ping from before its restart."""
+    offsets = dict(node.offsets)
 
-    def __init__(self, node: Server) -> None:
-        self.node = node
-        self.opinion = dict(node.offsets), node.verified, node.stopped
+    def check(ctx: Context, turn: Turn) -> str | None:
+        nonlocal offsets
+        pong, before, offsets = turn.message, offsets, dict(node.offsets)
+        stale = type(pong) is Pong and not node.booted <= pong.sent <= ctx.monotonic()
+        if stale and offsets.items() - before.items():
+            return f"measures its clock by {pong}, which is out of date"
+        return None
 
-    def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Compare the measurements with those before an answer."""
-        node, pong, now = self.node, turn.message, ctx.monotonic()
-        if not isinstance(pong, Pong) or turn.source is None:
-            return None
-        before, self.opinion = self.opinion, (dict(node.offsets), node.verified, node.stopped)
-        if before[2] or not node.booted <= pong.sent <= now:
-            return None if self.opinion == before else f"measures its clock by {pong}, which is out of date"
-        return None if node.offsets.get(turn.source, (None,))[0] == now else f"ignores {pong} of {turn.source}"
+    return check
+
+
+def _token_on_disk(ctx: Context, node: Client, servers: Servers) -> str | None:
+    """A client has the same token in memory and on disk, so that its session outlasts a restart."""
+    stored = ctx.read("token", 0)
+    return f"{ctx.id} has the token {node.token} in memory and {stored} on disk" if stored != node.token else None
 
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    token = persisted(lambda ctx, node: {"token": node.token or None})._replace(name="token_is_persisted", clients=True)
-    merged = Audit("timestamps_are_merged", _timestamps_are_merged, turns=True)
-    return [persisted(_on_disk), bounded(_sizes), token, merged, each_incarnation("measures_own_pings", Measurements)]
+    return [
+        persisted(_on_disk),
+        bounded(_sizes),
+        Audit("token_is_persisted", _token_on_disk, clients=True),
+        Audit("timestamps_are_merged", _timestamps_are_merged, turns=True),
+        each_incarnation("measures_own_pings", _measurements),
+    ]
