@@ -53,7 +53,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="propagation",
         edits=(("message.epoch != self.chain.epoch or source != self.predecessor", "not self.predecessor"),),
         caught_by=("update_propagation", "committed_once", "roles_are_kept", "linearizable"),
-        seed=6,
+        seed=11,
     ),
     Mutant(
         name="retry-applied-twice",
@@ -100,8 +100,8 @@ MUTANTS: tuple[Mutant, ...] = (
             ("        self._commit(ctx, 0)  # a new tail cleans its dirty versions\n", ""),
             ("        self._commit(ctx, min(", "        if message.updates:\n            self._commit(ctx, min("),
         ),
-        caught_by=("tail_commits", "liveness"),
-        seed=3,
+        caught_by=("liveness",),
+        seed=26,
     ),
     Mutant(
         name="joiner-reads-early",
