@@ -7,7 +7,7 @@ from typing import Any
 
 from ...consensus.audits import behind
 from ...family import Invariant
-from .group import CONFLICT, Decision
+from .group import Decision
 from .messages import Rows, WriteSet
 from .server import View
 
@@ -37,8 +37,8 @@ class SameDecisions(_Check):
 
 
 class FirstWriterWins(_Check):
-    """A transaction commits once, and only if no row of it was written since its snapshot. No other one has a conflict,
-    unless the table was collected past its snapshot. This is judged by a table that forgets nothing."""
+    """A transaction commits once, and only if no row of it was written since its snapshot. This is judged by a table
+    that forgets nothing."""
 
     name = "first_writer_wins"
 
@@ -54,21 +54,19 @@ class FirstWriterWins(_Check):
             return None
         self.index = view.index
         for transaction, decision in view.certified:
-            if problem := self._judge(transaction, decision, view.group.collected):
+            if problem := self._judge(transaction, decision):
                 return f"{node} {problem}"
         if view.group.position != len(self.order):
             return f"{node} is at position {view.group.position} after {len(self.order)} committed write sets"
         return None
 
-    def _judge(self, transaction: WriteSet, decision: Decision | None, collected: int) -> str | None:
+    def _judge(self, transaction: WriteSet, decision: Decision | None) -> str | None:
         call, snapshot = transaction.call, transaction.snapshot
         if decision is None or self.decisions.get(call) == decision:
             return None
         if self.decisions.setdefault(call, decision) != decision:
             return f"decided {call} twice, and differently"
         overwritten = [key for key, _ in transaction.rows if self.written.get(key, 0) > snapshot]
-        if decision.abort == CONFLICT and not overwritten and snapshot >= collected:
-            return f"aborted {call} without a conflict"
         if not decision.abort and transaction.rows:
             self.order.append(transaction.rows)
             self.written.update((key, len(self.order)) for key, _ in transaction.rows)

@@ -31,8 +31,7 @@ class Member(Node):
         self.group, self.applier = Group(), Applier()
         self.outbox: list[Entry] = []
         self.delivered_in = -1  # the last turn that delivered entries
-        self.batch: tuple[Entry, ...] = ()  # those entries, for audits and invariants
-        self.certified: list[tuple[WriteSet, Decision | None]] = []  # of that batch
+        self.certified: list[tuple[WriteSet, Decision | None]] = []  # in that turn, for audits and invariants
         self.heard = dict.fromkeys(ctx.bootstrap, ctx.monotonic())
         self.expel_at: dict[str, int] = {}  # of the suspected members
         self.reported = self.term = 0
@@ -60,8 +59,7 @@ class Member(Node):
     def ordered(self, ctx: Context, child: str, event: Ordered) -> None:
         """Deliver entries. A new leader of the log may lack what was proposed to the last one."""
         if self.delivered_in != ctx.turn:
-            self.delivered_in, self.batch, self.certified = ctx.turn, (), []
-        self.batch += event.entries
+            self.delivered_in, self.certified = ctx.turn, []
         for entry in event.entries:
             if isinstance(entry, WriteSet):
                 self._certify(ctx, entry)

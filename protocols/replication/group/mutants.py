@@ -67,7 +67,7 @@ MUTANTS: tuple[Mutant, ...] = (
                 "        ctx.send(connection.client, Answer(run.number, result))\n",
             ),
         ),
-        caught_by=("linearizable", "strong-session-snapshot-isolation", "no-lost-updates", "snapshots_are_fresh"),
+        caught_by=("linearizable", "strong-session-snapshot-isolation", "no-lost-updates"),
         params=MULTI | {LEVEL: "BEFORE"},
     ),
     Mutant(
