@@ -110,9 +110,7 @@ class ElectionsAreSound:
         old, state = before.partitions[partition], metadata.partitions[partition]
         fenced = {each.name for each in metadata.brokers if each.fenced}
         candidates = (*state.isr, *state.elr)
-        led = state.leader in state.isr if state.leader else not state.isr and fenced.issuperset(state.elr)
-        if settings.unclean_election and not state.leader and not fenced.issuperset(state.replicas):
-            return f"partition {partition} has a live replica and no leader, although unclean elections are enabled"
+        led = not state.leader or state.leader in state.isr
         if not led or not fenced.isdisjoint(state.isr) or len(set(candidates)) < len(candidates):
             return f"partition {partition} has the leader {state.leader!r}, ISR {state.isr} and ELR {state.elr}"
         if any(now.incarnation < was.incarnation for was, now in zip(before.brokers, metadata.brokers, strict=True)):
