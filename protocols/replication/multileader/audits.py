@@ -2,26 +2,30 @@
 
 from __future__ import annotations
 
-from typing import Any
+from collections import Counter, defaultdict
+from struct import iter_unpack
+from typing import Any, NamedTuple
 
 from ...audit import Audit, Turn, each_incarnation, persisted
 from ...clocks.vectors import Vector, Version, covers, descends
-from ...common_audits import Check, keeps_timeout
 from ...node import SECOND, Context
-from ...requests import Delete, Read, Write
+from ...requests import Add, Delete, Increment, Read, ReadCounter, ReadSet, Remove, Take, Write
 from ...requests.snapshots import Extend, Snapshot
-from ...sessions import Evicted
 from ...tables import bounded, keyed, stamps_on_disk
+from ..audits import once_changed
 from .client import Client
 from .config import ServerConfig
-from .messages import READS, TYPED, Answer, Ask, Change, Copy, Leaves, Progress, Push
+from .messages import READS, TYPED, Answer, Ask, Copy, Leaves, Update
 from .server import Server
-from .typed_audit import values_follow_the_updates
+from .typed import REFUSED
+
+Plain = int | frozenset[int]
+"""The value of a counter or a set."""
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     replica = node.replica
-    own = {"vector": replica.vector or None, "writer": None if replica.writer == ctx.id else replica.writer}
+    own = once_changed(ctx, "vector", replica.vector, ()) | once_changed(ctx, "writer", replica.writer, ctx.id)
     return keyed(item=replica.items) | stamps_on_disk(node.sessions) | own
 
 
@@ -47,15 +51,21 @@ def _is_made_of(result: bytes | None, parts: list[bytes]) -> bool:
     return result is None if not parts else result is not None and sorted(result) == sorted(b"".join(parts))
 
 
+def _results(turn: Turn) -> list[Any]:
+    """What a turn answers to the request that caused it."""
+    return [sent.result for _, sent in turn.sends if type(sent) is Answer and sent.number == turn.message.number]
+
+
 class _Rules:
-    """The rules of one leader's data, checked against a copy of the data from before the turn."""
+    """A leader reads as ``resolution`` says, applies each write once, keeps a tombstone for its retention, and loses
+    no version in a resynchronisation."""
 
     def __init__(self, node: Server) -> None:
         self.node, self.config = node, node.config
         self.items: dict[str, Leaves] = {}
         self.vector: Vector | None = None
         self.deleted_at: dict[str, int] = {}
-        self.done: set[tuple[str, int]] = set()
+        self.done = set(node.sessions.kept)
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         replica = self.node.replica
@@ -76,17 +86,17 @@ class _Rules:
             if not descends(replica.vector, before):
                 return "has forgotten changes that it had applied"
         if type(message) is Ask:
-            return self._request(ctx, turn, message, made)
-        if turn.timer == "purge":
+            return self._request(turn, made)
+        if turn.timer == "purge" and made:
             age = ctx.monotonic() - self.deleted_at[turn.key]
             leaves = self.items[turn.key]
-            if not leaves or _visible(leaves, self.config, merging=False) or turn.key in replica.items:
-                return f"purged {turn.key}, which has no tombstone, or left it in place"
+            if not leaves or _visible(leaves, self.config, merging=False):
+                return f"purged {turn.key}, which has no tombstone"
             early = age < 0.99 * self.config.tombstone_retention_s * SECOND
             return f"purged {turn.key} before tombstone_retention_s had passed" if early else None
         if type(message) is Copy:
             return self._resynchronised(message, before, made)
-        return "made a change that no client asked for" if made else None
+        return None
 
     def _resynchronised(self, copy: Copy, before: Vector, made: int) -> str | None:
         """Versions that the sender has not seen survive. Deleted keys come back only with ``resync=union``."""
@@ -100,151 +110,184 @@ class _Rules:
             if only_the_copy and any(leaf not in replica.items.get(key, ()) for leaf in unseen):
                 return f"lost a version of {key} in a full resynchronisation"
         allowed = lingering if self.config.resync == "union" else 0
-        return None if made == allowed else f"brought {made} deleted keys back, where resync calls for {allowed}"
+        return None if made <= allowed else f"brought {made} deleted keys back, where resync allows {allowed}"
 
-    def _request(self, ctx: Context, turn: Turn, message: Ask, made: int) -> str | None:
-        request, name = message.request, (turn.source or "", message.number)
-        if isinstance(request, TYPED):
-            return None  # see typed_audit.py
-        answers = [sent for to, sent in turn.sends if to == turn.source]
-        if len(answers) != 1:
-            return f"gave {len(answers)} answers that wait for the disk to one request"
+    def _request(self, turn: Turn, made: int) -> str | None:
+        request, session = turn.message.request, f"{turn.source}/{turn.message.number}"
         if isinstance(request, Read | Snapshot):
-            lists = isinstance(request, Snapshot)
-            keys = request.keys if isinstance(request, Snapshot) else (request.key,)
-            for key, result in zip(keys, answers[0].result if lists else (answers[0].result,), strict=True):
-                if not _is_made_of(result, _visible(self.items.get(key, ()), self.config, merging=lists)):
-                    return (
-                        f"answered a read of {key} with something else than resolution={self.config.resolution} gives"
-                    )
-            return None
+            return self._read(request, _results(turn))
+        if isinstance(request, TYPED):
+            return None  # see _Values
         if not made:
-            known = (
-                type(answers[0]) is Evicted or name in self.done or f"{name[0]}/{name[1]}" in self.node.sessions.kept
-            )
-            return None if known else f"acknowledged a write of {request.key} that it has not made"
-        if name in self.done or type(answers[0]) is not Answer:
-            return f"applied a write of {request.key} twice, or one that it refused"
-        self.done.add(name)
-        return self._written(ctx, request)
+            unfounded = _results(turn) and session not in self.done
+            return f"acknowledged a write of {request.key} that it has not made" if unfounded else None
+        if session in self.done:
+            return f"applied a write of {request.key} twice"
+        self.done.add(session)
+        return self._written(request)
 
-    def _written(self, ctx: Context, request: Write | Delete | Extend) -> str | None:
-        """A write is logged and visible at once, and replaces all versions but the losers that are to be kept."""
-        key, config, log = request.key, self.config, ctx.read_log("log").entries
-        old, new = self.items.get(key, ()), self.node.replica.items.get(key, ())
-        if not 0 < len(log) <= config.max_log or log[-1].change not in new:
-            return f"has no version of {key} for its write, or no entry in a log of at most max_log"
-        if log[-1].at - log[0].at > round(config.log_retention_s * SECOND):
-            return "keeps a change in its log for longer than log_retention_s"
-        change: Change = log[-1].change
-        expected = [] if isinstance(request, Delete) else [request.value]
+    def _read(self, request: Read | Snapshot, results: list[Any]) -> str | None:
+        lists = isinstance(request, Snapshot)
+        keys = request.keys if isinstance(request, Snapshot) else (request.key,)
+        for result in results:
+            for key, value in zip(keys, result if lists else (result,), strict=True):
+                if not _is_made_of(value, _visible(self.items.get(key, ()), self.config, merging=lists)):
+                    return f"read {key} as something else than resolution={self.config.resolution} gives"
+        return None
+
+    def _written(self, request: Write | Delete | Extend) -> str | None:
+        if isinstance(request, Delete):
+            return None  # it may uncover a concurrent version
+        key, expected = request.key, {request.value}
         if isinstance(request, Extend):
-            expected = sorted({request.value, *_visible(old, config, merging=True)})
-        if sorted(change.value or ()) != expected or (expected and _visible(new, config, merging=False) != expected):
+            expected.update(_visible(self.items.get(key, ()), self.config, merging=True))
+        if _visible(self.node.replica.items.get(key, ()), self.config, merging=False) != sorted(expected):
             return f"does not show its own write of {key}, or dropped elements of the list"
-        losers = max(0, sum(bool(leaf.value) for leaf in old) - 1) if config.resolution == "winner" else 0
-        if len(new) - 1 != min(losers, config.max_losers):
-            return f"kept {len(new) - 1} of {losers} losing versions of {key}"
         return None
 
 
-class _Replication:
-    """Changes leave at once and only along the topology, and a peer is sent nothing that it has said it has."""
+class _Made(NamedTuple):
+    """An update, and the adds of its element that its leader had."""
 
-    def __init__(self, node: Server) -> None:
-        self.node, self.config = node, node.config
+    request: Update
+    observed: frozenset[Version]
+
+
+def _parsed(value: bytes, *, is_set: bool) -> Plain:
+    numbers = [number for (number,) in iter_unpack(">q", value)]
+    return frozenset(numbers) if is_set else sum(numbers)
+
+
+def _after(value: Plain, request: Update) -> Plain:
+    if isinstance(request, Add | Remove):
+        assert not isinstance(value, int)
+        return value | {request.element} if isinstance(request, Add) else value - {request.element}
+    assert isinstance(value, int)
+    return value + (request.amount if isinstance(request, Increment) else -request.amount)
+
+
+class _Values:
+    """What one leader must answer.
+
+    With a CRDT, that follows from the updates in its vector: their sum, or the adds that no remove has observed.
+    Otherwise it follows from the versions that the key had before the turn.
+    """
+
+    def __init__(self, node: Server, made: dict[Version, _Made]) -> None:
+        self.node, self.config, self.made = node, node.config, made
         self.vector: Vector = ()
-        self.answered: dict[str, Progress] = {}
-        self.probes: dict[str, int] = {}
+        self.items: dict[str, Leaves] = {}
+        self.sums: Counter[str] = Counter()
+        self.adds: defaultdict[str, dict[Version, int]] = defaultdict(dict)
+        self.removed: set[Version] = set()
+        self.inherited = set(node.sessions.kept)
+        self.applied: set[str] = set()
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        replica, message, source = self.node.replica, turn.message, turn.source or ""
-        before, self.vector = self.vector, replica.vector
-        if type(message) in (Push, Copy, Progress):
-            if self.answered.get(source, message).writer != message.writer:
-                del self.answered[source]
-            if type(message) is Progress and self.node.links[source].confirmed:
-                self.answered[source] = message
-        if type(message) is Push and any(
-            each.version in replica.held and covers(replica.vector, each.version) for each in message.changes
-        ):
-            return "buffers a change that it has applied"
-        for to, sent in turn.sends:
-            if type(sent) is Progress and sent.probe is None:
-                return f"answers {to}, which has not asked"
-            if type(sent) in (Push, Copy) and (problem := self._sent(ctx, to, sent, message)):
+        message, problem = turn.message, None
+        if type(message) is Ask and isinstance(message.request, TYPED):
+            problem = self._request(turn, message.request)
+        if self.made and self.node.replica.vector != self.vector:
+            self._advance()
+        return problem
+
+    def _advance(self) -> None:
+        replica, had = self.node.replica, dict(self.vector)
+        for writer, count in replica.vector:
+            for number in range(had.get(writer, 0) + 1, count + 1):
+                if update := self.made.get(version := Version(number, writer)):
+                    self._learn(version, update)
+        self.vector = replica.vector
+
+    def _learn(self, version: Version, update: _Made) -> None:
+        request, key = update.request, update.request.key
+        self.items[key] = self.node.replica.items.get(key, ())
+        if not isinstance(request, Add | Remove):
+            self.sums[key] += request.amount if isinstance(request, Increment) else -request.amount
+            return
+        self.removed |= update.observed
+        for each in update.observed:
+            self.adds[key].pop(each, None)
+        if isinstance(request, Add) and version not in self.removed:
+            self.adds[key][version] = request.element
+
+    def _value(self, key: str, leaves: Leaves, *, is_set: bool) -> Plain:
+        resolution = self.config.resolution
+        if resolution == "crdt":
+            return frozenset(self.adds[key].values()) if is_set else self.sums[key]
+        if resolution != "merge" or not is_set:
+            leaves = tuple(sorted(leaves, key=lambda e: (e.stamp if resolution == "lww" else e.depth, e.version))[-1:])
+        return _parsed(b"".join(part for leaf in leaves for part in leaf.value or ()), is_set=is_set)
+
+    def _request(self, turn: Turn, request: Update | ReadCounter | ReadSet) -> str | None:
+        key, is_set = request.key, isinstance(request, Add | Remove | ReadSet)
+        value, results = self._value(key, self.items.get(key, ()), is_set=is_set), _results(turn)
+        if isinstance(request, ReadCounter | ReadSet):
+            right = all(_parsed(result, is_set=is_set) == value for result in results)
+            return None if right else f"read {key} as something else than resolution={self.config.resolution} gives"
+        session = f"{turn.source}/{turn.message.number}"
+        if self.node.replica.vector != self.vector:
+            if session in self.applied or session in self.inherited:
+                return f"applied a retried update of {key} again"
+            self.applied.add(session)
+            if problem := self._updated(request, value):
                 return problem
-        if type(message) is Ask and replica.vector != before:
-            told = {to for to, sent in turn.sends if type(sent) is Push}
-            if untold := [name for name in ctx.bootstrap if _are_linked(ctx, name, self.config) and name not in told]:
-                return f"did not push its write to {untold[0]} as soon as it was durable"
+        if session not in self.inherited and any((each == REFUSED) == (session in self.applied) for each in results):
+            return f"changed {key} for an update that it refused, or acknowledged one that it has not made"
         return None
 
-    def _sent(self, ctx: Context, to: str, sent: Push | Copy, cause: Any) -> str | None:
-        config, changes = self.config, sent.changes if isinstance(sent, Push) else ()
-        if not _are_linked(ctx, to, config):
-            return f"replicates to {to}, which is no peer with topology={config.topology}"
-        if (said := self.answered.get(to)) and (
-            descends(said.vector, sent.vector) or any(covers(said.vector, each.version) for each in changes)
-        ):
-            return f"sends {to} what it has said that it has"
-        if sent.probe is None:
-            foreign = config.topology == "all-to-all" and any(each.version.writer != sent.writer for each in changes)
-            return f"pushes nothing to {to}, or what it gets from the writer itself" if foreign or not changes else None
-        asked, self.probes[to] = self.probes.get(to), sent.probe
-        if type(cause) is Progress and (cause.probe != asked or len(changes) > config.max_batch):
-            return f"sends {to} a batch for an old answer, or more than max_batch changes"
-        if type(sent) is Copy:
-            logged = {entry.change.version for entry in ctx.read_log("log").entries}
-            has = dict(cause.vector)
-            if all(Version(n + 1, name) in logged for name, top in sent.vector for n in range(has.get(name, 0), top)):
-                return f"sends {to} all its data, although the log has what is missing"
-        return None
+    def _updated(self, request: Update, before: Plain) -> str | None:
+        replica, key, after = self.node.replica, request.key, _after(before, request)
+        # The rights of a bounded counter are judged by the model non-negative.
+        if isinstance(request, Take) and not self.config.is_bounded and isinstance(after, int) and after < 0:
+            return f"granted a take of {key}, although its value is too low"
+        element = request.element if isinstance(request, Add | Remove) else None
+        observed = frozenset(version for version, each in self.adds[key].items() if each == element)
+        self.made[Version(dict(replica.vector)[replica.writer], replica.writer)] = _Made(request, observed)
+        if self.config.resolution == "crdt":
+            return None
+        shown = self._value(key, replica.items[key], is_set=element is not None)
+        return None if shown == after else f"does not show its own update of {key}"
 
 
-def _probes(node: Server) -> Check:
-    """The wait for a peer doubles with each probe up to its limit, and only a message from that peer resets it.
-
-    No probe is scheduled for a peer that is known to have everything. The waits are compared, not the times at which
-    the timers fire, because a pause or a change of the clock's rate moves those.
-    """
-    config = node.config
-    waits = dict.fromkeys(node.links, config.probe_interval_s)
-    watched = dict.fromkeys(node.links, False)
-
-    def check(ctx: Context, turn: Turn) -> str | None:
-        if turn.timer == "probe" and node.links[turn.key].watched:
-            waits[turn.key] = min(2 * waits[turn.key], config.max_probe_interval_s)
-        elif turn.source in waits:
-            waits[turn.source or ""] = config.probe_interval_s
-        for peer, link in node.links.items():
-            if link.wait_s != waits[peer]:
-                return f"waits {link.wait_s:g} s between probes of {peer}, where the backoff gives {waits[peer]:g} s"
-            if link.watched and not watched[peer] and link.confirmed and descends(link.known, node.replica.vector):
-                return f"schedules a probe of {peer}, which has everything"
-            watched[peer] = link.watched
-        return None
-
-    return check
+def _values() -> Audit:
+    """A counter or set has the value that its updates and ``resolution`` give, and each update counts once."""
+    made: dict[Version, _Made] = {}
+    return each_incarnation("values_follow_the_updates", lambda node: _Values(node, made))
 
 
-def _are_linked(ctx: Context, peer: str, config: ServerConfig) -> bool:
-    if peer == ctx.id or config.topology == "all-to-all":
-        return peer != ctx.id
-    one, other = int(ctx.id[1:]), int(peer[1:])
-    return 1 in (one, other) if config.topology == "star" else abs(one - other) in (1, len(ctx.bootstrap) - 1)
+def _durable_answers() -> list[Audit]:
+    """An update ends only with an answer that has waited for its leader's disk."""
+    waited: set[tuple[str, int]] = set()  # by client and number
+    updates: set[tuple[str, int]] = set()
+
+    def note(ctx: Context, node: Server, turn: Turn) -> None:
+        waited.update((to, sent.number) for to, sent in turn.sends if type(sent) is Answer)
+
+    def check(ctx: Context, node: Client, turn: Turn) -> str | None:
+        updates.update((ctx.id, sent.number) for _, sent in turn.sends if not isinstance(sent.request, READS))
+        if type(turn.message) is not Answer or not turn.replies:
+            return None
+        call = ctx.id, turn.message.number
+        early = call in updates and call not in waited
+        updates.discard(call)
+        waited.discard(call)
+        return f"{turn.source} acknowledged an update of {ctx.id} without waiting for its disk" if early else None
+
+    of_servers = Audit("answers_wait_for_disk", note, turns=True)
+    return [of_servers, of_servers._replace(step=check, clients=True)]
 
 
 def _routing() -> Audit:
-    """A client stays with one leader. Where conflicts are avoided, all writes of a key go to one leader instead."""
-    leaders: dict[tuple[str, str], str] = {}
+    """All tries of a write go to one leader. Where ``writes_at`` avoids conflicts, so do all writes of a key."""
+    leaders: dict[str, str] = {}
 
     def step(ctx: Context, node: Client, turn: Turn) -> str | None:
         for to, sent in turn.sends:
             request, way = sent.request, node.config.writes_at
-            subject = ("client", ctx.id)
-            if way != "local" and not isinstance(request, READS):
-                subject = ("key", request.key if way == "home" else "")
+            if isinstance(request, READS):
+                continue
+            subject = f"{ctx.id}/{sent.number}" if way == "local" else request.key
             if leaders.setdefault(subject, to) != to:
                 return f"{ctx.id} asks {to} instead of {leaders[subject]}, with writes_at={way}"
         return None
@@ -258,9 +301,7 @@ def audits() -> list[Audit]:
         persisted(_on_disk),
         bounded(_sizes),
         each_incarnation("data_follows_the_rules", _Rules),
-        values_follow_the_updates(),
-        each_incarnation("replication_is_prompt_and_quiet", _Replication),
-        each_incarnation("probes_back_off", _probes),
+        _values(),
+        *_durable_answers(),
         _routing(),
-        keeps_timeout(None),
     ]

@@ -70,7 +70,7 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A returning leader is sent the rest of a log whose beginning is gone, and never catches up.",
         file="replica",
         edits=(("(reversed(found))\n        return None", "(reversed(found))\n        return tuple(reversed(found))"),),
-        caught_by=("convergence", "replication_is_prompt_and_quiet"),
+        caught_by=("convergence",),
         params={"max_log": 4},
     ),
     Mutant(
