@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from functools import lru_cache
 from operator import attrgetter
 from typing import Any, ClassVar
 
-from ...audit import Steps, Watch
+from ...audit import Watch
 from . import items
 from .items import Item
 from .places import ring_of
@@ -40,41 +40,7 @@ def _covers(how: str, mine: Item, item: Item) -> bool:
     return items.descends(mine.context, item.context) if how == "vv" else items.merge(how, mine, item) == mine
 
 
-def _together(ledgers: Sequence[Ledgers], one_by_one: Steps) -> Steps:
-    """Read new events once, and hand each only to those who judge its kind."""
-    if any(each.kinds is None or type(each).step not in (Ledgers.step, Disks.step) for each in ledgers):
-        return one_by_one
-    judges: dict[str, list[tuple[int, Any]]] = {}
-    for number, each in enumerate(ledgers):
-        for kind in each.kinds or ():
-            judges.setdefault(kind, []).append((number, each.event))
-    read = ledgers[0].read  # the others need theirs only at a boot, which sets it to 0
-
-    def steps(node: str, view: View, views: Mapping[str, View]) -> tuple[Ledgers, str] | None:
-        if not (before := read.get(node)):
-            return one_by_one(node, view, views)
-        read[node], ledger, fresh = view.events, view.ledger, view.events - before
-        if fresh == 1:
-            event = ledger[-1]
-            for number, judge in judges.get(event[0], ()):
-                if (problem := judge(node, view, views, event)) is not None:
-                    return ledgers[number], problem
-            return None
-        due = []
-        for back in range(-fresh if fresh < len(ledger) else -len(ledger), 0):
-            event = ledger[back]
-            for number, judge in judges.get(event[0], ()):
-                due.append((number, back, judge, event))
-        due.sort()  # by invariant, as they are stepped one by one
-        for number, _, judge, event in due:
-            if (problem := judge(node, view, views, event)) is not None:
-                return ledgers[number], problem
-        return None
-
-    return steps
-
-
-EVENTS = Watch(Server.inspect, attrgetter("events"), _together)
+EVENTS = Watch(Server.inspect, attrgetter("events"))
 """For invariants that read no more of a view than its ledger, its live store, and what is fixed at the boot."""
 
 
