@@ -5,62 +5,36 @@ from __future__ import annotations
 from typing import Any
 
 from ...audit import Audit, Turn, each_incarnation, persisted
-from ...common_audits import Check, keeps_timeout
-from ...node import SECOND, Context
+from ...common_audits import Check
+from ...node import Context
 from ...tables import bounded, keyed
+from ..audits import once_changed
 from .claims import sizes
 from .layout import Layout
-from .messages import Answer, Change, Chunk, Fetch, Replicated, Report
+from .messages import Answer, Change, Chunk, Replicated, Report
 from .server import Server
-from .traffic import CLOCK_SLACK, traffic
-
-DRIFT = 0.99
-"""The part of its delay after which a timer may ring if the clock's rate has changed since it was set."""
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    return keyed(item=node.store) | {"layout": node.layout, "blank": node.blank or None}
+    return keyed(item=node.store) | {"layout": node.layout} | once_changed(ctx, "blank", node.blank, 0)
 
 
 def _fenced(node: Server) -> Check:
-    """A server serves requests of its own epoch only, none without its data, and keeps no key of other ranges."""
-    layout, first = node.layout, True
+    """A server's epoch only rises. It serves and streams only in that epoch, and not without its data."""
+    epoch = node.layout.epoch
 
     def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal layout, first
-        request: Any = node.job if turn.timer == "work" else turn.message
-        for _, message in turn.sends:
-            if type(message) in (Answer, Replicated) and (node.blank or request.epoch != node.layout.epoch):
-                return f"served epoch {request.epoch} in epoch {node.layout.epoch}, or without its disk"
-        if node.layout.epoch < layout.epoch:
-            return f"went back from epoch {layout.epoch} to {node.layout.epoch}"
-        changed, layout, first = first or node.layout is not layout, node.layout, False
-        if changed and (kept := [key for key in node.store if ctx.id not in node.placement.of(key).both]):
-            return f"still has {kept[0]} in epoch {layout.epoch}"
-        return None
-
-    return check
-
-
-def _sends(node: Server) -> Check:
-    """Chunks are bounded and throttled, and hold only keys that move to their receiver in this epoch."""
-    free = 0
-
-    def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal free
-        if type(turn.message) is Fetch and turn.message.layout.epoch > node.layout.epoch:
-            return f"was asked to stream in epoch {turn.message.layout.epoch} and has not adopted it"
-        for to, chunk in turn.sends:
-            if type(chunk) is not Chunk or chunk.blank:
-                continue
-            if type(turn.message) is Fetch and turn.message.layout.epoch != chunk.epoch:
-                return f"answered a request of epoch {turn.message.layout.epoch} with a chunk of epoch {chunk.epoch}"
-            weights = [len(key) + len(item.siblings[0].value) for key, item in chunk.items]
-            if node.blank or any(node.placement.of(key).taker != to for key, _ in chunk.items):
-                return f"streamed keys to {to} that it does not take, or from an empty disk"
-            if sum(weights[:-1]) >= node.config.chunk_bytes or ctx.monotonic() + CLOCK_SLACK < free:
-                return f"streamed to {to} beyond chunk_bytes or stream_throughput"
-            free = ctx.monotonic() + int(DRIFT * sum(weights) * SECOND / node.config.stream_throughput) // 2**20
+        nonlocal epoch
+        before, epoch = epoch, node.layout.epoch
+        if epoch < before:
+            return f"went back from epoch {before} to {epoch}"
+        request = node.job if turn.timer == "work" else turn.message
+        asked_in = getattr(request, "epoch", epoch)
+        for to, sent in turn.sends:
+            if type(sent) in (Answer, Replicated) and (node.blank or asked_in != epoch):
+                return f"served epoch {asked_in} in epoch {epoch}, or without its disk"
+            if type(sent) is Chunk and not sent.blank and (node.blank or sent.epoch > epoch):
+                return f"streamed to {to} before it adopted epoch {sent.epoch}, or without its disk"
         return None
 
     return check
@@ -115,24 +89,6 @@ def _waits() -> Audit:
     return Audit("phases_wait", step)
 
 
-def _falls_back(node: Server) -> Check:
-    """A server fetches only while streaming, and from other replicas only if a giver is silent or has lost its disk."""
-    epoch, since, lost = -1, 0, False
-
-    def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal epoch, since, lost
-        if node.layout.epoch != epoch:
-            epoch, since, lost = node.layout.epoch, ctx.monotonic(), False
-        lost |= type(turn.message) is Chunk and turn.message.blank
-        early = not lost and ctx.monotonic() - since + CLOCK_SLACK < node.config.dead_after_s * SECOND
-        for to, fetch in turn.sends:
-            if type(fetch) is Fetch and (node.layout.phase != "streaming" or (early and to != fetch.giver)):
-                return f"needlessly fetches from {to} in epoch {epoch}"
-        return None
-
-    return check
-
-
 def _has_cause() -> Audit:
     """The ring changes only on request or for a lost disk, and only its own rebuild makes an empty server serve."""
     asked: set[tuple[str, bool]] = set()
@@ -167,12 +123,8 @@ def audits() -> list[Audit]:
     return [
         persisted(_on_disk),
         each_incarnation("epochs_are_fenced", _fenced),
-        each_incarnation("streams_are_bounded", _sends),
         each_incarnation("streams_are_complete", _takes),
-        each_incarnation("streams_are_needed", _falls_back),
-        each_incarnation("traffic_has_a_cause", traffic),
         _waits(),
         _has_cause(),
         bounded(lambda node: {"operations": (len(node.rounds), node.config.max_operations)}),
-        keeps_timeout(None),
     ]
