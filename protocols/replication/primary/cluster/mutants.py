@@ -59,7 +59,7 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A replica is promoted before enough of the synchronous set has answered, and lacks acknowledged writes.",
         file="successor",
         edits=(("    if record.epoch:", "    if record.epoch < 0:"),),
-        caught_by=("acknowledged_writes_kept", "linearizable"),
+        caught_by=("successor_is_complete", "acknowledged_writes_kept", "linearizable"),
         params={"data_nodes": 2, "sync_replicas": 1, "strict": False},
         seed=9,
     ),
@@ -90,7 +90,7 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A replica acknowledges what is only in its memory, and a power loss takes it (remote_write called on).",
         file="replica",
         edits=(('early=self.server.settings.ack == "received"', "early=True"),),
-        caught_by=("answers_are_justified", "acknowledged_writes_kept"),
+        caught_by=("answers_wait_for_disk", "acknowledged_writes_kept"),
         seed=1,
     ),
     Mutant(
