@@ -40,7 +40,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="timestamps",
         edits=(("ctx.wall() >= self.bound and ", ""),),
         caught_by=("linearizable",),
-        seed=5,
+        seed=181,
         extremes=(),
         params=BOUNDED | {"max_offset_s": 0.03},
     ),
