@@ -46,7 +46,7 @@ async def _asked() -> None:
         assert [await client.ask(each) for each in ordered] == [b"sent", b"", None, b"returned"]
         assert balances(await client.ask(Balances(("buyer1", "article1", "sold1")))) == (999_397, 60, 60)
         group.pause("n1")
-        group.settings = msgspec.structs.replace(group.settings, request_timeout_s=0.3)
+        client._settings = msgspec.structs.replace(group.settings, request_timeout_s=0.3)
         with pytest.raises(Unsure):
             await client.ask(Write("k", OLD))
         with pytest.raises(Refused):
