@@ -123,6 +123,7 @@ def test_a_system_is_driven_and_judged(run: Run) -> None:
 WHOSE = "of quorumbench-mychain"
 
 
+@pytest.mark.representatives(4)
 @pytest.mark.parametrize(
     ("arguments", "code", "says"),
     [

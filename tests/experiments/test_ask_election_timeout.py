@@ -67,6 +67,7 @@ EXPERT = [
 ]
 
 
+@pytest.mark.representatives(6)
 @pytest.mark.parametrize(("typed", "verdict", "action"), EXPERT)
 def test_the_formulas_give_the_expected_advice(typed: str, verdict: str, action: str) -> None:
     found = search(typed)

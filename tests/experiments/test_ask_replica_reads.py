@@ -69,6 +69,7 @@ def test_inputs_that_do_not_fit_are_refused(typed: str) -> None:
         situation(NAME, typed)
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize("count", [100, pytest.param(4000, marks=[pytest.mark.long, pytest.mark.golden])])
 @pytest.mark.parametrize(
     ("typed", "expected"),

@@ -36,6 +36,7 @@ def test_one_liar_costs_pbft_time(study: Any) -> None:
     assert result.unavailable_s > 0.3
 
 
+@pytest.mark.long
 def test_both_parts_are_told() -> None:
     result = small.run("consensus-algorithms/byzantine", "clients=1,4", "lie=Raft usurp,PBFT two-faced")
     found = small.concluded("consensus-algorithms/byzantine", result)

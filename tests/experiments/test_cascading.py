@@ -8,6 +8,7 @@ from tests.experiments import small
 from tests.experiments.small import script
 
 
+@pytest.mark.long
 def test_a_pause_is_suspected_exactly_when_a_kill_is() -> None:
     result = small.run("failure-detection/slow_or_dead", "detector=phi/Akka,pull/fixed")
     df = result.complete()

@@ -10,6 +10,7 @@ from tests.experiments import small
 NAME = "consensus-algorithms/epaxos"
 
 
+@pytest.mark.long
 @pytest.mark.golden
 def test_commit_latency_on_ec2_as_published() -> None:
     """By the round trips of Moraru et al. (SOSP 2013), the fast path takes 83.8 ms in CA and VA, and 80.9 in OR."""

@@ -101,6 +101,7 @@ def test_a_pause_tells_a_fence_from_hope() -> None:
     assert acted == {"keep-majority": 1, "keep-majority, fence": 0}
 
 
+@pytest.mark.long
 def test_a_group_stops_where_raft_does_not() -> None:
     result = small.run("failure-detection/views", "system=safe views,raft", "shape=another killed")
     rows = result.frame().set_index("system")

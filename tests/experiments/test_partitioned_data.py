@@ -54,6 +54,7 @@ def test_the_published_share_of_slow_queries() -> None:
     assert round(secondary.predicted_late("local", 1), 2) == 0.01
 
 
+@pytest.mark.long
 def test_joins_move_what_the_model_says_and_agree_with_pandas() -> None:
     name = "partitioning/joins"
     result = small.run(name, "left=400", "workers=4", "ratio=1,2,4,8", "copies=8", "skew=0,1.5", "width=4,256")

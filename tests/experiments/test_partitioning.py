@@ -21,6 +21,7 @@ def test_random_tokens_spread_as_the_formula_says_and_chosen_ones_better() -> No
     assert [row.setting for row in found.table.rows if row.recommended] == ["16 chosen"]
 
 
+@pytest.mark.long
 def test_only_hash_mod_n_moves_nearly_everything() -> None:
     result = small.run("partitioning/placement", "keys=5000", "nodes=10")
     found = result.frame().set_index("strategy")

@@ -85,6 +85,7 @@ def test_who_was_removed_unaware_disturbs_those_without_prevote_only() -> None:
     assert list(rows["elections"][1:]) == [0, 0]
 
 
+@pytest.mark.long
 def test_two_of_three_servers_are_replaced_while_they_serve() -> None:
     rows = changed("replace 2 of 3 one at a time", "replace 2 of 3 jointly")
     assert (rows["change_s"] < 1.0).all()
@@ -108,6 +109,7 @@ def test_an_operation_takes_as_many_delays_and_messages_as_the_papers_say() -> N
 # --- wide area -------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.long
 @pytest.mark.golden
 def test_commit_latency_on_ec2_as_published() -> None:
     """By the round trips of Moraru et al. (SOSP 2013), a leader in CA makes CA wait 83.8 ms, VA 167.6, OR 105.4."""

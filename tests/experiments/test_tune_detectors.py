@@ -65,6 +65,7 @@ def test_akkas_threshold_and_window_keep_their_values() -> None:
     assert [study.inside(each.point) for each in study.defaults] == [True]
 
 
+@pytest.mark.long
 def test_a_month_of_akka_is_quicker_and_more_often_wrong_than_one_of_cassandra() -> None:
     study = load(HEARTBEATS)
     assert study.function is not None

@@ -65,6 +65,7 @@ def test_a_timeout_below_the_stall_deposes_a_leader_without_need(study: Study) -
     assert figure_of(result, study.figures["an election without need"]) >= 1
 
 
+@pytest.mark.long
 def test_what_a_setting_is_said_to_ride_out_it_rides_out(study: Study) -> None:
     point = next(each.point for each in study.defaults if each.name == "etcd")
     longest_s = study.called(study.rates["needless_elections"].rides_out, point)

@@ -1,6 +1,6 @@
 """The conformance battery: what every protocol must pass, by being registered once and without a test of its own.
 
-``make test`` runs a part of it, in two to three seconds a protocol; ``make long`` all.
+``make test`` runs a part of it, in about a second per protocol; ``make long`` all.
 """
 
 from __future__ import annotations
@@ -232,6 +232,7 @@ def test_the_same_seed_has_the_same_hash_whatever_process_runs_it(
     assert other_process.stdout.readline().split() == here
 
 
+@pytest.mark.representatives(10)
 @pytest.mark.usefixtures("under_faults")
 def test_the_codec_does_not_change_a_run(name: str) -> None:
     """Every message encoded and decoded on its way: the wire loses nothing."""
@@ -241,6 +242,7 @@ def test_the_codec_does_not_change_a_run(name: str) -> None:
         assert plain.operations == coded.operations
 
 
+@pytest.mark.representatives(20)
 @pytest.mark.parametrize("switch", ["trace", "invariants"])
 def test_being_watched_does_not_change_a_run(name: str, switch: str) -> None:
     value = switch == "trace"
@@ -349,7 +351,13 @@ def with_killer(name: str, killer: Killer) -> RunRecord:
     return simulation.run()
 
 
-@pytest.mark.parametrize("before", [True, False], ids=["before its effects leave", "after they have left"])
+@pytest.mark.parametrize(
+    "before",
+    [
+        pytest.param(True, id="before its effects leave", marks=pytest.mark.long),
+        pytest.param(False, id="after they have left"),
+    ],
+)
 @pytest.mark.usefixtures("under_faults")
 def test_a_crash_at_any_turn_boundary_breaks_nothing(name: str, before: bool) -> None:
     """Each server after its turns (see ``MOST_KILLS``), a run for each: invariants at every step, alive at the end."""
@@ -397,7 +405,7 @@ def test_it_serves_on_hostile_networks_without_other_faults(name: str, network: 
     assert problems(simulate(name, network=conditions, duration=1000 * MS, liveness=12_000 * MS)) == []
 
 
-@pytest.mark.parametrize("nodes", [1, 2, 3, 4, 5, 7])
+@pytest.mark.parametrize("nodes", [1, 4, *(pytest.param(nodes, marks=pytest.mark.long) for nodes in (2, 3, 5, 7))])
 def test_any_size_of_cluster_serves(name: str, nodes: int) -> None:
     record = simulate(name, nodes=nodes)
     assert problems(record) == []

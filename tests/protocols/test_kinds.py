@@ -21,6 +21,7 @@ SERVED = [
 ]
 
 
+@pytest.mark.representatives(12)
 @pytest.mark.parametrize(("name", "kind", "mix"), SERVED)
 def test_the_promise_holds_under_the_nemesis(name: str, kind: str, mix: str) -> None:
     done = 0

@@ -1,7 +1,7 @@
 """Every classic mistake is caught by the general nemesis at the seed noted with it; the real protocol passes there.
 
 A change of the protocol, the simulator or the torture may call for other seeds: ``python -m bench.hunt.renew`` finds
-and notes them. ``make test`` looks at one or two mistakes of each protocol, ``make long`` at all.
+and notes them. ``make test`` looks at one mistake of each protocol, ``make long`` at all.
 """
 
 from __future__ import annotations
@@ -15,11 +15,9 @@ import pytest
 from bench.errors import UsageError
 from bench.hunt.campaign import Outcome, judge
 from protocols.registry import MODULES, load
-from tests.effort import COSTLY, MANY_TYPES
+from tests.effort import MANY_TYPES
 from tests.protocols.locking.test_services import MISTAKES
 from tests.protocols.test_restarts import RESTARTED
-
-FIRST = 2
 
 
 def _noted() -> list[Any]:
@@ -27,7 +25,7 @@ def _noted() -> list[Any]:
     found = []
     for name in MODULES:
         known = [mutant for mutant in load(name).mutants if mutant.seed]
-        soonest = sorted(known, key=lambda mutant: mutant.seed)[: 1 if name in COSTLY else FIRST]
+        soonest = sorted(known, key=lambda mutant: mutant.seed)[:1]
         for mutant in known:
             marks = () if mutant in soonest and name not in MANY_TYPES else pytest.mark.long
             found.append(pytest.param(name, mutant.name, marks=marks, id=f"{name}-{mutant.name}"))

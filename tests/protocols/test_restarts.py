@@ -35,6 +35,7 @@ def _workloads() -> list[Any]:
     return found
 
 
+@pytest.mark.representatives(2)
 @pytest.mark.parametrize(("protocol", "kind", "mix"), _workloads())
 def test_late_answers_to_a_restarted_client_break_no_promise(protocol: str, kind: str, mix: Any) -> None:
     proven = False

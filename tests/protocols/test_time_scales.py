@@ -82,6 +82,7 @@ def test_a_thousand_times_slower_is_as_valid(name: str) -> None:
     check_scaled(name, load(name).kind, 0)
 
 
+@pytest.mark.long
 def test_the_log_under_a_broadcast_scales_too() -> None:
     seed = 1 + [each["order"] for each in load("broadcast").variants].index("consensus")
     assert "election_timeout_s" in scaled("broadcast", "broadcast", seed).params

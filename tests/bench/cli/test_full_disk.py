@@ -18,6 +18,7 @@ raise SystemExit(sweep.main(["--jobs", "1"]))
 """
 
 
+@pytest.mark.representatives(2)
 @pytest.mark.parametrize(
     ("code", "printed"),
     [(RUN.format(""), "VALID"), (RUN.format("--no-store --json result.json"), "VALID"), (SWEEP, "")],

@@ -127,6 +127,7 @@ class TestShrink:
         assert done.exit_code == 2
         assert "no violation" in done.stderr
 
+    @pytest.mark.long
     def test_a_live_failure_that_does_not_show_in_the_simulator(self, bench):
         """Its faults and operations are exported all the same."""
         trial = Trial(protocol="raft", duration=200 * MS, workload=Workload(clients=2), seed=4)

@@ -57,6 +57,7 @@ class TestTune:
         assert abs(best["point"]["x"] - 0.2) < 0.1
         assert found["settings"] == {"rtt_s": 0.2}
 
+    @pytest.mark.long
     def test_every_candidate_gets_the_seeds_that_are_asked_for_also_when_it_goes_on(self, bench, script, tmp_path):
         out = tmp_path / "out"
         for _ in range(2):

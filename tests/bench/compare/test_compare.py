@@ -105,6 +105,7 @@ def test_equal_simulated_runs_are_told_equal() -> None:
     assert different <= 5
 
 
+@pytest.mark.long
 def test_a_network_slower_by_a_tenth_is_found_in_simulated_runs() -> None:
     found = compare(side(pool(60)[:30]), side(pool(30, 5.5)))
     assert {each.metric for each in found.regressions} >= {"p50_s", "p99_s"}

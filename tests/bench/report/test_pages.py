@@ -359,6 +359,7 @@ def test_a_violation_of_nodes_is_shown_by_what_they_emitted(caught: Result, tmp_
     assert heading == "What its nodes emitted" and "Delivered n2" in drawing
 
 
+@pytest.mark.long
 def test_many_violations_stay_within_time_and_size(caught: Result, tmp_path: Path) -> None:
     point = {"nodes": caught.nodes}
     made = tuple(

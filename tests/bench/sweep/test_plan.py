@@ -93,6 +93,7 @@ def test_seeds_are_added_where_the_interval_is_wide(tmp_path: Path, monkeypatch:
     assert answer(result).startswith("nodes 1 is the best by unavailable; the next, nodes 9, is at")
 
 
+@pytest.mark.representatives(1)
 @pytest.mark.parametrize("stopped_after", [7, 45])
 def test_a_sweep_that_is_stopped_goes_on_as_if_it_had_not_been(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stopped_after: int
@@ -184,6 +185,7 @@ def test_the_knee_is_found_beyond_the_grid_and_inside_it(tmp_path: Path, monkeyp
     assert (tighter[1].rate or 0) < (found[1].rate or 0)
 
 
+@pytest.mark.representatives(1)
 @pytest.mark.parametrize("stopped_after", [10, 40])
 def test_a_search_that_is_stopped_goes_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stopped_after: int) -> None:
     monkeypatch.setattr(fake, "run_trial", queueing)

@@ -61,6 +61,7 @@ def one_by_one(config: DetectorConfig, arrivals: list[tuple[int, int]]) -> tuple
     return deadlines, mistakes
 
 
+@pytest.mark.representatives(8)
 @pytest.mark.parametrize("fields", DETECTORS, ids=lambda fields: "-".join(map(str, fields.values())))
 @pytest.mark.parametrize("network", ["jittery", "mobile"])
 @pytest.mark.parametrize("period_s", [0.1, 1.0])

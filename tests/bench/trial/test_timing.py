@@ -90,6 +90,7 @@ def test_the_parameters_of_a_mutant_buy_it_no_time() -> None:
     assert derived(torture("twolocks", 1, "opposite-order", extremes=())) == {}
 
 
+@pytest.mark.representatives(2)
 @pytest.mark.parametrize(
     ("protocol", "options", "named"),
     [

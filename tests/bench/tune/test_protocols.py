@@ -59,6 +59,7 @@ def test_a_parameter_does_not_distinguish_candidates_of_a_protocol_without_it() 
         assert same_setting(small, large, study) == same
 
 
+@pytest.mark.representatives(2)
 @pytest.mark.parametrize(
     ("bound", "limits", "tolerated", "pooled"),
     [

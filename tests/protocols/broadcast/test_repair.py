@@ -40,6 +40,7 @@ def test_a_member_that_was_down_catches_up_under_load(order: str) -> None:
     assert result.figures["convergence.after_s"] < 0.3
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("order", EACH_ORDER)
 def test_the_backlog_under_loss_does_not_grow_with_the_run(order: str) -> None:
     result, _ = run_trial(loaded(order, 4, loss=0.05))

@@ -62,6 +62,7 @@ def test_service_comes_back(protocol: str, name: str, monkeypatch: pytest.Monkey
     assert result.unavailable_s is not None and result.unavailable_s < 0.6
 
 
+@pytest.mark.long
 @pytest.mark.parametrize("protocol", ["vr", pytest.param("zab", marks=pytest.mark.long)])
 def test_an_outage_is_as_long_after_a_long_run(protocol: str) -> None:
     """Only what the others lack travels when a leader has crashed, not what has been final for long."""

@@ -292,6 +292,7 @@ def test_reads_by_the_index_are_linearizable_and_only_an_asynchronous_one_keeps_
     assert (missed > 20) == (index == "async")
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize("index", KINDS)
 @pytest.mark.parametrize("victim", ["n1", "n2", "n3"])
 def test_a_crash_of_any_server_is_survived(index: str, victim: str) -> None:
@@ -299,12 +300,14 @@ def test_a_crash_of_any_server_is_survived(index: str, victim: str) -> None:
     assert judged(trial(index, faults=crashes)).checks["convergence"] == "valid"
 
 
+@pytest.mark.representatives(2)
 @pytest.mark.parametrize("seed", range(1, 9))
 def test_survives_the_full_nemesis(seed: int) -> None:
     result, _ = run_trial(torture("indexed", seed))
     assert result.violations == (), f"seed {seed}: {result.violations}"
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize(
     "params",
     [
@@ -351,6 +354,7 @@ def test_what_queries_are_promised_depends_on_the_parameters() -> None:
     assert promised(reads="primary", salts=2) == ()
 
 
+@pytest.mark.representatives(1)
 @pytest.mark.live
 @pytest.mark.parametrize("index", KINDS)
 def test_the_index_is_kept_live(index: str, ray_session: Any) -> None:

@@ -97,6 +97,7 @@ NETWORKS = {
 }
 
 
+@pytest.mark.representatives(12)
 @pytest.mark.parametrize("way", WAYS)
 @pytest.mark.parametrize("network", sorted(NETWORKS))
 @pytest.mark.parametrize("workers", [1, 2, 5])

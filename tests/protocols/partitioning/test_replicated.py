@@ -100,6 +100,7 @@ def test_whoever_is_drained_leads_nothing() -> None:
     assert took.max() < 100 * MS, "somebody waited for an election"
 
 
+@pytest.mark.representatives(2)
 @pytest.mark.parametrize("seed", range(1, 9))
 def test_survives_the_full_nemesis(seed: int) -> None:
     result, _ = run_trial(torture("replicated", seed))

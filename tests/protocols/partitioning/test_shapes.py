@@ -244,6 +244,7 @@ def test_a_client_with_an_old_table_is_served_and_learns() -> None:
 SPLITTING = {"placement": "range", "report_s": 0.03, "reshape_every_s": 0.03, "move_every_s": 0.1, "catch_up": 0}
 
 
+@pytest.mark.representatives(9)
 @pytest.mark.parametrize("victim", ["n1", "n2", "n3"])
 @pytest.mark.parametrize("step", range(12))
 def test_a_crash_at_any_time_of_a_split_or_a_merge_loses_and_duplicates_nothing(victim: str, step: int) -> None:

@@ -73,6 +73,7 @@ def test_idle_servers_join_and_leave_nobody_without(routing: str) -> None:
     assert ("passed_on" in result.coverage) == (routing != "client")
 
 
+@pytest.mark.representatives(9)
 @pytest.mark.parametrize("victim", ["n1", "n2", "n3"])
 @pytest.mark.parametrize("step", range(12))
 def test_a_crash_at_any_time_of_a_move_loses_and_duplicates_nothing(victim: str, step: int) -> None:
@@ -97,6 +98,7 @@ def test_a_move_ends_although_more_changes_than_can_be_copied() -> None:
     assert result.coverage["moved"] >= 2, "it never fences, and the first move does not end"
 
 
+@pytest.mark.representatives(2)
 @pytest.mark.parametrize("seed", range(1, 9))
 def test_survives_the_full_nemesis(seed: int) -> None:
     result, _ = run_trial(torture("partitioned", seed))

@@ -27,6 +27,7 @@ ROUGHLY = {
 """Mistake -> the seed at which its trial shows it."""
 
 
+@pytest.mark.representatives(4)
 @pytest.mark.parametrize(("protocol", "name"), ROUGHLY)
 def test_a_rough_trial_catches_it_and_passes_the_real_protocol(protocol: str, name: str) -> None:
     seed = ROUGHLY[protocol, name]

@@ -270,6 +270,7 @@ FAULTS = {
 }  # fmt: skip
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
     assert sees(Fault(*FAULTS[name]), lambda seed: problem(seed, Counter())), "the fuzzing does not see it"

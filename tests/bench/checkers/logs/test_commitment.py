@@ -202,6 +202,7 @@ FAULTS = {
 }
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
     assert sees(Fault("commitment", *FAULTS[name]), problem), "the fuzzing does not see it"

@@ -192,6 +192,7 @@ FAULTS = {
 }  # fmt: skip
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
     assert sees(Fault("fencing", *FAULTS[name]), problem), "the fuzzing does not see it"

@@ -189,6 +189,7 @@ FAULTS = {
 }  # fmt: skip
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize("name", FAULTS)
 def test_a_fault_is_found(name: str) -> None:
     assert sees(Fault("membership", *FAULTS[name]), problem), "the fuzzing does not see it"

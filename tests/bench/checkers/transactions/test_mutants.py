@@ -134,6 +134,7 @@ def mutated(module: str, old: str, new: str) -> Iterator[None]:
             vars(each).update(kept[name])
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize("name", MUTANTS)
 def test_the_fuzzing_finds(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     kind, module, old, new = MUTANTS[name]
@@ -151,6 +152,7 @@ def test_the_fuzzing_finds(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
     pytest.fail("not found in 6,000 histories")
 
 
+@pytest.mark.representatives(1)
 @pytest.mark.parametrize("name", ORDERS)
 def test_the_fuzzing_of_orders_finds(name: str) -> None:
     with mutated(*ORDERS[name]):

@@ -38,6 +38,7 @@ def test_fuzz_against_the_search_with_bitsets(monkeypatch: pytest.MonkeyPatch) -
     assert searched
 
 
+@pytest.mark.representatives(1)
 @pytest.mark.parametrize("count", [7_000, pytest.param(100_000, marks=pytest.mark.long)])
 @pytest.mark.parametrize(("snapshots", "level"), [(False, "strict-serializable"), (True, "strong-snapshot-isolation")])
 def test_a_long_history_gets_a_verdict(count: int, snapshots: bool, level: str) -> None:

@@ -119,6 +119,7 @@ def test_the_true_checkers_are_not_faulty() -> None:
         assert not any(_wrong(package, seed) for seed in range(40))
 
 
+@pytest.mark.representatives(2)
 @pytest.mark.parametrize("name", MUTANTS)
 def test_fuzzing_finds(name: str) -> None:
     with faulty(*MUTANTS[name]) as package:

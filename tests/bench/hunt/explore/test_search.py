@@ -286,6 +286,7 @@ def test_the_real_protocol_passes_where_the_mutants_fail() -> None:
         assert found.verdict is None
 
 
+@pytest.mark.representatives(10)
 @pytest.mark.parametrize("name", sorted(MODULES))
 def test_every_protocol_can_be_explored(name: str) -> None:
     family = load_family(name)

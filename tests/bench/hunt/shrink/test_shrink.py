@@ -121,6 +121,7 @@ def test_what_is_kept_fails_by_itself_where_a_write_was_denied_after_it_was_read
     assert play(best.trial, best.steps, "linearizable")[1] is not None
 
 
+@pytest.mark.long
 def test_who_is_interrupted_has_the_smallest_so_far() -> None:
     trial, check = failing("leader-counts-unsynced")
     before = recorded(trial, check)
@@ -138,6 +139,7 @@ def test_who_is_interrupted_has_the_smallest_so_far() -> None:
     assert play(shrinker.best.trial, shrinker.best.steps, check)[1] is not None
 
 
+@pytest.mark.long
 def test_a_budget_ends_it() -> None:
     trial, check = failing("leader-counts-unsynced")
     ticks = iter(range(10_000))

@@ -35,6 +35,7 @@ def lied(lie: str, *liars: str, nodes: int = 4, mutant: str | None = None) -> Re
     return result
 
 
+@pytest.mark.representatives(4)
 @pytest.mark.parametrize("lie", [lie.name for lie in LIES])
 def test_one_liar_of_four_breaks_nothing(lie: str) -> None:
     result = lied(lie, "n1")

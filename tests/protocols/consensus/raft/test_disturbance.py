@@ -8,6 +8,7 @@ import pytest
 
 from protocols.consensus.raft.config import RaftConfig
 from protocols.consensus.raft.messages import AppendEntries, RequestVote, Vote
+from tests.effort import amount
 from tests.toys.rig import Rig
 
 from .hand import MS, Cluster, ack, ask_vote, follower, leader, names, of, write
@@ -200,7 +201,7 @@ def test_a_killed_leader_is_replaced_long_before_an_election_timeout() -> None:
     assert away(Pause(at=2_000 * MS, target="leader", length=2_500 * MS), heeding=True) > 1.0
 
 
-@pytest.mark.parametrize("seed", range(1, 21))
+@pytest.mark.parametrize("seed", range(1, 1 + amount(20, 5)))
 def test_broken_streams_that_are_heeded_break_nothing_else(seed: int) -> None:
     from bench.hunt.torture import torture
     from bench.run import run_trial

@@ -44,6 +44,7 @@ def installed(record: RunRecord) -> list[tuple[str, int]]:
     return [(mark.node, mark.fields["size"]) for mark in record.marks if mark.name == "installed"]
 
 
+@pytest.mark.representatives(1)
 @pytest.mark.parametrize("target", ["n1", "n3"], ids=["the one who orders", "another member"])
 def test_the_death_of_any_member_stops_the_group_until_it_is_out(target: str) -> None:
     """That is the price of waiting for all: a Raft follower may die unnoticed."""
@@ -61,6 +62,7 @@ def test_a_pause_that_nobody_suspects_changes_no_view() -> None:
     assert not installed(record)
 
 
+@pytest.mark.long
 def test_safe_delivery_goes_at_the_pace_of_the_slowest() -> None:
     slow = SlowLink(at=0, target="n5", extra=Constant(20_000_000), length=6 * SECOND)
     safe, agreed = (run({"delivery": delivery}, slow)[0].latency_s for delivery in ("safe", "agreed"))

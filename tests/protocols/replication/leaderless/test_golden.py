@@ -50,6 +50,7 @@ def tolerance(samples: np.ndarray, share: float = 0.999) -> float:
     return max(0.02 * middle, 3 * error)
 
 
+@pytest.mark.representatives(3)
 @pytest.mark.parametrize(("name", "r", "w", "reads", "writes", "visible"), PUBLISHED)
 def test_pbs_by_the_formula(name: str, r: int, w: int, reads: float, writes: float, visible: float) -> None:
     found = predict(FITS[name], 3, r, w, draws=500_000)
