@@ -66,13 +66,24 @@ def description(**changes: Any) -> Description:
     return Description(**(fields | changes))
 
 
-@pytest.fixture(name="folder")
-def fixture_folder(tmp_path: Path) -> Path:
-    files = RunFolder(tmp_path / "run")
+def stored(parent: Path) -> Path:
+    files = RunFolder(parent / "run")
     files.create()
     files.describe(description())
     files.append(rows())
     return files.path
+
+
+@pytest.fixture(name="folder")
+def fixture_folder(tmp_path: Path) -> Path:
+    return stored(tmp_path)
+
+
+@pytest.fixture(name="report", scope="module")
+def fixture_report(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """One rendering for all the tests that only read it."""
+    parent = tmp_path_factory.mktemp("report")
+    return render(stored(parent), parent / "report.html", conclusion())
 
 
 def drawn() -> Figure:
@@ -126,8 +137,8 @@ def text(html: str) -> str:
     return re.sub(r"\s+", " ", re.sub(r"<[^>]+>", " ", re.sub(r"(?s)<(style|script|svg).*?</\1>", " ", html)))
 
 
-def test_it_answers_first_and_shows_everything_that_went_wrong(folder: Path, tmp_path: Path) -> None:
-    html = render(folder, tmp_path / "report.html", conclusion()).read_text()
+def test_it_answers_first_and_shows_everything_that_went_wrong(report: Path) -> None:
+    html = report.read_text()
     words = text(html)
     order = [
         words.index(part)
@@ -161,17 +172,16 @@ def test_it_answers_first_and_shows_everything_that_went_wrong(folder: Path, tmp
         assert part in words, part
 
 
-def test_the_violation_comes_with_a_file_and_the_command_that_replays_it(folder: Path, tmp_path: Path) -> None:
-    html = render(folder, tmp_path / "report.html", conclusion()).read_text()
-    file = folder / "violations" / "key43.json"
+def test_the_violation_comes_with_a_file_and_the_command_that_replays_it(report: Path) -> None:
+    html = report.read_text()
+    file = report.parent / "run" / "violations" / "key43.json"
     assert f"bench replay {file}" in html
     assert msgspec.json.decode(file.read_bytes(), type=Result).violations[0].reason == REASON
 
 
-def test_it_is_one_well_formed_offline_file(folder: Path, tmp_path: Path) -> None:
-    out = render(folder, tmp_path / "report.html", conclusion())
-    html = out.read_text()
-    assert out.stat().st_size < 5_000_000
+def test_it_is_one_well_formed_offline_file(report: Path) -> None:
+    html = report.read_text()
+    assert report.stat().st_size < 5_000_000
     outline = Outline()
     outline.feed(html)
     assert outline.open == []
@@ -183,8 +193,8 @@ def test_it_is_one_well_formed_offline_file(folder: Path, tmp_path: Path) -> Non
     assert html.count("<svg") == 4
 
 
-def test_figures_take_the_colours_of_the_page(folder: Path, tmp_path: Path) -> None:
-    html = render(folder, tmp_path / "report.html", conclusion()).read_text()
+def test_figures_take_the_colours_of_the_page(report: Path) -> None:
+    html = report.read_text()
     assert "currentColor" in html
     assert not re.search(r"#0[123]0[123]0[123]", html)
     assert 'aria-label="Outage"' in html
