@@ -11,11 +11,24 @@ import click
 
 from ..errors import UsageError, unknown_name
 from ..literal import escaped_output
+from ..sweep import scripts
 from ..sweep.published import PROVENANCE, RESULTS, Published
 from . import pages
 from .stale import Finding, examine
 
 STATES = ("current", "regenerated", "stale", "unchecked", "failed")
+SEEDS = 5
+"""A result with fewer seeds gets this many when it is regenerated, unless its script asks for fewer."""
+
+
+def command_for(record: Published) -> list[str]:
+    """The recorded command, with enough seeds for a conclusion to name a winner."""
+    words = record.words
+    if words[1] == "sweep" and record.script_digest and "--seeds" in words:
+        at = words.index("--seeds") + 1
+        if recorded := int(words[at]):
+            words[at] = str(max(recorded, min(SEEDS, scripts.load(scripts.find(words[2])).seeds)))
+    return words
 
 
 def regenerate(folder: Path, jobs: int | None) -> None:
@@ -25,7 +38,7 @@ def regenerate(folder: Path, jobs: int | None) -> None:
         UsageError: it published nothing. Its exit code does not say so, as a sweep may be meant to find violations.
     """
     record, before = Published.read(folder), (folder / PROVENANCE).stat().st_mtime_ns
-    words = [sys.executable, "-m", *record.words, "--plain", *(["--jobs", str(jobs)] if jobs else [])]
+    words = [sys.executable, "-m", *command_for(record), "--plain", *(["--jobs", str(jobs)] if jobs else [])]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
     if (folder / PROVENANCE).stat().st_mtime_ns == before:
         said = (done.stderr.strip() or done.stdout.strip()).rpartition("\n")[2]

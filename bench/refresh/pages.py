@@ -43,7 +43,7 @@ class Includes:
     def glance(self, name: str, shows: str) -> str:
         """Only the table and the first plot, which links to the result."""
         folder = self._link(self._folder(name))
-        return f"{self._read(name, 'table.md')}\n\n[![{shows}]({folder}/plot-1.png)]({folder})"
+        return f"{self._rows(name)}\n\n{self._basis(name)}\n\n[![{shows}]({folder}/plot-1.png)]({folder})"
 
     def decision(self, number: str) -> str:
         """What follows the heading "Decision table" in the ADR with this number, with links that work from here."""
@@ -69,7 +69,7 @@ class Includes:
 
     def table(self, name: str, columns: Columns = (), rows: Sequence[str] = ()) -> str:
         """The table of its conclusion, or some columns and rows of it. The first column is always shown."""
-        lines = self._read(name, "table.md").splitlines()
+        lines = self._rows(name).splitlines()
         head, _, *body = ([text.strip() for text in re.split(r"(?<!\\)\|", line)[1:-1]] for line in lines)
         body = [[text.replace("\\|", "|") for text in row] for row in body]
         head = [text.replace("\\|", "|") for text in head]
@@ -139,13 +139,21 @@ class Includes:
     def _link(self, path: Path) -> str:
         return Path(os.path.relpath(path, self.page.parent)).as_posix()
 
+    def _rows(self, name: str) -> str:
+        return self._read(name, "table.md").partition("\n\n")[0]
+
+    def _basis(self, name: str) -> str:
+        from ..sweep.published import basis_of
+
+        return basis_of(self._folder(name))
+
     def _lines(self, name: str) -> io.StringIO:
         return io.StringIO(self._read(name, "cells.csv"))
 
     def _table(self, name: str, head: Sequence[str], body: Sequence[Sequence[str]]) -> str:
         command = json.loads(self._read(name, "provenance.json"))["command"]
         source = f"From [`{re.sub(r' --publish.*', '', command)}`]({self._link(self._folder(name))})."
-        return "\n".join([*map(markdown_row, [head, ["---"] * len(head), *body]), "", source])
+        return "\n".join([*map(markdown_row, [head, ["---"] * len(head), *body]), "", self._basis(name), "", source])
 
     def _folder(self, name: str) -> Path:
         folders = [path.parent for path in sorted(self.results.glob("*/[!.]*/provenance.json"))]

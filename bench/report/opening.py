@@ -2,25 +2,29 @@
 
 from __future__ import annotations
 
+import textwrap
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 import msgspec
 
+from ..literal import one_line
 from ..units import plural
-from . import advice, one
+from . import advice, model, one
 from .benchmark import conditions
 from .benchmark.groups import groups_of
 from .benchmark.lead import lead as benchmark_lead
 from .benchmark.table import Scores, scores_of
 from .digest import MOST_ROWS, digest, trial_digest
 from .results.answer import Comparison, sentences
-from .results.conclusions import VIOLATE
+from .results.basis import ALIKE, basis
+from .results.conclusions import VIOLATE, alike_by
 from .results.result import SweepResult
-from .results.terminal import table_text, terminal_width, wrapped_text
+from .results.terminal import GAP, table_text, terminal_width, wrapped_text
 
 MOST_CHARACTERS = 480
 """Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""
+SHORTENED = "The whole table, with"
 
 
 @dataclass(frozen=True)
@@ -31,7 +35,7 @@ class Opening:
         lead: at most two sentences.
         rest: what the answer says beyond them, line by line.
         table: at most :data:`MOST_ROWS` rows; None if there is nothing to tabulate.
-        note: how to read the table, and how many rows it leaves out.
+        note: how many trials the table rests on, how to read it, and how many rows it leaves out.
         whole: the table with all its rows, if it was shortened.
         warnings: sentences on harm, which are never folded.
         scores: the table of a benchmark; None if nothing ran live and the sweep has a script.
@@ -60,14 +64,16 @@ class Opening:
         rows = table.rows
         first = sorted(range(len(rows)), key=lambda at: not (rows[at].recommended or rows[at].current))[:MOST_ROWS]
         short = msgspec.structs.replace(table, rows=tuple(rows[at] for at in sorted(first)))
-        more = f"The whole table, with {plural(len(rows) - MOST_ROWS, 'more row')}, is below."
+        more = f"{SHORTENED} {plural(len(rows) - MOST_ROWS, 'more row')}, is below."
         return cls(lead, rest, short, f"{note} {more}".strip(), table, tuple(warnings))
 
     def text(self) -> str:
         """The end of a terminal's output. A terminal cannot fold, so the rest of the answer stands above the lead."""
         parts = ["\n".join(self.rest), self.lead]
         if table := self.whole or self.table:
-            parts.append(table_text(table) + (f"\n   {self.note}" if self.note and not self.whole else ""))
+            note = self.note.partition(SHORTENED)[0].strip()  # a terminal shows all rows
+            lines = textwrap.wrap(one_line(note), terminal_width(), initial_indent=GAP, subsequent_indent=GAP)
+            parts.append("\n".join([table_text(table), *lines]))
         below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *self.cautions]
         if self.scores is not None:
             parts[1] = "\n".join(map(wrapped_text, self.lead.splitlines()))
@@ -102,6 +108,14 @@ def answer_lines(result: SweepResult, answer: str) -> list[str]:
     return [one.answer(trial)] if trial is not None else advice.answer(result).splitlines()
 
 
+def _sizes(result: SweepResult) -> list[tuple[str, int]]:
+    """The world of each cell, and its complete trials."""
+    return [
+        (model.world(runtime), sum(row.result.trial == "complete" for row in rows))
+        for _, runtime, rows in model.groups(result)
+    ]
+
+
 def opening(result: SweepResult, answer: str, table: Comparison | None) -> Opening:
     """The opening of a sweep or a single trial. Without a ``table`` of the script's own, one is made from the rows."""
     trial, note = one.only(result), ""
@@ -109,9 +123,14 @@ def opening(result: SweepResult, answer: str, table: Comparison | None) -> Openi
     covered = bool(groups) and sum(len(group.trials) for group in groups) == len(result.rows)
     # Where the benchmark's table has every cell, it takes the sweep's metric as a column and replaces the digest.
     more = dict.fromkeys([*described.shown, *[described.metric] * (covered and table is None)])
+    itemized = table is None and trial is not None  # the metrics of a single trial
     if table is None and not covered:
         table, note = (trial_digest(trial), "") if trial is not None and trial.protocol else digest(result)
-    found = Opening.of(answer_lines(result, answer), table, note, advice.harmed(result))
+    lines = answer_lines(result, answer)
+    if table is not None and not itemized:
+        said = any(ALIKE in line for line in lines)
+        note = f"{basis(_sizes(result), alike_by='' if said else alike_by(result))} {note}".strip()
+    found = Opening.of(lines, table, note, advice.harmed(result))
     found = replace(
         found,
         scores=scores_of(groups, list(more)) if groups else None,

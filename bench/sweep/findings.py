@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import TYPE_CHECKING
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
 from ..report.results.grid import listed, show
+from ..stats.separation import below
 from .panels import one_world
 
 if TYPE_CHECKING:
@@ -33,12 +35,48 @@ def filled(table: Comparison) -> Comparison:
     return replace(table, columns=tuple(table.columns[at] for at in kept), rows=rows)
 
 
+@dataclass(frozen=True)
+class Leaders:
+    """The values of an axis that the trials do not separate from the best one, which comes first."""
+
+    values: tuple[Any, ...]
+
+    @property
+    def winner(self) -> Any:
+        """The value that is separated from all others; None if there is none."""
+        return self.values[0] if len(self.values) == 1 else None
+
+    def text(self, name: Callable[[Any], str] = str) -> str:
+        """The values in words."""
+        names = [f'"{each}"' if "," in each else each for each in map(name, self.values)]
+        return listed(names if len(names) <= 3 else [names[0], f"{len(names) - 1} others"])
+
+    def claim(self, sentence: str, merit: str, name: Callable[[Any], str] = str) -> str:
+        """The sentence that names the winner if there is one, or else one that names the tie.
+
+        >>> Leaders(("Raft", "ABD")).claim("Raft is fastest.", "the lowest latency")
+        'For the lowest latency, these trials cannot distinguish Raft and ABD.'
+        """
+        return f"For {merit}, these trials cannot distinguish {self.text(name)}." if self.values[1:] else sentence
+
+
+def leaders(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, how: str = "median") -> Leaders:
+    """Rank the values of an axis by a statistic (``how``) of a metric; see :func:`bench.stats.separation.below`.
+
+    Trials of one value with the same seed count as one, so that the cells of other axes do not pass for repetitions.
+    """
+    known = rows.dropna(subset=metric)
+    costs = known[metric].astype(float) * (-1 if highest else 1)
+    groups = costs.groupby(known[by], sort=False, observed=True)
+    order = groups.agg(how).sort_values(kind="stable").index.tolist()
+    samples = {value: each.groupby(known["seed"]).agg(how) if "seed" in known else each for value, each in groups}
+    return Leaders(tuple(value for value in order if not below(samples[order[0]], samples[value])))
+
+
 def best(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False) -> str:
-    """The values of an axis whose median is within 2% of the lowest or highest, in words; empty if there is none."""
-    medians = rows.groupby(by, sort=False)[metric].median().dropna()
-    first = medians.max() if highest else medians.min()
-    names = [f'"{name}"' if "," in name else name for name in medians.index[abs(medians - first) <= 0.02 * abs(first)]]
-    return listed(names if len(names) <= 3 else [names[0], f"{len(names) - 1} others"])
+    """The :func:`leaders` in words; empty if there is none, or if the trials separate none of several values."""
+    found = leaders(rows, by, metric, highest=highest)
+    return "" if 1 < len(found.values) == rows.dropna(subset=metric)[by].nunique() else found.text()
 
 
 def alone(rows: pd.DataFrame, by: str) -> str:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import csv
+import re
 import shlex
 from collections.abc import Sequence
 from pathlib import Path
@@ -12,8 +13,10 @@ import msgspec
 
 from ..errors import UsageError
 from ..history.readers.text import json_text
-from ..report.results.grid import Cell
+from ..report.results.basis import ALIKE, basis
+from ..report.results.grid import Cell, axis_title
 from ..report.results.store import extra, flat
+from ..stats.separation import FEWEST
 from ..trial import Result
 
 RESULTS = "results"
@@ -82,6 +85,40 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
 
 def _json(value: Any) -> str:
     return msgspec.json.format(msgspec.json.encode(value), indent=0).decode()
+
+
+def basis_of(folder: Path) -> str:
+    """The sentences below a table of a published result: its complete trials, and whether its cells are alike."""
+    cells, details = folder / "cells.csv", folder / "details.md"
+    if not cells.is_file():  # a study
+        confirmed = re.search(r" --confirm (\d+)", Published.read(folder).command)
+        return basis([("", int(confirmed[1]))], "finalist") if confirmed else ""
+    with cells.open(newline="", encoding="utf-8") as file:
+        rows = list(csv.DictReader(file))
+    sizes = [(row["world"], int(row["complete"])) for row in rows]
+    alike = re.search(rf"{ALIKE}(.*): \d", details.read_text(encoding="utf-8")) if details.is_file() else None
+    return basis(sizes, alike_by=alike[1] if alike and not _apart(rows, alike[1]) else "")
+
+
+def _apart(rows: Sequence[dict[str, str]], title: str) -> bool:
+    """Whether the intervals of two cells do not overlap. Older details call any cells with few trials alike."""
+    metrics = (name.removesuffix("_low") for name in rows[0] if name.endswith("_low"))
+    metric = next((name for name in metrics if axis_title(name) == title), "")
+    worlds = {row["world"] for row in rows}
+    spans = [
+        (float(row[f"{metric}_low"]), float(row[f"{metric}_high"]))
+        for row in rows
+        if row.get(f"{metric}_low") and row.get(f"{metric}_high") and int(row["complete"]) >= FEWEST
+        if row["world"] == "simulated" or len(worlds) == 1
+    ]
+    return bool(spans) and min(high for _, high in spans) < max(low for low, _ in spans)
+
+
+def write_basis(folder: Path) -> None:
+    """Put those sentences below the result's own table, once its other files are written."""
+    if (folder / "table.md").is_file():
+        with (folder / "table.md").open("a", encoding="utf-8") as file:
+            file.write(f"\n{basis_of(folder)}\n")
 
 
 def row_of(result: Result) -> dict[str, str]:

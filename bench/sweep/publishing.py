@@ -22,7 +22,7 @@ from ..report.results.grid import Cell, Point, calibrated, describe, expand
 from ..report.results.result import ENDED_EARLY, Options, SweepResult
 from ..report.results.store import Description, Row, RunFolder
 from .digests import grid_digest, script_digest
-from .published import PROVENANCE, RESULTS, Published, Ran, sample, write_reference
+from .published import PROVENANCE, RESULTS, Published, Ran, sample, write_basis, write_reference
 from .runtimes import only_live
 
 if TYPE_CHECKING:
@@ -231,6 +231,7 @@ def publish(sweep: Sweep, options: Options, result: SweepResult, target: Target)
             # The seeds take turns, so that the check does not rest on the faults that one seed happens to draw.
             write_reference(new, [(cell, own[at % len(own)].result) for at, (cell, own) in enumerate(simulated)])
         record.write(new)
+        write_basis(new)
     return record
 
 

@@ -17,6 +17,7 @@ from ..report.model import Cell, Column, Table
 from ..report.opening import Opening
 from ..report.render import deciding, draw, write_page
 from ..report.results.answer import Choice, Comparison, Metric, Source, words
+from ..report.results.basis import basis
 from ..report.results.grid import axis_title, show
 from ..report.results.harmed import Harmed, harm_in
 from ..report.templates import environment
@@ -111,7 +112,8 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     if result.failed:
         doubts.append(f"{plural(result.failed, 'trial')} failed, so a better candidate may have been missed.")
     end = next((at for at, line in enumerate(said) if line.startswith(EXTREME)), len(said))  # the table has those
-    found = Opening.of(said[:end], Comparison(columns, tuple(rows)), "", doubts)
+    note = basis((("live" if result.real else "simulated", each.trials) for each in result.ranked), "finalist")
+    found = Opening.of(said[:end], Comparison(columns, tuple(rows)), note, doubts)
     found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated)
     return found if measured is None else benchmark.with_scores(found, result, measured)
 

@@ -14,7 +14,7 @@ from ..errors import UsageError
 from ..report.publication import write_benchmark, write_plots, write_texts
 from ..report.results.result import Options
 from ..sweep.digests import script_digest
-from ..sweep.published import Published
+from ..sweep.published import Published, write_basis
 from ..sweep.publishing import Target, named_target, replacing
 from ..sweep.publishing import target_of as sweep_target
 from . import benchmark
@@ -108,6 +108,7 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
         if reference:
             (new / REFERENCE).write_bytes(msgspec.json.encode(reference) + b"\n")
         record.write(new)
+        write_basis(new)
 
 
 def measured_again(study: Study, stored: Sequence[Measurement]) -> list[Measurement]:

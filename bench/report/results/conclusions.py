@@ -14,12 +14,13 @@ from ...stats.groups import Ranking, rank, warnings_of
 from ...stats.intervals import FEW, Interval
 from ...stats.looks import Look, look
 from ...stats.order import Order, order_effect
+from ...stats.separation import below
+from ...units import plural
 from .grid import axis_title, describe, same
 from .harmed import Harmed
 from .result import Conclusion, SweepResult, more_is_better, observed, observed_value
 from .saturation import knees, setting_text
 from .store import Row, extra, metrics
-from ...units import plural
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -134,7 +135,7 @@ def remarks(result: SweepResult) -> list[str]:
     found: list[str] = []
     if result.description.command:  # its answer compares all metrics, and its table explains its own intervals
         by_cell = {}
-    if len(by_cell) > 1 and result.description.saturation is None and _alike(list(by_cell.values())):
+    if alike_by(result):
         ranked = ranking(result)
         if ranked.indistinguishable:
             found.append(ranked.sentence())
@@ -143,6 +144,21 @@ def remarks(result: SweepResult) -> list[str]:
     if order is not None and order.known:
         found.append("Live trials reuse the same processes. " + order.sentence(axis_title(metric)))
     return [*found, *_precision(result), *_warm_up(result.rows)]
+
+
+def alike_by(result: SweepResult) -> str:
+    """The title of the sweep's metric if the trials show no difference in it between any cells; otherwise empty."""
+    described = result.description
+    if described.command or described.saturation is not None:  # their answers make their own comparisons
+        return ""
+    every = (values.dropna() for values in samples(result, described.metric).values())
+    known = sorted((values for values in every if len(values)), key=np.median)
+    if len(known) < 2 or not _alike(known):
+        return ""
+    level = 1 - ALPHA / math.comb(len(known), 2)  # the extremes are chosen from all pairs
+    if any(below(known[0], each, level) or below(each, known[-1], level) for each in known):
+        return ""
+    return axis_title(described.metric)
 
 
 def _counted(values: pd.Series[float]) -> Interval:

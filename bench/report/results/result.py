@@ -125,7 +125,7 @@ def _frozen_point(point: Mapping[str, Any]) -> tuple[tuple[str, Any], ...]:
     return tuple(sorted(point.items()))
 
 
-HIGHEST = ("throughput_ops_s", "ok", "served_while_down", "stream_sources")
+HIGHEST = ("throughput_ops_s", "ok", "served", "served_while_down", "stream_sources")
 """Metrics of which more is better, beside the rates that scripts measure; of all others, less is better."""
 LATENCIES = ("p50_s", "p90_s", "p99_s", "p999_s", "max_s")
 

@@ -16,8 +16,10 @@ import pytest
 from bench.errors import UsageError
 from bench.provenance import ROOT
 from bench.refresh import pages
+from bench.refresh.__main__ import command_for
 from bench.refresh.stale import differences, examine
 from bench.report import panels
+from bench.report.opening import opening
 from bench.report.publication import write_files
 from bench.report.results.result import Conclusion, SweepResult
 from bench.sweep import Options, publishing, scripts
@@ -235,6 +237,25 @@ def test_a_changed_protocol_regenerates_its_result_and_the_page() -> None:
 def test_the_published_results_are_current() -> None:
     done = python("-m", "bench.refresh", "--check", cwd=ROOT)
     assert done.returncode == 0, f"run make results:\n{done.stdout}{done.stderr}"
+
+
+@pytest.mark.parametrize(
+    ("seeds", "said"),
+    [(1, "1 trial per cell. This grid cannot distinguish these cells by cost."), (4, "4 trials per cell.")],
+)
+def test_every_table_says_what_it_rests_on(seeds: int, said: str) -> None:
+    edit(TOY, "size * seed", "size * (100 + seed)")
+    options, result = run(seeds=seeds)
+    record = publish(options, result)
+    includes = pages.Includes(Path(), Path("page.md"))
+    included = [includes.table("toy"), includes.cells("toy"), includes.result("toy", ""), includes.glance("toy", "")]
+    for text in (*included, (FOLDER / "table.md").read_text()):
+        assert f"|\n\n{said}\n" in text and text.count("per cell") == 1
+    assert said in opening(result, "Take a.", None).text()
+    assert command_for(record)[3:5] == ["--seeds", str(max(seeds, 3))]
+    # Stored details may say this merely because the trials are few.
+    (FOLDER / "details.md").write_text("- This grid cannot distinguish these cells by cost: 4 trials per cell.\n")
+    assert f"{said}\n" in includes.table("toy")
 
 
 def test_pages_include_a_whole_result_and_a_decision_table() -> None:

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from math import inf, nan
 from types import SimpleNamespace
 from typing import Any
 
 import pandas as pd
+import pytest
 
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, best, comparable, filled
+from bench.sweep.findings import alone, best, comparable, filled, leaders
 from bench.sweep.subsets import only
 
 ROWS = pd.DataFrame(
@@ -31,9 +33,35 @@ def test_a_part_that_was_not_run_has_no_column() -> None:
 
 
 def test_settings_within_two_percent_share_the_first_place() -> None:
-    assert best(ROWS[:3], "way", "took") == 'a and "b, c"'
-    assert best(ROWS[:3], "way", "took", highest=True) == "d"
-    assert best(ROWS[:0], "way", "took") == ""
+    rows = pd.concat([ROWS[:3].assign(seed=seed) for seed in (1, 2, 3)], ignore_index=True)
+    assert best(rows, "way", "took") == 'a and "b, c"'
+    assert best(rows, "way", "took", highest=True) == "d"
+    assert best(rows[:0], "way", "took") == ""
+
+
+@pytest.mark.parametrize(
+    ("a", "b", "winner"),
+    [
+        ([10, 11, 12], [20, 21, 22], "a"),
+        ([5, 10, 30], [8, 20, 25], None),  # half the median, but within the noise
+        ([1, 1], [9, 9], None),
+        ([1, 1, nan], [9, 9, 9], None),
+        ([1, 1, 1], [0, 0, 0], "b"),
+        ([0, 0, 0], [0, 0, 0], None),
+        ([1, 2, 3], [9, inf, inf], "a"),
+        ([1, 2, inf], [9, inf, inf], None),
+    ],
+)
+def test_a_winner_must_be_separated_from_the_runner_up(a: list[float], b: list[float], winner: str | None) -> None:
+    rows = pd.DataFrame({"way": ["a"] * len(a) + ["b"] * len(b), "took": a + b, "seed": [*range(len(a))] * 2})
+    found = leaders(rows, "way", "took")
+    assert (found.winner, best(rows, "way", "took")) == (winner, winner or "")
+    assert found.claim("Won.", "speed") == ("Won." if winner else "For speed, these trials cannot distinguish a and b.")
+
+
+def test_other_cells_with_the_same_seed_are_no_repetitions() -> None:
+    rows = pd.DataFrame({"way": ["a", "b"] * 5, "took": [1, 9] * 5, "seed": 1})
+    assert leaders(rows, "way", "took").winner is None
 
 
 def test_a_single_setting_is_not_called_the_best() -> None:
