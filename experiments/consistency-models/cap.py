@@ -1,61 +1,81 @@
 """Which systems answer during a partition, and which stay linearizable (CAP)?
 
 Raft and ABD need a majority of the servers (CP). A leaderless store with R = W = ONE needs any one server (AP). All get
-the same load and the same partition: two of five servers, with some of the clients, are cut off for one second.
+the same load and the same partition: two of five servers, with four of ten clients, are cut off for two seconds.
 """
 
 from __future__ import annotations
 
+from itertools import permutations
 from typing import TYPE_CHECKING
 
-from bench.faults.spec import Partition
+import numpy as np
+
+from bench.faults.spec import Cut
+from bench.history import OK
 from bench.network.presets import network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.panels import one_world
-from bench.trial import Trial
+from bench.trial import Result, Trial
+from bench.trial.record import RunRecord
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
 
 if TYPE_CHECKING:
+    import pandas as pd
     from matplotlib.figure import Figure
 
+BEGIN_S, END_S, TIMEOUT_S = 0.5, 2.5, 0.5
+SERVERS, CLIENTS = 5, 10
+MINORITY = ("n1", "n2", "c1", "c2", "c6", "c7")
+"""Two servers, and the clients to which they are nearest."""
+STORE = {"replicas": SERVERS, "request_timeout_s": 0.1, "routing": "near"}
 SYSTEMS = {
-    "raft": ("raft", {"operation_timeout_s": 0.5}),
-    "abd": ("abd", {"operation_timeout_s": 0.5}),
-    "quorums": ("leaderless", {"operation_timeout_s": 0.5, "replicas": 5, "request_timeout_s": 0.1}),
-    "one": (
-        "leaderless",
-        {
-            "operation_timeout_s": 0.5,
-            "replicas": 5,
-            "read_level": "ONE",
-            "write_level": "ONE",
-            "request_timeout_s": 0.1,
-            "read_repair": "background",
-        },
-    ),
+    "raft": ("raft", {"retry_s": 0.02}),
+    "abd": ("abd", {}),
+    "quorums": ("leaderless", STORE),
+    "one": ("leaderless", {**STORE, "read_level": "ONE", "write_level": "ONE", "read_repair": "background"}),
 }
+"""No operation may time out merely because its client waited for a server on the other side. Raft's clients therefore
+move on quickly, those of the store ask their nearest server, and ABD's ask all servers anyway."""
 ABOUT = {"raft": "Raft (CP)", "abd": "ABD (CP)", "quorums": "leaderless, QUORUM", "one": "leaderless, ONE (AP)"}
 NAMES = {"raft": "Raft", "abd": "ABD", "quorums": "a leaderless store at QUORUM", "one": "a leaderless store at ONE"}
 """The systems within a sentence."""
 
 
 def trial(system: str) -> Trial:
-    """Three seconds of load; the partition lasts from the first to the second."""
+    """Three seconds of load; the partition has the same sides in every trial."""
     protocol, params = SYSTEMS[system]
+    servers = [f"n{number + 1}" for number in range(SERVERS)]
+    nodes = [*servers, *(f"c{number + 1}" for number in range(CLIENTS))]
+    links = tuple(
+        (one, other)
+        for one, other in permutations(nodes, 2)
+        if (one in MINORITY) != (other in MINORITY) and (one in servers or other in servers)
+    )
     return Trial(
         protocol=protocol,
-        nodes=5,
+        nodes=SERVERS,
         duration=nanoseconds(3),
         liveness=nanoseconds(20),
         network=network("zones"),
-        params=params,
-        faults=(Partition(at=nanoseconds(1), shape="halves", target="n1", length=nanoseconds(1)),),
-        workload=Workload(clients=10, rate=400.0, keys=10, mix=(("read", 0.6), ("write", 0.4))),
+        params={**params, "operation_timeout_s": TIMEOUT_S},
+        faults=(Cut(at=nanoseconds(BEGIN_S), links=links, length=nanoseconds(END_S - BEGIN_S)),),
+        workload=Workload(clients=CLIENTS, rate=200.0, keys=10, mix=(("read", 0.6), ("write", 0.4))),
         measure=("register", "sequential", "causal", "read-your-writes", "monotonic-reads"),
     )
+
+
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
+    """The share served of the operations that could not wait for the partition to heal, in all and on each side."""
+    history = record.history
+    during = (history.invoked >= nanoseconds(BEGIN_S)) & (history.invoked < nanoseconds(END_S - TIMEOUT_S))
+    cut_off = np.array([f"c{client + 1}" in MINORITY for client in history.client], dtype=bool)
+    chosen = {"served": during, "served_majority": during & ~cut_off, "served_minority": during & cut_off}
+    return {name: float((history.outcome[rows] == OK).mean()) if rows.any() else None for name, rows in chosen.items()}
 
 
 def conclude(result: SweepResult) -> Conclusion:
@@ -64,7 +84,6 @@ def conclude(result: SweepResult) -> Conclusion:
     df = one_world(df)
     if df.empty:
         return Conclusion(answer="No trial was complete.")
-    df = df.assign(served=df["ok"] / (df["ok"] + df["fail"] + df["info"]))
     details = []
     for system in SYSTEMS:
         rows = df[df["system"] == system]
@@ -75,9 +94,8 @@ def conclude(result: SweepResult) -> Conclusion:
             for model in ("register", "sequential", "causal", "read-your-writes", "monotonic-reads")
         ]
         details.append(
-            f"{ABOUT[system]}: {rows['served'].mean():.1%} served, longest outage "
-            f"{rows['unavailable_s'].median():.2f} s "
-            f"(median); histories that satisfy: {', '.join(held)}."
+            f"{ABOUT[system]}: {rows['served'].mean():.1%} served during the partition; "
+            f"histories that satisfy: {', '.join(held)}."
         )
     wrong = {"invalid": 1.0, "valid": 0.0}
     df = df.assign(
@@ -87,19 +105,22 @@ def conclude(result: SweepResult) -> Conclusion:
     )
     served = df.groupby("system")["served"].mean()
     most = df[df["system"] == served.idxmax()]
-    answer = (
-        f"The most operations ({shown(served.max(), 'share')}) were served by {NAMES[served.idxmax()]}, with "
-        f"{int(most['nonlinear'].sum())} of {plural(len(most), 'history')} not linearizable."
+    answer = leaders(df, "system", "served", highest=True, how="mean").claim(
+        f"During the partition, the most operations ({shown(served.max(), 'share')}) were served by "
+        f"{NAMES[served.idxmax()]}, with {int(most['nonlinear'].sum())} of {plural(len(most), 'history')} not "
+        "linearizable.",
+        f"the most operations served during the partition ({shown(served.max(), 'share')})",
+        NAMES.__getitem__,
     )
-    promised = served[served.index.isin(("raft", "abd"))]
-    if len(promised) and promised.idxmax() != served.idxmax():
+    if len(promised := df[df["system"].isin(("raft", "abd"))]):
+        majority, minority = (shown(promised[f"served_{side}"].mean(), "share") for side in ("majority", "minority"))
         answer += (
-            f" Of the systems that promise linearizability, {NAMES[promised.idxmax()]} served the most "
-            f"({shown(promised.max(), 'share')})."
+            f" The systems that promise linearizability served {majority} on the majority's side and {minority} on "
+            "the minority's."
         )
     columns = {
-        "operations served": statistic("served", "share", "mean"),
-        "longest gap in service": statistic("unavailable_s", "s"),
+        "served, majority side": statistic("served_majority", "share", "mean"),
+        "served, minority side": statistic("served_minority", "share", "mean"),
         "histories not linearizable": share_of("nonlinear"),
         "histories not causal": share_of("noncausal"),
     }
@@ -107,7 +128,7 @@ def conclude(result: SweepResult) -> Conclusion:
     return Conclusion(answer=answer, table=table, details=details, panels=[panel(df)])
 
 
-def panel(df: object) -> Panel:
+def panel(df: pd.DataFrame) -> Panel:
     """The two answers beside each other."""
 
     def draw() -> Figure:
@@ -115,7 +136,7 @@ def panel(df: object) -> Panel:
 
         rows = []
         for system in SYSTEMS:
-            mine = df[df["system"] == system]  # type: ignore[index]
+            mine = df[df["system"] == system]
             if len(mine):
                 rows.append(
                     (
@@ -129,8 +150,7 @@ def panel(df: object) -> Panel:
 
     return Panel(
         title="Availability and linearizability under the same partition",
-        caption="Operations served over the whole run, a third of which is partitioned; share of histories that are "
-        "linearizable.",
+        caption="Operations served during the partition, and histories that are linearizable.",
         draw=draw,
     )
 
@@ -140,16 +160,17 @@ sweep = Sweep(
     question="Which systems answer during a partition, and which stay linearizable (CAP)?",
     grid={"system": list(SYSTEMS)},
     trial=trial,
-    seeds=6,
-    metric="p99_s",
+    measure=measure,
+    seeds=10,
+    metric="served",
     conclude=conclude,
     axes={
         "system": "The system on five servers: Raft (raft), majority registers without a leader (abd), or a "
         "leaderless store that waits for a majority of replicas (quorums) or for a single one (one).",
     },
     biases=(
-        "Each client falls on a random side, and reaches only the servers of that side.",
-        "Operations time out after 0.5 s. With a longer timeout fewer fail, and they take longer.",
+        "Four of ten clients are cut off with the minority, which sets the share that a CP system serves.",
+        "An operation counts as served if it succeeds within 0.5 s, so a shorter election does not show.",
     ),
 )
 

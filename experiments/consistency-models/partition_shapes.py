@@ -9,12 +9,15 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.faults.spec import Partition
+from bench.history import OK
 from bench.network.presets import network
 from bench.report.results.answer import Choice, Comparison, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import share_of, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.panels import one_world
-from bench.trial import Trial
+from bench.trial import Result, Trial
+from bench.trial.record import RunRecord
 from bench.units import nanoseconds, plural
 from bench.workload.spec import Workload
 
@@ -22,10 +25,13 @@ if TYPE_CHECKING:
     import pandas as pd
     from matplotlib.figure import Figure
 
-STORE = {"operation_timeout_s": 0.5, "replicas": 5, "request_timeout_s": 0.1}
+TIMEOUT_S = 0.5
+CLIENT = {"operation_timeout_s": TIMEOUT_S, "retry_s": 0.005}
+"""A client tries some 25 servers before it gives up, so that it finds one on its side. ABD's asks all at once."""
+STORE = {**CLIENT, "replicas": 5, "request_timeout_s": 0.1}
 SYSTEMS = {
-    "raft": ("raft", {"operation_timeout_s": 0.5}),
-    "abd": ("abd", {"operation_timeout_s": 0.5}),
+    "raft": ("raft", CLIENT),
+    "abd": ("abd", {"operation_timeout_s": TIMEOUT_S}),
     "quorums": ("leaderless", STORE),
     "sloppy": ("leaderless", {**STORE, "replicas": 3, "sloppy": True}),
     "one": ("leaderless", {**STORE, "read_level": "ONE", "write_level": "ONE"}),
@@ -50,7 +56,8 @@ SHAPES = {
 def trial(system: str, shape: str) -> Trial:
     """A second of warm-up, then two seconds under the partition, which are what is measured."""
     protocol, params = SYSTEMS[system]
-    cut = Partition(at=nanoseconds(1), shape=shape, target="leader", length=nanoseconds(2)) if shape != "none" else None  # type: ignore[arg-type]
+    target = "leader" if protocol == "raft" else "random"
+    cut = Partition(at=nanoseconds(1), shape=shape, target=target, length=nanoseconds(2)) if shape != "none" else None  # type: ignore[arg-type]
     return Trial(
         protocol=protocol,
         nodes=5,
@@ -60,9 +67,16 @@ def trial(system: str, shape: str) -> Trial:
         network=network("zones"),
         params=params,
         faults=(cut,) if cut else (),
-        workload=Workload(clients=10, rate=300.0, keys=10, mix=(("read", 0.5), ("write", 0.5))),
+        workload=Workload(clients=10, rate=60.0, keys=3, mix=(("read", 0.5), ("write", 0.5))),
         measure=("register",),
     )
+
+
+def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
+    """The share served of the operations that could not wait for the partition to heal."""
+    history, spec = record.history, result.spec
+    during = (history.invoked >= spec.warmup) & (history.invoked < spec.duration - nanoseconds(TIMEOUT_S))
+    return {"served": float((history.outcome[during] == OK).mean()) if during.any() else None}
 
 
 def tables(df: pd.DataFrame) -> list[tuple[str, list[list[float]]]]:
@@ -83,20 +97,20 @@ def conclude(result: SweepResult) -> Conclusion:
     df = one_world(df)
     if df.empty:
         return Conclusion(answer="No trial was complete.")
-    df = df.assign(
-        served=df["ok"] / (df["ok"] + df["fail"] + df["info"]), right=(df["holds.register"] == "valid").astype(float)
-    )
-    least, choices, details = {}, [], []
+    df = df.assign(right=(df["holds.register"] == "valid").astype(float))
+    least, hardest, choices, details = {}, {}, [], []
     for system, about in ABOUT.items():
         mine = df[df["system"] == system]
         if mine.empty:
             continue
         by_shape = mine.groupby("shape")["served"].mean()
         worst = by_shape.idxmin()
-        least[system] = by_shape.min()
+        least[system], hardest[system] = by_shape.min(), worst
         wrong = mine.assign(nonlinear=mine["holds.register"].map({"invalid": 1.0, "valid": 0.0}))
         served = statistic("served", "share", "mean")
-        cells = (served(mine), words(worst), served(mine[mine["shape"] == worst]), share_of("nonlinear")(wrong))
+        tied = leaders(mine, "shape", "served", how="mean")
+        named = "no clear one" if 1 < len(tied.values) == len(by_shape) else " or ".join(tied.values)
+        cells = (served(mine), words(named), served(mine[mine["shape"] == worst]), share_of("nonlinear")(wrong))
         choices.append(Choice(about, cells))
         details.append(
             f"{about}: "
@@ -105,14 +119,22 @@ def conclude(result: SweepResult) -> Conclusion:
         )
     best = max(least, key=lambda system: least[system])
     mine = df[df["system"] == best]
-    answer = (
+    at_worst = df[df["shape"] == df["system"].map(hardest)]
+    answer = leaders(at_worst, "system", "served", highest=True, how="mean").claim(
         f"Under its worst partition {_name(best)} serves the most operations ({least[best]:.0%}), with "
-        f"{int(mine['right'].sum())} of {plural(len(mine), 'history')} linearizable."
+        f"{int(mine['right'].sum())} of {plural(len(mine), 'history')} linearizable.",
+        f"the most operations served under the worst partition ({least[best]:.0%})",
+        _name,
     )
     promised = [system for system in ("raft", "abd") if system in least]
     if promised and best not in promised:
         safe = max(promised, key=lambda system: least[system])
-        answer += f" Of the systems that promise linearizability, {_name(safe)} serves the most ({least[safe]:.0%})."
+        rows = at_worst[at_worst["system"].isin(promised)]
+        answer += " " + leaders(rows, "system", "served", highest=True, how="mean").claim(
+            f"Of the systems that promise linearizability, {_name(safe)} serves the most ({least[safe]:.0%}).",
+            f"the most with a promise of linearizability ({least[safe]:.0%})",
+            _name,
+        )
     columns = ("served, all shapes", "worst shape", "served, worst shape", "histories not linearizable")
     table = Comparison(columns, tuple(choices), "system")
     return Conclusion(answer=answer, table=table, details=details, panels=[panel(df)])
@@ -153,8 +175,9 @@ sweep = Sweep(
     grid={"system": list(SYSTEMS), "shape": list(SHAPES)},
     named=("shape",),
     trial=trial,
-    seeds=6,
-    metric="p99_s",
+    measure=measure,
+    seeds=10,
+    metric="served",
     conclude=conclude,
     axes={
         "system": "The system on five servers: Raft (raft), majority registers without a leader (abd), or a "
@@ -167,7 +190,7 @@ sweep = Sweep(
     biases=(
         "Each client falls on a random side, and reaches only the servers of that side.",
         "The partition is aimed at Raft's leader. The other systems have none, so it hits a random server.",
-        "Operations time out after 0.5 s. With a longer timeout fewer fail, and they take longer.",
+        "An operation counts as served if it succeeds within 0.5 s. Clients retry after 5 ms, far sooner than most do.",
     ),
 )
 

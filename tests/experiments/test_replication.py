@@ -53,13 +53,13 @@ def rows(**served: dict[str, int]) -> pd.DataFrame:
                 "trial": "complete",
                 "runtime": "sim",
                 "cell": 0,
-                "ok": ok,
-                "fail": 100 - ok,
-                "info": 0,
+                "seed": seed,
+                "served": ok / 100,
                 "holds.register": "invalid" if system == "one" and shape != "none" else "valid",
             }
             for system, by_shape in served.items()
             for shape, ok in by_shape.items()
+            for seed in (1, 2, 3)
         ]
     )
 
@@ -81,8 +81,8 @@ def test_the_worst_shape_and_who_is_right_follow_the_data() -> None:
     assert "the leaderless store (ONE) serves the most operations (70%)" in said.answer
     worst = [(row.setting, row.metrics[1].text, row.metrics[2].text) for row in said.table.rows]
     assert worst == [("Raft", "isolate", "40%"), ("leaderless, ONE", "halves", "70%")]
-    assert "1 of 3 histories linearizable" in said.details[1]
-    tables = dict(shapes.tables(df.assign(served=df["ok"] / 100, right=df["holds.register"] == "valid")))
+    assert "3 of 9 histories linearizable" in said.details[1]
+    tables = dict(shapes.tables(df.assign(right=df["holds.register"] == "valid")))
     served = tables["operations served [%]"]
     assert served[0][:2] == [100.0, 40.0]
     assert math.isnan(served[0][-1])  # no trial: an empty cell, not a zero
@@ -93,6 +93,13 @@ def test_the_worst_shape_and_who_is_right_follow_the_data() -> None:
 def test_nothing_complete_is_said() -> None:
     shapes = script(ROOT / "experiments" / "consistency-models" / "partition_shapes.py")
     assert shapes.conclude(Frame(rows(raft={"none": 1}).assign(trial="void"))).answer == "No trial was complete."
+
+
+def test_availability_depends_on_the_side_and_not_on_the_clients_retries() -> None:
+    sides = small.run("consistency-models/cap", "system=quorums,one").complete()
+    assert sides[["served_majority", "served_minority"]].to_numpy().tolist() == [[1, 0], [1, 1]]
+    isolated = small.run("consistency-models/partition_shapes", "system=one", "shape=isolate").complete()
+    assert isolated["served"].min() > 0.98
 
 
 def test_quorums_that_are_none_are_named() -> None:
