@@ -62,9 +62,7 @@ def _gains(ends: pd.DataFrame) -> str:
         and (alone := rates[network, single, least]) > 0
     }
     if not gains:
-        network, window, size = rates.idxmax()
-        where = f"{network}, {window}, max_entries={size}"
-        return f"The highest throughput is {rates.max():,.0f} operations per second ({where})."
+        return f"The highest throughput is {rates.max():,.0f} operations per second."
     batches, pipeline = (min(each) for each in zip(*gains.values(), strict=True))
     return (
         f"Batches of {most} entries give at least {batches:.1f} times the throughput of the smallest messages sent one "

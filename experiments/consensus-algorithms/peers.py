@@ -134,11 +134,11 @@ def _answer(rates: pd.Series[float], struck: pd.DataFrame) -> str:
                 f"It is a bare replicated log in Python, while {peer} also has {system_named(peer).does_more}."
             )
     if len(rates):
-        return f"The highest throughput is {rates.max():,.0f} operations per second, by {rates.idxmax()[0]}."
+        return f"The highest throughput is {rates.max():,.0f} operations per second."
     worst = struck.groupby(["system", "fault", "timeout"])["silent_s"].median().groupby("system").max()
     if not math.isfinite(worst.min()):
         return "Under some fault, every system had not recovered when the load ended."
-    return f"The system that recovers soonest from its worst fault is {worst.idxmin()}, after {worst.min():.2f} s."
+    return f"A system needs at least {worst.min():.2f} s to recover from its worst fault."
 
 
 def _best(metric: str, how: str, unit: str) -> Column:

@@ -18,6 +18,7 @@ from bench.history.history import READ, WRITE
 from bench.network.presets import EC2_2013, network
 from bench.report.results.answer import Choice, Comparison, Source, number, shown
 from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep.findings import leaders
 from bench.sweep.panels import one_world, tables, unfolded
 from bench.theory.quorums import between, quorum_round_trip
 from bench.theory.sampling import draw as draw_delays
@@ -109,16 +110,18 @@ def _advice(writes_s: pd.Series[float]) -> str:
     )
 
 
-def _table(medians_s: pd.DataFrame, writes_s: pd.Series[float], ways: list[str], source: Source) -> Comparison:
+def _table(
+    medians_s: pd.DataFrame, writes_s: pd.Series[float], ways: list[str], source: Source, best: str | None
+) -> Comparison:
     """Writes and each way to read by the leader's region, on average over the clients' regions."""
     reads = medians_s["read_s"].groupby(["reads", "leader"], observed=True).mean()
     choices = [
         Choice(
             f"{NAMES[leader]} ({leader})",
             tuple(number(each, "s", source) for each in (write, *(reads.get((way, leader), np.nan) for way in ways))),
-            recommended=place == 0 and len(writes_s) > 1,
+            recommended=leader == best and len(writes_s) > 1,
         )
-        for place, (leader, write) in enumerate(writes_s.items())
+        for leader, write in writes_s.items()
     ]
     return Comparison(("write", *(f"read, {way}" for way in ways)), tuple(choices), "leader in")
 
@@ -147,9 +150,11 @@ def conclude(result: SweepResult) -> Conclusion:
         for way in df["reads"].unique()
     }
     source: Source = "simulated" if df["runtime"].iloc[0] == "sim" else "measured"
+    fastest = leaders(long[long["reads"] == mode], "leader", "write_s", how="mean")
+    advice = fastest.claim(_advice(means / 1e3), "the leader's best region", NAMES.__getitem__)
     return Conclusion(
-        answer=f"{_advice(means / 1e3)} This assumes the same load from all five regions.",
-        table=_table(medians / 1e3, means / 1e3, list(df["reads"].unique()), source),
+        answer=f"{advice} This assumes the same load from all five regions.",
+        table=_table(medians / 1e3, means / 1e3, list(df["reads"].unique()), source, fastest.winner),
         details=details,
         panels=[
             tables(long, "leader", "client", values, title=f"How long {what} take, by the leader's and the client's "

@@ -17,6 +17,7 @@ from bench.questions.subjects.conflicts import DATA, WAYS, Load
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.subsets import one_world
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -116,7 +117,8 @@ def _answer(df: pd.DataFrame) -> str:
         rows = worst.loc[data]
         exact = rows[rows["wrong"] == 0]
         if data != "stock":
-            best = conflicts.named(exact["write_s"].idxmin(), data) if len(exact) else "none"
+            fastest = leaders(df[(df["data"] == data) & df["way"].isin(exact.index)], "way", "write_s", how="mean")
+            best = " or ".join(conflicts.named(way, data) for way in fastest.values) or "none"
             parts.append(f"{best} for {data}s")
             continue
         told = []
@@ -176,7 +178,7 @@ sweep = Sweep(
     where=lambda data, way, **_: way in conflicts.ways(data),
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="wrong",
     axes={
         "data": "What the sites write: shopping carts whose items are added and removed (cart), counters of likes "

@@ -14,6 +14,7 @@ from bench.questions.subjects.tombstones import away, scripted
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.subsets import one_world, only
 from bench.trial import Trial
 
@@ -63,7 +64,10 @@ def conclude(result: SweepResult) -> Conclusion:
         for style in (cheapest, costliest)
     )
     answer = f"At an interval of {shown(interval_s, 's')}, the least is sent by {first}"
-    answer += f", and the most by {last}." if len(calm) > 1 else "."
+    answer += f", against {last}." if len(calm) > 1 else "."
+    sent = f"{shown(calm['sent'].min())} bytes per update, against {shown(calm['sent'].max())} with {costliest}"
+    merit = f"the least traffic at an interval of {shown(interval_s, 's')} ({sent})"
+    answer = leaders(rows[rows["away_s"] == least], "style", "sent", how="mean").claim(answer, merit)
     columns = {
         "bytes per update": only(statistic("sent", how="mean"), away_s=least),
         "time to reach all": only(statistic(SPREAD, "s", "mean"), away_s=least),
@@ -77,8 +81,8 @@ def conclude(result: SweepResult) -> Conclusion:
     if most:
         late = rows[rows["away_s"] == most].groupby("style", observed=True)["catch_up"].mean()
         answer += (
-            f" Catching up after {shown(most, 's')} away took from {shown(late.min())} kB ({late.idxmin()}) to "
-            f"{shown(late.max())} kB ({late.idxmax()})."
+            f" Catching up after {shown(most, 's')} away took from {shown(late.min())} kB to "
+            f"{shown(late.max())} kB."
         )
         columns["full states, one away"] = only(statistic("replicas.full_states", how="mean"), away_s=most)
         columns["kB to catch up"] = only(statistic("catch_up", how="mean"), away_s=most)
@@ -127,7 +131,7 @@ sweep = Sweep(
         "away_s": [0.0, 20.0],
     },
     trial=trial,
-    seeds=3,
+    seeds=5,
     metric="load.bytes",
     conclude=conclude,
     axes={

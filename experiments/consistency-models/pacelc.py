@@ -12,6 +12,7 @@ from bench.network.presets import network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.panels import one_world
 from bench.trial import Trial
 from bench.units import nanoseconds
@@ -96,9 +97,16 @@ def conclude(result: SweepResult) -> Conclusion:
         f"The lowest median latency is {shown(medians.min(), 's')}, for {ABOUT[fastest]}, where "
         f"{shown(stale(df[df['system'] == fastest]), 'share')} of the reads are stale."
     )
+    merit = f"the lowest median latency ({shown(medians.min(), 's')})"
+    answer = leaders(df, "system", "p50_s").claim(answer, merit, ABOUT.__getitem__)
     promised = medians[medians.index.isin(("abd", "raft"))]
     if len(promised) and promised.idxmin() != fastest:
-        answer += f" Guaranteed linearizability takes {shown(promised.min(), 's')}, with {ABOUT[promised.idxmin()]}."
+        took = shown(promised.min(), "s")
+        answer += " " + leaders(df[df["system"].isin(promised.index)], "system", "p50_s").claim(
+            f"Guaranteed linearizability takes {took}, with {ABOUT[promised.idxmin()]}.",
+            f"the lowest with guaranteed linearizability ({took})",
+            ABOUT.__getitem__,
+        )
     df = df.assign(
         nonlinear=df["holds.register"].map({"invalid": 1.0, "valid": 0.0}),
         label=df["system"].map(LABELS),
@@ -146,7 +154,7 @@ sweep = Sweep(
     question="What does consistency cost in latency when there is no partition (PACELC)?",
     grid={"system": list(SYSTEMS)},
     trial=trial,
-    seeds=6,
+    seeds=10,
     metric="p50_s",
     conclude=conclude,
     axes={

@@ -177,7 +177,7 @@ sweep = Sweep(
     where=lambda use, way, fault: use != "counter" or WAYS[way][0] != "read-back",
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="lost_writes",
     conclude=conclude,
     axes={

@@ -13,6 +13,7 @@ from bench.report.results.answer import shown
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.lockless import without_a_lock
 from bench.sweep.panels import lines
 from bench.trial import Trial
@@ -62,11 +63,14 @@ def conclude(result: SweepResult) -> Conclusion:
         f"{each['wake_ups'][best]:,.0f}{' wake-ups' * (len(each) == 1)}. "
         f"The lock was then idle for {shown(each['handover_s'][best], 's')} between two holders."
     )
+    fewest = leaders(longest, "wake", "wake_ups")
+    answer = fewest.claim(answer, f"the fewest wake-ups of {most} clients", WAKES.__getitem__)
     columns = {
         f"wake-ups of {most} clients": statistic("wake_ups"),
         "lock idle between two holders": statistic("handover_s", "s"),
     }
-    table = compared(longest, ["wake", "poll_s"], columns, recommended={"wake": best} if len(each) > 1 else None)
+    marked = {"wake": fewest.winner} if len(each) > 1 else None
+    table = compared(longest, ["wake", "poll_s"], columns, recommended=marked)
     df = df.assign(wake=df["wake"].map(WAKES))
     panels = [
         lines(df, "clients", "wake_ups", by="wake", log_x=True, log_y=True, title="Wake-ups until all are served",
@@ -85,7 +89,7 @@ sweep = Sweep(
     named=("wake",),
     where=possible,
     compute=measured,
-    seeds=1,
+    seeds=5,
     metric="wake_ups",
     axes={
         "wake": "How a waiting client learns that it may be next: it watches its predecessor in the queue, watches "

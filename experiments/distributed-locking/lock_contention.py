@@ -18,6 +18,7 @@ from bench.network import Lognormal, Network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.lockless import WAYS as LOCKLESS
 from bench.sweep.panels import lines, pairs
 from bench.trial import Result, Trial
@@ -76,13 +77,19 @@ def conclude(result: SweepResult) -> Conclusion:
     longest = busiest[busiest["work_s"] == busiest["work_s"].max()]
     rates = longest.groupby("way")["throughput_ops_s"].median()
     best, general = rates.idxmax(), rates[longest[longest["general"]]["way"].unique()]
-    answer = (
-        f"With {plural(int(most), 'client')} on one key{' and the longest work' * (len(longest) < len(busiest))}, "
-        f"the fastest way tried is '{best}', at {shown(rates[best])} updates per second."
+    load = f"{plural(int(most), 'client')} on one key{' and the longest work' * (len(longest) < len(busiest))}"
+    answer = leaders(longest, "way", "throughput_ops_s", highest=True).claim(
+        f"With {load}, the fastest way tried is '{best}', at {shown(rates[best])} updates per second.",
+        f"the fastest way with {load} ({shown(rates[best])} updates per second)",
+        repr,
     )
     if len(general) and best not in general:
-        answer += " If updates are not idempotent and cannot be merged, "
-        answer += f"it is '{general.idxmax()}', at {shown(general.max())}."
+        otherwise = "updates are not idempotent and cannot be merged"
+        answer += " " + leaders(longest[longest["general"]], "way", "throughput_ops_s", highest=True).claim(
+            f"If {otherwise}, it is '{general.idxmax()}', at {shown(general.max())}.",
+            f"the fastest if {otherwise} ({shown(general.max())})",
+            repr,
+        )
     columns = {
         "updates per second": statistic("throughput_ops_s"),
         "runs of the work per update": statistic("work_an_update"),
@@ -115,7 +122,7 @@ sweep = Sweep(
     files={"work_s": FromFile("job", "mean")},
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="throughput_ops_s",
     axes={
         "way": "How updates are kept apart: lock is one Redis key with a fence, and redlock uses five servers. The "

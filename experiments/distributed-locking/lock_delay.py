@@ -112,7 +112,7 @@ sweep = Sweep(
     files={"pause_s": FromFile("pause")},
     where=possible,
     compute=measured,
-    seeds=3,
+    seeds=5,
     metric="lost",
     axes={
         "lock_delay_s": "Time for which nobody gets the lock after its holder's session has expired, from 0 to 60 s. "

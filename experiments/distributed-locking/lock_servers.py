@@ -161,7 +161,7 @@ sweep = Sweep(
     named=("way", "trouble"),
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="lost_percent",
     axes={
         "way": "The lock is on one server, on a primary with a replica, or on five (Redlock); recheck reads the clock "

@@ -271,7 +271,7 @@ sweep = Sweep(
     files={"pauses": FromFile("pause", per_day="pauses_a_day")},
     where=possible,
     compute=measured,
-    seeds=2,
+    seeds=5,
     metric="lost",
     axes={
         "pauses": "Lengths of the holder's pauses, as a distribution such as exponential(1s) with its mean, or "

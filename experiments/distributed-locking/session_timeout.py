@@ -131,7 +131,7 @@ sweep = Sweep(
     files={"pause_s": FromFile("pause")},
     where=possible,
     compute=measured,
-    seeds=3,
+    seeds=5,
     metric="lost",
     axes={
         "service": "The simulated service: zkrecipes is ZooKeeper's lock recipe, etcdlock is etcd's lock, and chubby "

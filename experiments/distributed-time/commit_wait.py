@@ -144,7 +144,7 @@ sweep = Sweep(
     where=lambda sync_s, overlap, **_: sync_s > 0 or overlap == 1,  # without a sync, all overlaps are one trial
     trial=trial,
     measure=measure,
-    seeds=2,
+    seeds=5,
     metric="write_s",
     conclude=conclude,
     axes={

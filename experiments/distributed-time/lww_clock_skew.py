@@ -154,7 +154,7 @@ sweep = Sweep(
     grid={"scheme": list(SCHEMES), "skew_s": [0.0, 0.01, 0.05, 0.2, 1.0]},
     trial=trial,
     where=lambda scheme, skew_s: scheme != WAITS or skew_s <= 0.2,  # beyond that most writes outlast the trial
-    seeds=3,
+    seeds=5,
     metric="p50_s",
     conclude=conclude,
     axes={

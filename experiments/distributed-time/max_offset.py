@@ -126,7 +126,7 @@ sweep = Sweep(
     },
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="stale",
     conclude=conclude,
     axes={

@@ -90,8 +90,8 @@ def conclude(result: SweepResult) -> Conclusion:
         if orders is WEAK and len(quiet):
             count = shown(quiet["messages_per_operation"].median())
             said.append(f"{kind}, a broadcast to {nodes} members takes {count} messages.")
-        elif len(orders & set(df["order"])) > 1 and (found := credited(merits)):
-            said.append(f"{kind}, {found}.")
+        elif len(orders & set(df["order"])) > 1:
+            said.append(f"{kind}, {credited(merits) or 'none is clearly ahead in these trials'}.")
     columns = {
         f"messages per broadcast, {nodes} members": only(statistic("messages_per_operation"), nodes=nodes),
         "delivered at the sender": only(statistic("p50_s", "s"), nodes=nodes),
@@ -117,7 +117,7 @@ sweep = Sweep(
     named=["part", "order"],
     trial=trial,
     measure=delivery,
-    seeds=3,
+    seeds=5,
     metric="p50_s",
     conclude=conclude,
     axes={

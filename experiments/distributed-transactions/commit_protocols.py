@@ -20,7 +20,7 @@ from bench.network import Constant, Network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, best, comparable
+from bench.sweep.findings import alone, comparable, leaders
 from bench.sweep.panels import lines, tables
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
@@ -148,7 +148,8 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(quiet):
         far = quiet[quiet["rtt_s"] == quiet["rtt_s"].max()]
         rtt_s, count = far["rtt_s"].max(), quiet["participants"].max()
-        answers.append(f"Commit latency is lowest with {best(far, 'way', 'p50_s')}.")
+        fastest = leaders(far, "way", "p50_s")
+        answers.append(fastest.claim(f"Commit latency is lowest with {fastest.text()}.", "the lowest commit latency"))
         columns[f"latency at {shown(rtt_s, 's')} round trip"] = only(statistic("p50_s", "s"), part="quiet", rtt_s=rtt_s)
         columns[f"messages per commit, {count} participants"] = only(
             statistic("sent"), part="quiet", participants=count
@@ -184,9 +185,13 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(crash):
         longest = crash[crash["down_s"] == crash["down_s"].max()]
         down_s, blocked = longest["down_s"].max(), longest.groupby("way")["blocked_s"].median()
+        shortest, took = leaders(longest, "way", "blocked_s"), shown(blocked.min(), "s")
+        dies = f"the coordinator dies for {shown(down_s, 's')} after it has asked all participants"
         answers.append(
-            f"If the coordinator dies for {shown(down_s, 's')} after it has asked all participants, they are in doubt "
-            f"for the shortest time with {best(longest, 'way', 'blocked_s')} ({shown(blocked.min(), 's')})."
+            shortest.claim(
+                f"If {dies}, they are in doubt for the shortest time with {shortest.text()} ({took}).",
+                f"the shortest time in doubt ({took}) if {dies}",
+            )
         )
         columns[f"in doubt, coordinator down {shown(down_s, 's')}"] = only(
             statistic("blocked_s", "s"), part="crash", down_s=down_s
@@ -207,8 +212,9 @@ def conclude(result: SweepResult) -> Conclusion:
         )
     if len(crashes):
         most = crashes[crashes["crash_rate"] == crashes["crash_rate"].max()]
-        rate, winner = most["crash_rate"].max(), best(most, "way", "throughput_ops_s", highest=True)
-        answers.append(f"Under repeated crashes, throughput is highest with {winner}.")
+        rate, top = most["crash_rate"].max(), leaders(most, "way", "throughput_ops_s", highest=True)
+        won = f"Under repeated crashes, throughput is highest with {top.text()}."
+        answers.append(top.claim(won, "the highest throughput under repeated crashes"))
         columns[f"transactions per second, of {RATE:g}, at {rate:g} crashes per second"] = only(
             statistic("throughput_ops_s"), part="crashes", crash_rate=rate
         )
@@ -253,7 +259,7 @@ sweep = Sweep(
     named=("way",),
     trial=trial,
     measure=measure,
-    seeds=1,
+    seeds=5,
     metric="p50_s",
     conclude=conclude,
     axes={

@@ -111,7 +111,7 @@ def _merits(calm: pd.DataFrame, crowded: pd.DataFrame, down: pd.DataFrame) -> st
         (best(crowded, "way", "orders_s", highest=True), "completed the most orders under contention"),
     ]
     outage = [(best(down, "way", "supply_held_up"), "delayed the least new stock while payments were down")]
-    return credited(merits) or credited(outage)
+    return credited(merits) or credited(outage) or "none is clearly ahead in these trials"
 
 
 def conclude(result: SweepResult) -> Conclusion:
@@ -176,7 +176,7 @@ sweep = Sweep(
     live_where=lambda part, **_: part == "calm",
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="order_p50_s",
     conclude=conclude,
     axes={

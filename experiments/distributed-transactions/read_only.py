@@ -90,7 +90,9 @@ def conclude(result: SweepResult) -> Conclusion:
             f"the optimisation saves {saved['sent']:.0f} messages, {saved['forced']:.0f} forced writes and {latency}"
         )
     else:
-        found = f"the fewest forced writes are {costs['forced'].min():.0f}, with {best(most, 'way', 'forced')}"
+        found = f"the fewest forced writes are {costs['forced'].min():.0f}"
+        if winner := best(most, "way", "forced"):
+            found += f", with {winner}"
     columns = {
         "median latency": statistic("p50_s", "s"),
         "messages between servers per transaction": statistic("sent"),

@@ -14,6 +14,7 @@ from bench.errors import UsageError
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
 from bench.report.results.answer import shown
+from bench.stats.separation import below
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import best, comparable
@@ -60,21 +61,24 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 def _finding(df: pd.DataFrame) -> str:
     """Up to which delay events beat direct calls; without both, the faster style at the longest delay."""
     direct = df[(df["style"] == "orchestrator") & (df["broker_s"] == 0)]["order_s"]
-    events = df[df["style"] == "events"].groupby("broker_s")["order_s"].median()
-    if direct.empty or events.empty:
+    events = df[df["style"] == "events"].groupby("broker_s")["order_s"]
+    if direct.empty or not len(events):
         rows = df[df["broker_s"] == df["broker_s"].max()]
+        winner = best(rows, "style", "order_s") or "no style is clearly ahead"
         return (
             f"With a broker that adds {shown(df['broker_s'].max(), 's')}, the lowest latency of an order is "
-            f"{shown(rows.groupby('style')['order_s'].median().min(), 's')} ({best(rows, 'style', 'order_s')})"
+            f"{shown(rows.groupby('style')['order_s'].median().min(), 's')} ({winner})"
         )
-    faster, slower = events.index[events < direct.median()], events.index[events >= direct.median()]
+    faster = [broker_s for broker_s, took in events if below(took, direct)]
+    slower = [broker_s for broker_s, took in events if below(direct, took)]
     found = []
     if len(faster):
         found.append(
-            f"faster with a broker that adds {shown(faster.max(), 's')}" if faster.max() else "faster without a broker"
+            f"faster with a broker that adds {shown(max(faster), 's')}" if max(faster) else "faster without a broker"
         )
     if len(slower):
-        found.append(f"slower with a broker that adds {shown(slower.min(), 's')}")
+        found.append(f"slower with a broker that adds {shown(min(slower), 's')}")
+    found = found or ["neither clearly faster nor clearly slower in these trials"]
     return f"Compared with an orchestrator that calls its services directly, events are {', and '.join(found)}"
 
 
@@ -103,7 +107,7 @@ sweep = Sweep(
     named=("style",),
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=10,
     metric="order_s",
     conclude=conclude,
     axes={

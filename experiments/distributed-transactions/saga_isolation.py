@@ -16,7 +16,7 @@ from bench.network import Constant, Network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable
+from bench.sweep.findings import comparable, leaders
 from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
@@ -107,10 +107,12 @@ def conclude(result: SweepResult) -> Conclusion:
     top = df[df["rate"] == df["rate"].max()]
     lost = top.groupby("guard")["lost"].mean()
     safe = top[top["guard"].isin(lost.index[lost == 0]) & (top["guard"] != "none")]
-    chosen = safe.groupby("guard")["order_p99_s"].median().idxmin() if len(safe) and len(lost) > 1 else None
+    fastest = leaders(safe, "guard", "order_p99_s")
+    chosen = fastest.winner if len(lost) > 1 else None
     said = []
-    if chosen:
-        said.append(f'Choose "{chosen}": of the countermeasures that lost no update, it has the lowest p99 latency.')
+    if fastest.values and len(lost) > 1:
+        advice = f'Choose "{chosen}": of the countermeasures that lost no update, it has the lowest p99 latency.'
+        said.append(fastest.claim(advice, "the lowest p99 latency without a lost update", '"{}"'.format))
     worst = "without a countermeasure" if lost.idxmax() == "none" else f'with "{lost.idxmax()}"'
     loses = f"{shown(lost.max(), 'share')} of updates were lost {worst}" if lost.max() else "no update was lost"
     said.append(f"At {df['rate'].max():g} operations per second, {loses}.")
@@ -145,7 +147,7 @@ sweep = Sweep(
     live_where=lambda **_: False,
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="order_p50_s",
     conclude=conclude,
     axes={

@@ -126,6 +126,7 @@ def conclude(result: SweepResult) -> Conclusion:
         (best(most, "style", "questions"), "located a stuck order with the fewest queries"),
     ]
     found = credited((winner and f"{winner} sagas", merit) for winner, merit in merits)
+    found = found or "these trials cannot distinguish the styles"
     columns = {
         "mean latency": only(statistic("order_s", "s"), part="calm"),
         "messages per order": only(statistic("messages"), part="calm"),
@@ -149,7 +150,7 @@ sweep = Sweep(
     live_where=lambda part, steps, **_: part == "calm" and steps == STEPS,
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="order_s",
     conclude=conclude,
     axes={

@@ -79,7 +79,7 @@ def conclude(result: SweepResult) -> Conclusion:
         if "both" in most and single > 0:
             said.append(f"Two databases reach {most['both'] / single:.0%} of the throughput of one.")
         else:
-            said.append(f"The highest throughput is {most.max():,.0f} transfers per second ({most.idxmax()}).")
+            said.append(f"The highest throughput is {most.max():,.0f} transfers per second.")
         fewest = int(calm["clients"].min())
         columns["most transfers per second"] = only(_peak, down_s=0)
         columns[f"latency, {plural(fewest, 'client')}"] = only(statistic("p50_s", "s"), down_s=0, clients=fewest)

@@ -80,7 +80,7 @@ sweep = Sweep(
     grid={"bits": [4.79, 9.59, 14.38], "fill": [1.0, 2.0], "messages": [5000]},
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="lost",
     axes={
         "bits": "Size of the filter, in bits per id of its capacity. With 4.79, 9.59 and 14.38 bits, a full filter "

@@ -237,7 +237,7 @@ sweep = Sweep(
     live_where=lambda part, **_: part == "patterns",
     trial=trial,
     measure=measure,
-    seeds=2,
+    seeds=5,
     metric="duplicated",
     axes={
         "part": "The experiment: patterns compares ways to send a request, retries varies the number of tries, window "

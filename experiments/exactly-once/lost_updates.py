@@ -82,7 +82,7 @@ sweep = Sweep(
     named=("write",),
     trial=trial,
     measure=measure,
-    seeds=2,
+    seeds=5,
     metric="lost",
     axes={
         "think_s": "Time between a client's read of the counter and its write. The longer it is, the more updates "

@@ -108,7 +108,7 @@ sweep = Sweep(
     named=("way",),
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="answer_s",
     axes={
         "part": "In the part calm nothing fails. In the part outage the second service is down for 2 s.",

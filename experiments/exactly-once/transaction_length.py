@@ -126,7 +126,7 @@ sweep = Sweep(
     grid={"records": [1, 10, 100, 300, 1000, 3000], "delay_s": [0.001, 0.005]},
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="visible_s",
     axes={
         "records": "Number of records in each transaction, from 1 to 100,000. More records raise the throughput, and "

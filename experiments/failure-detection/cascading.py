@@ -22,6 +22,7 @@ from bench.report.results.answer import Comparison, Metric, number, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.panels import lines, tables, unfolded
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes
@@ -182,12 +183,13 @@ def advice(df: pd.DataFrame, load: float) -> tuple[str, Comparison]:
     """The quickest detector that never cascades and the one that cascades first; the table compares all at ``load``."""
     limits = thresholds(df)
     cascading = {detector: limit for detector, limit in limits.items() if limit is not None}
-    safe = df[~df["detector"].isin(list(cascading))].groupby("detector")["noticed_s"].mean().dropna()
-    best = safe.idxmin() if len(safe) else None
-    if best is None:
+    quickest = leaders(df[~df["detector"].isin(list(cascading))], "detector", "noticed_s", how="mean")
+    best = quickest.winner
+    if not quickest.values:
         answer = "No detector both noticed the crash and avoided a cascade at every load."
     else:
-        answer = f"Choose '{best}', the quickest detector that did not cascade at loads up to {df['load'].max():.0%}."
+        merit = f"the quickest detector that did not cascade at loads up to {df['load'].max():.0%}"
+        answer = quickest.claim(f"Choose '{best}', {merit}.", merit, repr)
     if cascading:
         first = min(cascading, key=cascading.__getitem__)
         answer += f" With '{first}', one crash makes the cluster suspect itself from a load of {cascading[first]:.0%}."
@@ -248,7 +250,7 @@ sweep = Sweep(
     named=("detector",),
     where=known,
     compute=run,
-    seeds=3,
+    seeds=5,
     metric="work",
     conclude=conclude,
     axes={

@@ -17,7 +17,7 @@ from bench.report.results.answer import Metric, shown, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import filled
+from bench.sweep.findings import filled, leaders
 from bench.sweep.panels import pairs
 from bench.trial import ServiceTimes
 from protocols.gossip import Client, ClientConfig, GossipConfig, Server, formulas
@@ -130,9 +130,15 @@ def conclude(result: SweepResult) -> Conclusion:
     answer, details = [], []
     if len(rumors):
         (way, members), best = rumors["residue"].idxmin(), rumors.loc[rumors["residue"].idxmin()]
+        missed = f"{shown(best.residue, 'share')} of {members:,} never hear it"
+        trials = df[(df["members"] == members) & df["way"].isin(rumors.index.unique("way"))]
         answer.append(
-            f"Of the rumors, '{way}' reaches the most members: {shown(best.residue, 'share')} of {members:,} never "
-            f"hear it, at a cost of {best.traffic:.2g} updates per member."
+            leaders(trials, "way", "residue", how="mean").claim(
+                f"Of the rumors, '{way}' reaches the most members: {missed}, at a cost of {best.traffic:.2g} updates "
+                "per member.",
+                f"the rumor that reaches the most members ({missed})",
+                repr,
+            )
         )
     if published := beside(df):
         near = sum(away <= 3 for _, away in published)

@@ -15,6 +15,7 @@ from bench.faults.spec import Crash
 from bench.network import Exponential, Lognormal, Mixture, Network
 from bench.report.results.answer import Choice, Comparison, Metric, Source, number, rate, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
+from bench.sweep.findings import leaders
 from bench.sweep.subsets import one_world
 from bench.trial import Trial
 from bench.units import nanoseconds
@@ -136,7 +137,7 @@ def conclude(result: SweepResult) -> Conclusion:
         )
         details.append(f"{network.capitalize()}, front (detection, mistakes per hour and pair): {kept}.")
         details += meanings(network, here)
-    answer, table = advice(simulated)
+    answer, table = advice(simulated, one_world(df))
     return Conclusion(
         answer=answer,
         table=table,
@@ -146,7 +147,11 @@ def conclude(result: SweepResult) -> Conclusion:
     )
 
 
-def advice(found: pd.DataFrame) -> tuple[str, Comparison]:
+def _form(detector: str, threshold: float) -> str:
+    return f"the {NAMES.get(detector, detector)} form with threshold {threshold:g}"
+
+
+def advice(found: pd.DataFrame, trials: pd.DataFrame) -> tuple[str, Comparison]:
     """The quickest of the settings with the fewest mistakes on all networks, beside the common thresholds 8 and 12."""
     axes, networks = ["detector", "threshold", "window"], [name for name in NETWORKS if name in set(found["network"])]
     settings = found.groupby(axes).agg(
@@ -155,6 +160,12 @@ def advice(found: pd.DataFrame) -> tuple[str, Comparison]:
     )  # fmt: skip
     settings = settings.sort_values(["networks", "mistakes", "detection_s"], ascending=[False, True, True])
     best, longest = settings.index[0], found["window"].max()
+    first = settings.iloc[0]
+    equal = settings.index[(settings["networks"] == first["networks"]) & (settings["mistakes"] == first["mistakes"])]
+    rivals = trials[trials.set_index(axes).index.isin(equal)]
+    forms = [_form(row.detector, row.threshold) for row in rivals.itertuples()]
+    quickest = leaders(rivals.assign(form=forms), "form", "detection_s", how="max")
+    name = _form(*best[:2])
     common = [each for each in sorted(settings.index) if each[1] in (8.0, 12.0) and each[2] == longest]
     others = sorted(settings.index) if len(settings) <= FEW else common or settings.index[:FEW]
     source: Source = "simulated" if (found["runtime"] == "sim").all() else "measured"
@@ -169,16 +180,16 @@ def advice(found: pd.DataFrame) -> tuple[str, Comparison]:
         Choice(
             f"{NAMES.get(each[0], each[0])}, threshold {each[1]:g}, window {each[2]}",
             (number(settings.loc[each, "detection_s"], "s", source), *(mistakes(*each, name) for name in networks)),
-            recommended=each == best,
+            recommended=each == best and quickest.winner == name,
         )
         for each in dict.fromkeys([best, *others])
     ]
     table = Comparison(("crash noticed after", *(f"mistakes per pair, {name}" for name in networks)), tuple(rows))
-    name, first = f"the {NAMES.get(best[0], best[0])} form with threshold {best[1]:g}", settings.iloc[0]
     if first["mistakes"]:
-        return f"Every setting suspected servers that were up; {name} did so least often.", table
-    return (
-        f"Choose {name}, the quickest setting without a wrong suspicion on any network tried. This assumes that no "
+        return f"Every setting suspected servers that were up; {name} did so {int(first['mistakes']):,} times.", table
+    merit = "the quickest setting without a wrong suspicion on any network tried"
+    return quickest.claim(f"Choose {quickest.winner}, {merit}.", merit) + (
+        " This assumes that no "
         f"process pauses, and the trials only rule out more than {first['at_most_h']:.2g} mistakes per hour and pair "
         "of servers."
     ), table
@@ -272,7 +283,7 @@ sweep = Sweep(
     },
     trial=trial,
     where=converges,
-    seeds=2,
+    seeds=5,
     metric="detection_s",
     conclude=conclude,
     axes={

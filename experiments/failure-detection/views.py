@@ -18,7 +18,7 @@ from bench.report.results.answer import shown
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import filled
+from bench.sweep.findings import filled, leaders
 from bench.sweep.panels import tables
 from bench.sweep.subsets import one_world, only
 from bench.trial import Result, Trial
@@ -80,13 +80,18 @@ def conclude(result: SweepResult) -> Conclusion:
     medians = df.groupby(["system", "shape"], sort=False)["unavailable_s"].median()
     outages = medians.groupby("system", sort=False).mean()
     wrong = df.groupby("system", sort=False)["contradicted"].sum()
-    right = outages[wrong == 0].dropna()
-    best = right.idxmin() if len(right) else None
+    right = df[df["system"].isin(wrong.index[wrong == 0])]
+    shortest = leaders(right, "system", "unavailable_s", how="mean")
+    best = shortest.winner
     answer = []
-    if best is not None:
+    if shortest.values:
+        least = right.groupby("system")["unavailable_s"].mean().min()
+        took = f"{shown(least, 's')} on average over the disturbances"
         answer.append(
-            f"Of the systems that stayed linearizable, {best} had the shortest outage: {shown(right[best], 's')} on "
-            "average over the disturbances."
+            shortest.claim(
+                f"Of the systems that stayed linearizable, {best} had the shortest outage: {took}.",
+                f"the shortest outage of a system that stayed linearizable ({took})",
+            )
         )
     if wrong.any():
         histories = plural(int(wrong.sum()), "history")

@@ -22,7 +22,7 @@ from bench.report.results.grid import describe, listed
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import filled
+from bench.sweep.findings import filled, leaders
 from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes, Trial
@@ -227,10 +227,12 @@ def other_part(rows: pd.DataFrame) -> tuple[str, Comparison]:
             f"{shown(longest['stale'].median(), 'share')} of the reads are stale."
         )
     else:
-        best = rows.loc[rows.groupby("cell")["served_ops_s"].transform("median").idxmax()]
-        setting = describe({axis: best[axis] for axis in PARTS[part]})
-        most = rows.loc[rows["cell"] == best["cell"], "served_ops_s"].median()
-        answer = f"Throughput is highest with {setting}: {shown(most)} operations per second."
+        rows = rows.assign(setting=[describe(point) for point in rows[list(PARTS[part])].to_dict("records")])
+        fastest = leaders(rows, "setting", "served_ops_s", highest=True)
+        most = f"{shown(rows.groupby('setting')['served_ops_s'].median().max())} operations per second"
+        answer = fastest.claim(
+            f"Throughput is highest with {fastest.winner}: {most}.", f"the highest throughput ({most})"
+        )
     return answer, compared(rows, PARTS[part], columns)
 
 
@@ -303,7 +305,7 @@ sweep = Sweep(
     named=("table", "insert"),
     parts=PARTS,
     compute=served,
-    seeds=3,
+    seeds=5,
     metric="served_ops_s",
     conclude=conclude,
     axes={

@@ -17,6 +17,7 @@ import numpy as np
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.panels import pairs
 from protocols.partitioning.bounded import bounded
 from protocols.partitioning.hashing import hash_keys
@@ -32,8 +33,6 @@ FIXED = 1024
 """Partitions of the strategy with a fixed number of them."""
 RANGES = 8
 """Per node."""
-TIE = 1.02
-"""Strategies whose fullest nodes differ by less than this factor count as equally even: the keys drawn decide that."""
 
 
 @cache
@@ -148,7 +147,8 @@ def conclude(result: SweepResult) -> Conclusion:
     df = df.assign(strategy=df["strategy"].map(label))
     medians = df.groupby("strategy", sort=False).median(numeric_only=True)
     peaks = medians.loc[medians[["join_needless", "leave_needless"]].max(axis=1) < 0.01, "peak"]
-    best = peaks[peaks <= TIE * peaks.min()]
+    best = peaks[peaks.index.isin(leaders(df[df["strategy"].isin(peaks.index)], "strategy", "peak").values)]
+    undecided = 1 < len(best) == len(peaks)
     details = [
         f"With {name}, a leave moves {row.leave_moves:.2f} times the fair share, and the placement takes "
         f"{row.bytes:,.0f} bytes."
@@ -156,6 +156,8 @@ def conclude(result: SweepResult) -> Conclusion:
     ]
     if best.empty:
         answer = "Every strategy tried moves keys needlessly when a node joins or leaves."
+    elif undecided:
+        answer = "Of the strategies that move no key needlessly, none is clearly the most even in these trials."
     else:
         names = [f"'{name}'" for name in best.index]
         names = names if len(names) <= 3 else [*names[:2], f"{len(names) - 2} others"]
@@ -170,7 +172,7 @@ def conclude(result: SweepResult) -> Conclusion:
         "moved needlessly / fair share": statistic("join_needless", source="computed"),
         "time per look-up": statistic("lookup_ns", "ns", source="measured"),
     }
-    marked = df.assign(best=df["strategy"].isin(best.index))
+    marked = df.assign(best=df["strategy"].isin(best.index) & (not undecided))
     return Conclusion(
         answer=answer,
         table=compared(marked, "strategy", columns, recommended={"best": True}),
@@ -192,7 +194,7 @@ sweep = Sweep(
     grid={"keys": [200_000], "nodes": [20], "strategy": list(STRATEGIES)},
     named=("strategy",),
     compute=measured,
-    seeds=1,
+    seeds=10,
     metric="peak",
     conclude=conclude,
     axes={

@@ -13,6 +13,7 @@ from bench.network import Lognormal, Network
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.panels import lines
 from bench.sweep.subsets import one_world, only
 from bench.trial import Result, ServiceTimes, Trial
@@ -76,10 +77,16 @@ def conclude(result: SweepResult) -> Conclusion:
     fast, crashed = df[df["part"] == "throughput"], df[df["part"] == "crash"]
     answers, columns, panels = [], {}, []
     if len(fast):
-        rates = fast.groupby(["servers", "groups"])["throughput_ops_s"].median()
-        best = {servers: each.idxmax()[1] for servers, each in rates.groupby("servers")}
-        found = [f"{plural(groups, 'group')} on {servers} servers" for servers, groups in best.items()]
-        answers.append(f"Of the numbers of groups tried, throughput is highest with {listed(found)}.")
+        best = {
+            servers: leaders(rows, "groups", "throughput_ops_s", highest=True).values
+            for servers, rows in fast.groupby("servers")
+        }
+        found = []
+        for servers, tied in best.items():
+            *fewer, most = sorted(tied)
+            found.append(f"{' or '.join([*map(str, fewer), plural(most, 'group')])} on {servers} servers")
+        doubt = "; these trials cannot say which" * any(len(tied) > 1 for tied in best.values())
+        answers.append(f"Of the numbers of groups tried, throughput is highest with {listed(found)}{doubt}.")
         for servers in best:
             throughput = only(statistic("throughput_ops_s"), part="throughput", servers=servers)
             columns[f"operations per second, {servers} servers"] = throughput
@@ -118,7 +125,7 @@ sweep = Sweep(
     live_where=lambda part, servers, **_: part == "throughput" and servers == 3,  # more need cores of their own
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="throughput_ops_s",
     conclude=conclude,
     axes={

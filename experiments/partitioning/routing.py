@@ -12,6 +12,7 @@ from bench.network import Lognormal, Network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.panels import lines, one_world, pairs
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
@@ -80,7 +81,13 @@ def conclude(result: SweepResult) -> Conclusion:
             answer += (
                 f"; the other ways reach {others.min() / rates.max():.0%} to {others.max() / rates.max():.0%} of that"
             )
-        answers.append(f"{answer} if every message costs the same CPU time.")
+        answers.append(
+            leaders(full, "way", "throughput_ops_s", highest=True).claim(
+                f"{answer} if every message costs the same CPU time.",
+                f"the router that serves the most ({shown(rates.max())} reads per second)",
+                lambda way: ROUTERS.get(way, way),
+            )
+        )
         columns["most reads per second"] = only(statistic("throughput_ops_s"), part="saturation")
         panels.append(pairs(full, "way", {"": "throughput_ops_s"}, title="Throughput of four data servers",
                             x_label="reads per second"))  # fmt: skip
@@ -122,7 +129,7 @@ sweep = Sweep(
     named=("way",),
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="p50_s",
     conclude=conclude,
     axes={

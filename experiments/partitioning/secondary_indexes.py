@@ -325,7 +325,7 @@ sweep = Sweep(
     live_where=lambda part, flush_s, **_: part == "three servers" and flush_s in (0.0, 0.1),
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="p50_s",
     conclude=conclude,
     axes={

@@ -13,6 +13,7 @@ from bench.network import Constant, Network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import best
 from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import one_world, only
 from bench.trial import Result, ServiceTimes, Trial
@@ -138,8 +139,12 @@ def contrast(rows: pd.DataFrame) -> str:
     rates = rows.groupby("partitioning", sort=False)["throughput_ops_s"].median()
     if len(several := rates.drop(NAMES["range, never split"], errors="ignore")) > 1:
         rates = several
-    text = f"{shown(rates.max())} operations per second with {rates.idxmax()}"
-    return text + f", and {shown(rates.min())} with {rates.idxmin()}" * (len(rates) > 1)
+    rows = rows[rows["partitioning"].isin(rates.index)]
+    fastest, slowest = (best(rows, "partitioning", "throughput_ops_s", highest=high) for high in (True, False))
+    if not fastest or not slowest:
+        return f"{shown(rates.min())} to {shown(rates.max())} operations per second, with no scheme clearly ahead"
+    text = f"{shown(rates.max())} operations per second with {fastest}"
+    return text + f", and {shown(rates.min())} with {slowest}" * (len(rates) > 1)
 
 
 def conclude(result: SweepResult) -> Conclusion:
@@ -201,7 +206,7 @@ sweep = Sweep(
     parts=PARTS,
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="throughput_ops_s",
     conclude=conclude,
     axes={

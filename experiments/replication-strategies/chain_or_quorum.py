@@ -24,14 +24,13 @@ from bench.report.results.answer import Comparison, shown
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop
 from bench.trial.record import RunRecord
 
 MESSAGE_NS = 100_000
-TIE = 0.9
-"""A capacity of this share of the highest counts as equal to it."""
 PROTOCOLS: dict[str, tuple[str, dict[str, Any]]] = {
     "chain": ("chain", {"reads": "tail"}),
     "CRAQ": ("chain", {"reads": "craq"}),
@@ -87,20 +86,25 @@ def _answer(df: pd.DataFrame) -> str:
     told = []
     capacity = df.dropna(subset="capacity").groupby(["read_share", "system"])["capacity"].median().unstack()
     if capacity.shape[1] > 1:
-        best = [tuple(row.index[row >= TIE * row.max()]) for _, row in capacity.iterrows()]
+        by_share = df.dropna(subset="capacity").groupby("read_share")
+        ranked = [leaders(rows, "system", "capacity", highest=True) for _, rows in by_share]
+        best = [tuple(sorted(each.values)) for each in ranked]
         first = next(place for place in range(len(best)) if len(set(best[place:])) == 1)
         shares, top = capacity.index, capacity.iloc[-1]
         sentence = f"From {shares[first]:.0%} reads on, the highest capacity is that of {listed(best[-1])}"
         if len(best[-1]) == 1:
             sentence += f" ({top.max() / top.drop(best[-1][0]).max():.1f} times the next at {shares[-1]:.0%})"
         if best[0] != best[-1]:
-            sentence += f"; at {shares[0]:.0%} reads, that of {listed(best[0])}"
-        told.append(sentence + ".")
+            sentence += f"; at {shares[0]:.0%} reads, that of {' or '.join(best[0])}"
+        told.append(ranked[-1].claim(f"{sentence}.", f"the highest capacity at {shares[-1]:.0%} reads"))
     writes = df.dropna(subset="write_s").groupby("system")["write_s"].median().sort_values()
     if len(writes) > 1:
+        took = f"{shown(writes.iloc[0], 's')}, against up to {shown(writes.iloc[-1], 's')}"
         told.append(
-            f"A write is fastest with {writes.index[0]} ({shown(writes.iloc[0], 's')}) and slowest with "
-            f"{writes.index[-1]} ({shown(writes.iloc[-1], 's')}), with small values on servers 1 ms apart."
+            leaders(df, "system", "write_s").claim(
+                f"A write is fastest with {writes.index[0]} ({took}), with small values on servers 1 ms apart.",
+                f"the fastest write of a small value ({took})",
+            )
         )
     return " ".join(told) or "There is only one system, so there is nothing to compare."
 
@@ -139,7 +143,7 @@ sweep = Sweep(
     named=("part", "system"),
     trial=trial,
     measure=measure,
-    seeds=2,
+    seeds=10,
     metric="p50_s",
     conclude=conclude,
     axes={

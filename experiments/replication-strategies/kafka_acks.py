@@ -246,7 +246,7 @@ sweep = Sweep(
     where=_compared,
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="lost",
     axes={
         "acks": "When a record counts as written: once it is sent (0), once the leader has it (1), or once all in-sync "

@@ -13,6 +13,7 @@ from bench.network.presets import network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.subsets import one_world, only
 from bench.trial import Trial
 from bench.units import nanoseconds, plural
@@ -55,14 +56,20 @@ def conclude(result: SweepResult) -> Conclusion:
     df = one_world(df)
     most = df["keys"].max()
     took = df[df["keys"] == most].groupby("repairs", sort=False)[AFTER].median().dropna()
+    soonest = leaders(df[df["keys"] == most], "repairs", AFTER)
     best = took.idxmin() if len(took) else None
     if best is None:
         answer = f"After {most:,} missed writes, the replicas did not become equal in time."
     else:
         name = "both hints and anti-entropy" if best == "both" else best
-        answer = (
-            f"After {most:,} missed writes, the replicas were equal soonest with {name}, in {shown(took[best], 's')}. "
-            "This assumes the default rates of hinted handoff and anti-entropy, which production systems set otherwise."
+        answer = soonest.claim(
+            f"After {most:,} missed writes, the replicas were equal soonest with {name}, in {shown(took[best], 's')}.",
+            f"the quickest repair of {most:,} missed writes ({shown(took[best], 's')})",
+            repr,
+        )
+        answer += (
+            " This assumes the default rates of hinted handoff and anti-entropy, which production systems set "
+            "otherwise."
         )
     details = [
         f"{keys:,} keys missed, {repairs}: {plural(late, 'trial')} did not become equal in time."
@@ -73,7 +80,7 @@ def conclude(result: SweepResult) -> Conclusion:
         f"time to converge, {keys:,} writes missed": only(statistic(AFTER, "s"), keys=keys)
         for keys in df["keys"].unique()
     }
-    table = compared(df, "repairs", columns, recommended={"repairs": best})
+    table = compared(df, "repairs", columns, recommended={"repairs": soonest.winner})
     return Conclusion(answer=answer, table=table, details=details, panels=[panel(result)])
 
 
@@ -107,7 +114,7 @@ sweep = Sweep(
     question="Do hints or anti-entropy bring a server up to date sooner after an outage?",
     grid={"repairs": list(REPAIRS), "keys": [1000, 10_000]},
     trial=trial,
-    seeds=3,
+    seeds=5,
     metric="p50_s",
     conclude=conclude,
     axes={

@@ -203,7 +203,7 @@ sweep = Sweep(
     ),
     trial=trial,
     measure=measure,
-    seeds=3,
+    seeds=5,
     metric="p99_s",
     axes={
         "part": "The part latency measures the p99 of writes for each placement. The part failure counts the writes "

@@ -155,7 +155,7 @@ sweep = Sweep(
     named=("setup",),
     trial=trial,
     measure=measure,
-    seeds=2,
+    seeds=5,
     metric="lost",
     axes={
         "setup": "Both sites write locally, and conflicts are resolved by last write wins (lww), by a deterministic "
