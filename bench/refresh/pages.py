@@ -20,7 +20,7 @@ from ..literal import from_cell, markdown_row
 MARKER = "[[[cog"
 INCLUDES = (
     "result", "answer", "details", "table", "cells", "listing", "incidents", "decision", "coverage", "index", "audits",
-    "glance",
+    "glance", "evidence",
 )  # fmt: skip
 SKIPPED = ("runs", "build", "dist", "results", "node_modules", "venv")
 Columns = Sequence[str] | Mapping[str, str]
@@ -58,6 +58,18 @@ class Includes:
             return f"]({self._link(records[number].parent / link[1] if link[1] else records[number])}"
 
         return re.sub(r"]\((?!\w+:)([^)#]*)", moved, re.sub(r"<!--.*?-->\n*", "", text)).strip()
+
+    def evidence(self) -> str:
+        """The trials of every result to whose section this page links, the fewest first."""
+        text = self.page.read_text(encoding="utf-8")
+        by_size: dict[str, list[str]] = {}
+        for section, name in sorted(set(re.findall(r"experiments/([\w-]+)/README\.md#(\w+)", text))):
+            if (folder := self.results / section / name).is_dir():
+                size = self._basis(f"{section}/{name}").partition(".")[0]
+                by_size.setdefault(size, []).append(f"[{name}]({self._link(folder)})")
+        sizes = sorted(by_size, key=lambda size: [int(each) for each in re.findall(r"\d+", size.replace(",", ""))])
+        rows = [[size, ", ".join(by_size[size])] for size in sizes]
+        return "\n".join(map(markdown_row, [["evidence", "results"], ["---", "---"], *rows]))
 
     def answer(self, name: str) -> str:
         """The sweep's answer."""

@@ -252,6 +252,8 @@ def test_every_table_says_what_it_rests_on(seeds: int, said: str) -> None:
     for text in (*included, (FOLDER / "table.md").read_text()):
         assert f"|\n\n{said}\n" in text and text.count("per cell") == 1
     assert said in opening(result, "Take a.", None).text()
+    Path("page.md").write_text("[a](experiments/scripts/README.md#toy) [b](experiments/scripts/README.md#incidents)")
+    assert includes.evidence().splitlines()[2:] == [f"| {said.partition('.')[0]} | [toy](results/scripts/toy) |"]
     assert command_for(record)[3:5] == ["--seeds", str(max(seeds, 3))]
     # Stored details may say this merely because the trials are few.
     (FOLDER / "details.md").write_text("- This grid cannot distinguish these cells by cost: 4 trials per cell.\n")
