@@ -23,8 +23,8 @@ def test_load_makes_busy_workers_suspected_and_priority_prevents_it() -> None:
     cascading = script("failure-detection/cascading")
     assert cascading.expected_threshold(0.3) == pytest.approx(0.656, abs=0.001)
     names = "fixed 0.3 s,SWIM Lifeguard,0.3 s priority"
-    result = small.run("failure-detection/cascading", "load=0.4,0.8", f"detector={names}")
-    rows = result.complete().set_index(["detector", "load"])
+    result = small.run("failure-detection/cascading", "load=0.4,0.8", f"detector={names}", seeds=3)
+    rows = result.complete().groupby(["detector", "load"])[["work", "noticed_s"]].median()
     assert rows.loc[("fixed 0.3 s", 0.4), "work"] < 2 < 10 < rows.loc[("fixed 0.3 s", 0.8), "work"]
     for name in ("SWIM Lifeguard", "0.3 s priority"):
         assert rows.loc[(name, 0.8), "work"] < 2

@@ -58,16 +58,20 @@ def test_the_front_leaves_out_what_is_later_and_no_more_often_right() -> None:
 def test_the_advised_threshold_is_the_quickest_without_a_mistake_on_any_network() -> None:
     phi = small.script("failure-detection/phi_threshold")
     steady, bursty = phi_rows({1.0: 0, 3.0: 0, 8.0: 0}), phi_rows({1.0: 9, 3.0: 0, 8.0: 0}).assign(network="bursty")
-    answer, table = phi.advice(phi.points(pd.concat([steady, bursty])))
+    trials = pd.concat([rows.assign(seed=seed) for rows in (steady, bursty) for seed in (1, 2, 3)], ignore_index=True)
+    assert "cannot distinguish" in phi.advice(phi.points(steady), steady)[0]
+    answer, table = phi.advice(phi.points(trials), trials)
     assert answer.startswith("Choose the normal form with threshold 3,")
     assert [row.setting for row in table.rows if row.recommended] == ["normal, threshold 3, window 20"]
-    assert phi.advice(phi.points(phi_rows({1.0: 9, 3.0: 2})))[0].startswith("Every setting suspected")
+    wrong = phi_rows({1.0: 9, 3.0: 2})
+    assert phi.advice(phi.points(wrong), wrong)[0].startswith("Every setting suspected")
 
 
 def test_a_small_grid_shows_every_threshold_and_only_the_detectors_that_ran() -> None:
     phi = small.script("failure-detection/phi_threshold")
-    found = phi.points(phi_rows({1.0: 9, 8.0: 0}))
-    assert len(phi.advice(found)[1].rows) == 2
+    trials = phi_rows({1.0: 9, 8.0: 0})
+    found = phi.points(trials)
+    assert len(phi.advice(found, trials)[1].rows) == 2
     (axes,) = phi.panel(found, ["steady"]).draw().axes
     assert [each.get_text() for each in axes.texts] == ["1", "8"]
     assert [each.get_label() for each in axes.lines] == ["normal, window 20"]

@@ -84,7 +84,7 @@ def test_the_worst_shape_and_who_is_right_follow_the_data() -> None:
     assert "3 of 9 histories linearizable" in said.details[1]
     tables = dict(shapes.tables(df.assign(right=df["holds.register"] == "valid")))
     served = tables["operations served [%]"]
-    assert served[0][:2] == [100.0, 40.0]
+    assert served[0][:2] == pytest.approx([100.0, 40.0])
     assert math.isnan(served[0][-1])  # no trial: an empty cell, not a zero
     figure = said.panels[0].draw()
     assert next(text.get_text() for text in figure.axes[0].get_yticklabels()) == "Raft"
