@@ -67,7 +67,7 @@ def trial(system: str, shape: str) -> Trial:
         network=network("zones"),
         params=params,
         faults=(cut,) if cut else (),
-        workload=Workload(clients=10, rate=60.0, keys=3, mix=(("read", 0.5), ("write", 0.5))),
+        workload=Workload(clients=10, rate=150.0, keys=3, mix=(("read", 0.5), ("write", 0.5))),
         measure=("register",),
     )
 
@@ -176,7 +176,7 @@ sweep = Sweep(
     named=("shape",),
     trial=trial,
     measure=measure,
-    seeds=10,
+    seeds=6,
     metric="served",
     conclude=conclude,
     axes={
