@@ -66,7 +66,7 @@ def test_a_large_grid_shows_its_extremes_its_violation_and_its_harm(tmp_path: Pa
     found = opening(result, "Take 1. It is fast.", None)
     assert found.table is not None and found.table.columns == ("unavailable", "violations", "harm")
     assert [row.setting for row in found.table.rows] == ["1", "2", "7", "9", "19", "20"]
-    assert found.note.startswith("6 of 20 cells")
+    assert found.note.startswith("1 trial per cell.") and "6 of 20 cells" in found.note
     assert found.lead.endswith("violated: nodes 7 (1 of 1 trial). Take 1.") and found.rest == ("It is fast.",)
     assert "A property" not in opening(result, conclusions.answer(result), None).lead, "it is not said twice"
 
@@ -81,7 +81,7 @@ def test_a_long_table_is_stored_whole_and_shortened_without_losing_the_marked_ro
 
 def test_the_terminal_ends_with_two_sentences_and_the_table(tmp_path: Path) -> None:
     rest, lead, table = opening(stored(tmp_path, [made(1), made(2)]), "A. B. C.", None).text().split("\n\n")
-    assert (rest, lead, table.split()[-3:]) == ("C.", "A. B.", ["2", "201", "ms"])
+    assert (rest, lead, table.splitlines()[-2].split()[-3:]) == ("C.", "A. B.", ["2", "201", "ms"])
 
 
 @pytest.mark.parametrize(("metric", "title"), [("throughput_ops_s", "Throughput"), ("p99_s", "Response time, p99")])
