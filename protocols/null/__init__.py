@@ -1,7 +1,6 @@
 """The null protocol: one server answers at once, replicates nothing, stores nothing. What remains is the harness."""
 
 from ..family import Family
-from .audits import audits
 from .nodes import Client, ClientConfig, Server, ServerConfig
 
 family = Family(
@@ -15,7 +14,6 @@ family = Family(
     invariants=list,
     model="none",
     reads=lambda server, client, nodes: "opaque",
-    audits=audits,
     knobs={"exchanges": (2, 3), "operation_timeout_s": (0.1, 0.5), "retry_s": (0.05,)},
 )
 
