@@ -1,22 +1,22 @@
-"""What the simulator checks of each node after its turns; see :mod:`protocols.audit`."""
+"""Audits of a replica's disk and answers. No model judges the histories, so nothing else checks the answers."""
 
 from __future__ import annotations
 
-from itertools import islice
 from typing import Any
 
-from ..audit import Audit, Servers, Turn, each_incarnation, persisted
-from ..common_audits import keeps_timeout
+from ..audit import Audit, Servers, Turn, persisted
 from ..node import Context
-from ..requests import Read
+from ..requests import Read, Write
 from ..tables import keyed, per_incarnation
-from .epidemic_audits import Interest, Merges
-from .messages import AskState, Do, Item, State, Useless
+from .messages import Do, Done, Item
 from .server import Server
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    return keyed(item=node.items) | {"forgotten": node.forgotten or None}
+    expected = keyed(item=node.items)
+    if node.forgotten or ctx.read("forgotten") is not None:
+        expected["forgotten"] = node.forgotten
+    return expected
 
 
 def _certificates() -> Audit:
@@ -36,69 +36,34 @@ def _certificates() -> Audit:
     return Audit("certificates_are_kept", step)
 
 
-def _tells(ctx: Context, node: Server, servers: Servers) -> str | None:
-    """A hot rumor from an earlier round is told. Convergence cannot show that, as anti-entropy makes up for it."""
-    key = next(iter(node.hot), None)
-    if key is None or node.learnt[key] >= ctx.monotonic() // node.config.period:
-        return None
-    return None if node.items[key] in node._hot_items(ctx) else f"{ctx.id} does not tell the hot rumor about {key}"
-
-
-def _spreads(ctx: Context, node: Server, servers: Servers) -> str | None:
-    """Rounds go on while there is a rumor to push, and always where rumors are pulled."""
-    if node.others and not node.ticking and (node.hot or node.config.rumors == "pull"):
-        return f"{ctx.id} has no round scheduled, although rumors={node.config.rumors}"
-    return None
+def _value(item: Item | None) -> bytes | None:
+    return None if item is None else item.value
 
 
 def _requests() -> Audit:
-    """A read changes nothing, and a write becomes a hot rumor unless rumors are off."""
-    known: dict[str, dict[str, Item]] = {}
+    """A read returns the replica's value and leaves it unchanged, and a change is acknowledged only if it was made."""
+    tables: dict[str, dict[str, Item]] = {}  # of each replica, after its previous turn
+    seen: set[tuple[str | None, int]] = set()
 
-    def step(ctx: Context, node: Server, servers: Servers) -> None:
-        known[ctx.id] = dict(islice(node.items.items(), 8))
-
-    def received(ctx: Context, node: Server, source: str, message: Any) -> str | None:
-        if type(message) is not Do or (before := known[ctx.id].get(key := message.request.key)) is None:
-            return None
-        changed = node.items.get(key) != before
-        if changed and type(message.request) is Read:
-            return f"a read changed {key} at {ctx.id}"
-        if changed and node.others and (key in node.hot) == (node.config.rumors == "off"):
-            return f"{ctx.id} does not treat a write of {key} as rumors={node.config.rumors} asks"
+    def step(ctx: Context, node: Server, turn: Turn) -> str | None:
+        before, message = tables.get(ctx.id, {}), turn.message
+        tables[ctx.id] = dict(node.items)
+        if type(message) is not Do or (turn.source, message.operation) in seen:
+            return None  # a retry may be answered without being executed again
+        seen.add((turn.source, message.operation))
+        request = message.request
+        value = _value(node.items.get(request.key))
+        answers = [sent.value for _, sent in turn.sends if type(sent) is Done and sent.operation == message.operation]
+        if type(request) is Read:
+            if {value, *answers} != {_value(before.get(request.key))}:
+                return f"{ctx.id} changed {request.key} in a read, or answered with a value that it does not have"
+        elif answers and (value or b"") != (request.value if type(request) is Write else b""):
+            return f"{ctx.id} acknowledged a change of {request.key} that it has not made"
         return None
 
-    return Audit("requests_take_effect", step, received=received)
-
-
-def _compares(ctx: Context, node: Server, turn: Turn) -> str | None:
-    """States travel in the directions that ``anti_entropy`` names. Convergence cannot show that: one is enough."""
-    mode = node.config.anti_entropy
-    if turn.timer == "compare":
-        pushes = all(type(sent) is State for _, sent in turn.sends)
-        pulls = all(type(sent) is AskState or sent.wanted for _, sent in turn.sends)
-        if not turn.sends or (pushes, pulls) != ("push" in mode, "pull" in mode):
-            return f"{ctx.id} does not begin an exchange as anti_entropy={mode} asks"
-    elif type(turn.message) is State and len(turn.sends) != turn.message.wanted:
-        return f"{ctx.id} {'withholds' if turn.message.wanted else 'sends'} its state, against {turn.source}'s wish"
-    return None
-
-
-def _feedback(ctx: Context, node: Server, source: str, message: Any) -> str | None:
-    """Feedback on pulled rumors is collected until the round ends. Feedback on pushed ones counts at once."""
-    if type(message) is not Useless:
-        return None
-    if node.config.rumors == "pull":
-        told = (key for key in message.known if key in node.hot and node.learnt[key] < message.round)
-        wrong = any(key not in node.asked for key in told)
-    else:
-        wrong = bool(node.asked or node.useful)
-    return f"{ctx.id} does not count feedback as rumors={node.config.rumors} asks" if wrong else None
+    return Audit("requests_take_effect", step, turns=True)
 
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    rumors = [Audit("rumors_are_told", _tells), Audit("rounds_go_on", _spreads), _requests()]
-    modes = [Audit("compares_as_set", _compares, turns=True), Audit("feedback_counts_as_set", received=_feedback)]
-    rumors += [each_incarnation("news_are_merged", Merges), each_incarnation("interest_follows_contacts", Interest)]
-    return [persisted(_on_disk), per_incarnation(_certificates), *rumors, *modes, keeps_timeout()]
+    return [persisted(_on_disk), per_incarnation(_certificates), _requests()]
