@@ -1,75 +1,182 @@
-"""Audits of a server's disk and of its quorums."""
+"""Audits of a server's disk, grants and quorums; see :mod:`protocols.audit`.
+
+Quorums are counted from the messages that arrive, so a server that counts a stale or repeated answer is found too.
+A server may count itself without a message.
+"""
 
 from __future__ import annotations
 
+from collections import defaultdict
 from typing import Any
 
-from ...audit import Audit, Servers, Turn, each_incarnation, hands_over, is_majority, persisted
-from ...common_audits import Check, ignores_stale, keeps_timeout
+from ...audit import Audit, Turn, each_incarnation, is_majority, persisted
+from ...common_audits import Check
 from ...node import Context
 from ...requests import Read
-from ..margins import drift_margin
+from ...tables import bounded, keyed
+from ..audits import drift_margin
 from .client import Client
-from .messages import Ballot, Denied, Do, Granted, Here, Renewed, Restored, Stored
+from .messages import Ballot, Do, Done, Entry, Granted, Release, Renewed, Restore, Restored, Store, Stored
 from .server import Server
-from .state import NOBODY, Change
-from .turn_audits import turn_audits
+from .state import NOBODY
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    promised = None if node.promised == NOBODY else node.promised
-    entries = {"entry:" + key: entry for key, entry in node.entries.items()}
-    return {"life": node.life, "promised": promised, "silent": node.silent or None, **entries}
+    """An initial value need not be stored."""
+    values = {"life": node.life, "promised": node.promised, "silent": node.silent}
+    stored = {key: value for key, value in values.items() if value not in (NOBODY, False) or ctx.read(key) is not None}
+    return stored | keyed(entry=node.entries)
 
 
-def _backed_by_majority() -> Audit:
-    """A majority is behind the start of a lease, each renewal and each finished write."""
-    seen: dict[str, tuple[Ballot, int, Change | None]] = {}
-
-    def step(ctx: Context, node: Server, servers: Servers) -> str | None:
-        began, until, oldest = seen.get(ctx.id, (NOBODY, 0, None))
-        seen[ctx.id] = (node.began, node.until, next(iter(node.changes.values()), None))
-        if not node.holding:
-            return None
-        if node.began != began:
-            if not is_majority(ctx, node.grants) or not is_majority(ctx, node.restored):
-                return f"{ctx.id} serves with {len(node.grants)} grants and {len(node.restored)} restored copies"
-        elif node.until != until:
-            backed = [sent for sent, answered in node.renewals.values() if is_majority(ctx, answered)]
-            if node.until - node.config.held not in backed or ctx.monotonic() >= until:
-                return f"{ctx.id} renewed its lease although no majority had answered before it expired"
-        elif oldest is not None and oldest.entry.count not in node.changes and not is_majority(ctx, oldest.kept):
-            return f"{ctx.id} finished a write of {oldest.key} that {len(oldest.kept)} servers had stored"
-        return None
-
-    return Audit("backed_by_majority", step)
+def _version(entry: Entry | None) -> tuple[Ballot, int]:
+    return (NOBODY, 0) if entry is None else (entry.ballot, entry.count)
 
 
-def _outvoted(node: Server) -> Check:
-    """A denial ends a campaign exactly if it leaves too few servers for a majority."""
-    asking = False
+def _stays_silent(ctx: Context, node: Server, turn: Turn) -> str | None:
+    """A server that has lost its disk grants and acknowledges nothing."""
+    if node.silent and any(type(sent) in (Granted, Renewed, Restored, Stored) for _, sent in turn.sends):
+        return f"{ctx.id} takes part although it has lost its disk"
+    return None
+
+
+def _grants_are_exclusive(node: Server) -> Check:
+    """A server grants only its highest promise, and no other server gets a grant until that expires or is released."""
+    promised, until = node.promised, node.busy_until if node.promised != NOBODY else 0
+    renewal = 0  # the latest of that ballot; the answer to a duplicate begins no new term
 
     def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal asking
-        asked, asking = asking, node.asking
-        if asked and type(turn.message) is Denied and asking != is_majority(ctx, set(ctx.bootstrap) - node.denials):
-            return f"{'goes on' if asking else 'gives up'} after {len(node.denials)} denials"
+        nonlocal promised, renewal, until
+        now, message = ctx.monotonic(), turn.message
+        released = type(message) is Release and turn.source == promised.server and message.ballot >= promised
+        if released or (promised.server == ctx.id and not node.holding):
+            until = 0
+        for _, sent in turn.sends:
+            if type(sent) not in (Granted, Renewed):
+                continue
+            if not promised <= sent.ballot <= node.promised:
+                return f"granted the lease to {sent.ballot}, which is not its highest promise"
+            # A renewal shows that a majority has granted its ballot, so every earlier lease is over.
+            if type(sent) is Granted and sent.ballot.server != promised.server and now < until:
+                return f"granted the lease to {sent.ballot.server} while {promised.server} still had its grant"
+            number = sent.number if type(sent) is Renewed else 0
+            if (sent.ballot, number) > (promised, renewal):
+                promised, renewal, until = sent.ballot, number, now + node.config.waited
+        if node.busy_until < until and now < until and promised.server != ctx.id:
+            return f"does not keep its grant to {promised.server} for a full term"
         return None
 
     return check
 
 
-def _progress(node: Server) -> tuple[Any, ...]:
-    counted = len(node.grants), len(node.denials), len(node.restored), len(node.changes)
-    return node.ballot, node.asking, node.holding, node.until, counted
+def _newest_entry_is_stored(node: Server) -> Check:
+    """A server acknowledges an entry only if it has that or a newer one, and no new entry from below its promise."""
+    known = dict(node.entries)
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        message = turn.message
+        if type(message) is Store:
+            entries = {message.key: message.entry}
+            acknowledged = (turn.source, Stored(*_version(message.entry))) in turn.sends
+        elif type(message) is Restore:
+            entries = dict(message.entries)
+            acknowledged = (turn.source, Restored(message.ballot)) in turn.sends
+        else:
+            return None
+        for key, entry in entries.items() if acknowledged else ():
+            if entry.ballot < node.promised and entry != known.get(key):
+                return f"accepted an entry of {entry.ballot}, having promised {node.promised}"
+            if _version(node.entries.get(key)) < max(_version(entry), _version(known.get(key))):
+                return f"does not keep the newest entry of {key}"
+            known[key] = node.entries[key]
+        return None
+
+    return check
 
 
-def _is_stale(message: Any, ballot: Ballot) -> bool:
-    return type(message) in (Granted, Denied, Restored, Renewed, Stored) and message.ballot != ballot
+def _campaign_follows_answers(node: Server) -> Check:
+    """A new holder serves values that are at least as new as those that a majority sent with their grants."""
+    began = node.began
+    grants: dict[str, Granted] = {}
+
+    def is_covered(grant: Granted) -> bool:
+        return all(_version(entry) <= _version(node.newest.get(key)) for key, entry in grant.entries)
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        nonlocal began
+        if type(turn.message) is Granted and turn.message.ballot == node.ballot:
+            if any(each.ballot != node.ballot for each in grants.values()):
+                grants.clear()
+            grants.setdefault(turn.source or "", turn.message)
+        if node.began == began:
+            return None
+        began = node.began
+        covered = {name for name in (ctx.id, *grants) if name not in grants or is_covered(grants[name])}
+        return None if is_majority(ctx, covered) else "begins to serve without the newest values of a majority"
+
+    return check
 
 
-def _one_ballot(node: Client) -> Check:
-    """A change is repeated unaltered for as long as its ballot serves, and is never sent under another."""
+def _term_follows_renewals(node: Server) -> Check:
+    """A holder counts on its lease only for one term from when it sent requests that a majority has granted."""
+    ballot = node.ballot
+    asked: dict[int | None, int] = {}  # when each renewal of this ballot was sent; None is the first request
+    ends: dict[str, int] = {}  # until when the holder may count on each server
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        nonlocal ballot, asked, ends
+        now, message, source = ctx.monotonic(), turn.message, turn.source or ""
+        if node.ballot != ballot:
+            ballot, asked, ends = node.ballot, {None: now}, {}
+        asked.setdefault(node.renewal, now)
+        if type(message) in (Granted, Renewed) and message.ballot == ballot:
+            sent = asked.get(message.number if type(message) is Renewed else None, now)
+            ends[source] = max(ends.get(source, 0), sent + node.config.held)
+        if node.promised == ballot:
+            ends[ctx.id] = now + node.config.held
+        if node.holding and not is_majority(ctx, [name for name, end in ends.items() if end >= node.until]):
+            return "counts on its lease for longer than a majority has granted it"
+        return None
+
+    return check
+
+
+def _backed_by_majority(node: Server) -> Check:
+    """A write is acknowledged only after a majority has stored it."""
+    writes: dict[tuple[str, int], tuple[Ballot, int]] = {}  # the version of each open one, by client and operation
+    stored: defaultdict[tuple[Ballot, int], set[str]] = defaultdict(set)
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        if (change := node.changes.get(node.count)) is not None:
+            writes[change.source, change.asked.operation] = _version(change.entry)
+        if type(turn.message) is Stored:
+            stored[turn.message.ballot, turn.message.count].add(turn.source or "")
+        for client, sent in turn.sends:
+            if type(sent) is Done and (version := writes.pop((client, sent.operation), None)):
+                servers = stored.pop(version, set()) | {ctx.id}
+                if not is_majority(ctx, servers):
+                    return f"acknowledged operation {sent.operation}, which only {', '.join(sorted(servers))} stored"
+        return None
+
+    return check
+
+
+def _changes_are_written_once(node: Server) -> Check:
+    """A holder gives a change one version, however often the client asks for it."""
+    versions: dict[tuple[str, int], tuple[Ballot, int]] = {}  # by client and token
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        if (change := node.changes.get(node.count)) is None:
+            return None
+        version = _version(change.entry)
+        if versions.setdefault((change.source, change.asked.token), version) != version:
+            return f"writes operation {change.asked.operation} of {change.source} for a second time"
+        return None
+
+    return check
+
+
+def _changes_keep_their_ballot(node: Client) -> Check:
+    """A client repeats a change only with the same ballot and token, by which the holder recognises it."""
     first: dict[int, Do] = {}
 
     def check(ctx: Context, turn: Turn) -> str | None:
@@ -77,9 +184,7 @@ def _one_ballot(node: Client) -> Check:
             if type(sent) is Do and type(sent.request) is not Read and first.setdefault(sent.operation, sent) != sent:
                 return f"sent operation {sent.operation} again with another ballot or token"
         for operation in turn.replies:
-            change = first.pop(operation, None)
-            if type(turn.message) is Here and (change is None or change.ballot == turn.message.ballot):
-                return f"gave up operation {operation}, although it could have asked {turn.source}"
+            first.pop(operation, None)
         return None
 
     return check
@@ -87,15 +192,16 @@ def _one_ballot(node: Client) -> Check:
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    drained = hands_over(lambda ctx, node: node.holding and not (node.leaving and node.changes))
     return [
         persisted(_on_disk),
-        _backed_by_majority(),
+        bounded(lambda node: {"answers": (len(node.tokens.order), node.config.max_tokens)}),
         drift_margin(),
-        drained,
-        each_incarnation("gives_up_if_outvoted", _outvoted),
-        ignores_stale(_progress, _is_stale),
-        each_incarnation("changes_keep_their_ballot", _one_ballot, clients=True),
-        keeps_timeout(),
-        *turn_audits(),
+        Audit("stays_silent", _stays_silent, turns=True),
+        each_incarnation("grants_are_exclusive", _grants_are_exclusive),
+        each_incarnation("newest_entry_is_stored", _newest_entry_is_stored),
+        each_incarnation("campaign_follows_answers", _campaign_follows_answers),
+        each_incarnation("term_follows_renewals", _term_follows_renewals),
+        each_incarnation("backed_by_majority", _backed_by_majority),
+        each_incarnation("changes_are_written_once", _changes_are_written_once),
+        each_incarnation("changes_keep_their_ballot", _changes_keep_their_ballot, clients=True),
     ]
