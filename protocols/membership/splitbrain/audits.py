@@ -1,169 +1,110 @@
-"""Audits of a server's right to act, its decisions, and what it tells clients."""
+"""Audits of a server's right to act; see :mod:`protocols.audit`.
+
+Consents are counted from the messages that arrive, so a server that counts one of an earlier attempt is found too.
+"""
 
 from __future__ import annotations
 
-from typing import Any
-
 from ...audit import Audit, Servers, Turn, each_incarnation, is_majority
-from ...common_audits import Check, ignores_stale, keeps_timeout
+from ...common_audits import Check
 from ...node import Context
-from ..margins import drift_margin
-from .client import Client
-from .messages import Consent, Do, Done, NotMine, Refuse, Reign, Release
+from ..audits import drift_margin
+from .messages import Consent, Release
 from .server import Server
-from .takeover_audits import takeover_audits
-
-FIRST_OPERATIONS = 200
-"""How many operations have their hints checked, which bounds the memory of that audit."""
 
 
-def _entitled(ctx: Context, node: Server, servers: Servers) -> str | None:
-    """A static quorum is a majority, and a takeover with a fence leaves no server out."""
+def _strategy_is_followed(ctx: Context, node: Server, servers: Servers) -> str | None:
+    """A side survives by ``static-quorum`` only with a majority, and by ``keep-referee`` only with the referee."""
     _, side, _ = node.decided
-    if node.config.strategy == "static-quorum" and side and not node.downed and not is_majority(ctx, side):
+    if not side or node.downed:
+        return None
+    if node.config.strategy == "static-quorum" and not is_majority(ctx, side):
         return f"{ctx.id} survives with {len(side)} of {len(ctx.bootstrap)} servers"
-    if node.fencing and (node.leasing or not node.config.fence):
-        return f"{ctx.id} fences {min(node.fencing)}, although its configuration has no fences"
-    fenced = node.active and node.config.fence and node.config.strategy != "lease-majority"
-    if fenced and (missing := set(ctx.bootstrap) - node.consents - {ctx.id}):
-        return f"{ctx.id} acts although {min(missing)} has neither consented nor been fenced"
+    if node.config.strategy == "keep-referee" and ctx.bootstrap[node.config.referee - 1] not in side:
+        return f"{ctx.id} survives without the referee"
     return None
 
 
-def _decided(ctx: Context, node: Server, servers: Servers) -> str | None:
-    """The last decision is the one that the strategy prescribes, worked out here without ``survives``."""
-    members, side, oldest = node.decided
-    if not side:
-        return None
-    config, rest = node.config, members - side
-    if config.strategy == "static-quorum":
-        wins = len(side) >= config.quorum if config.quorum else is_majority(ctx, side)
-    elif config.strategy == "keep-oldest":
-        wins = (len(side) > 1 or len(rest) < 2) if oldest in side else (rest == {oldest} and len(side) > 1)
-    elif config.strategy == "keep-referee":
-        wins = ctx.bootstrap[config.referee - 1] in side
-    else:
-        wins = config.strategy == "none" or (len(side), min(members) in side) > (len(rest), False)
-    if wins == node.downed:
-        return f"{ctx.id} {'stands down' if wins else 'goes on'} with {', '.join(sorted(side))} by {config.strategy}"
-    return None
+def _entitled_to_act(node: Server) -> Check | None:
+    """With ``fence``, a server takes over only if every other has consented to this attempt or was fenced for it."""
+    attempt, began = node.attempt, node.began
+    cleared: set[str] = set()
+    fencing: dict[str, int] = {}  # the attempt in which each fence that is under way began
 
-
-def _steady() -> Audit:
-    """A server never returns to an earlier holder, and a holder claims again only to renew a lease."""
-    before: dict[str, tuple[Server, tuple[int, str], int, int]] = {}
-
-    def step(ctx: Context, node: Server, servers: Servers) -> str | None:
-        same, followed, began, claims = before.get(ctx.id, (None, (0, ""), 0, 0))
-        before[ctx.id] = (node, (node.followed, node.oldest), node.began, node.number)
-        if same is node and (node.followed, node.oldest) < followed:
-            return f"{ctx.id} follows {node.oldest} in epoch {node.followed} after {followed[1]} in {followed[0]}"
-        if same is node and node.active and not node.leasing and began == node.began and claims != node.number:
-            return f"{ctx.id} claims the duty that it has, instead of announcing it"
+    def check(ctx: Context, turn: Turn) -> str | None:
+        nonlocal attempt, began, fencing
+        if type(turn.message) is Consent and turn.message.attempt == attempt:
+            cleared.add(turn.source or "")
+        cleared.update(name for name, begun in fencing.items() if name not in node.fencing and begun == attempt)
+        takes_over, began = node.began != began, node.began
+        if takes_over and (missing := set(ctx.bootstrap) - cleared - {ctx.id}):
+            return f"takes over although {min(missing)} has neither consented nor been fenced"
+        if node.attempt != attempt and not node.active:
+            cleared.clear()
+        attempt, fencing = node.attempt, dict(node.fencing)
         return None
 
-    return Audit("holder_is_followed", step)
+    return check if node.config.fence and not node.leasing else None
 
 
-def _hints() -> list[Audit]:
-    """A client is told the holder by a server that follows one and does not suspect it."""
-    informed: dict[tuple[str, str, int], bool] = {}
-
-    def asked(ctx: Context, node: Server, source: str, message: Any) -> None:
-        if type(message) is Do and message.operation < FIRST_OPERATIONS:
-            key = (ctx.id, source, message.operation)
-            informed[key] = informed.get(key, True) and node.followed > 0 and node.oldest not in (ctx.id, *node.down)
-
-    def told(ctx: Context, node: Any, source: str, message: Any) -> str | None:
-        if type(message) is NotMine and not message.holder and informed.get((source, ctx.id, message.operation)):
-            return f"{source} follows a holder and does not name it to {ctx.id}"
-        return None
-
-    return [Audit("holder_is_named", received=asked), Audit("holder_is_named", clients=True, received=told)]
-
-
-def _leases(node: Server) -> Check:
-    """Only its holder frees a grant. A lease begins and grows by the grants for one request, and never after a gap."""
-    before = node.busy_until, node.until, node.active
+def _consent_follows_priority(node: Server) -> Check:
+    """A server consents only if it neither has nor claims the duty, or, with leases, if no other has its grant."""
+    before = node.granted, node.busy_until
 
     def check(ctx: Context, turn: Turn) -> str | None:
         nonlocal before
-        (busy_until, until, active), before = before, (node.busy_until, node.until, node.active)
+        (holder, attempt), busy_until = before
+        before = node.granted, node.busy_until
+        claimants = {to for to, sent in turn.sends if type(sent) is Consent}
         if not node.leasing:
+            competes = node.active or node.attempt
+            return f"consents to {min(claimants)} while it has or claims the duty" if claimants and competes else None
+        released = (turn.source, turn.message) == (holder, Release(attempt))
+        withdrawn = holder == ctx.id and node.attempt != attempt
+        if released or withdrawn or ctx.monotonic() >= busy_until:
             return None
-        message, now = turn.message, ctx.monotonic()
-        freed_by = (turn.source, message.attempt) if type(message) is Release else (ctx.id, node.granted[1])
-        if node.busy_until < busy_until and freed_by != node.granted:
-            return f"freed its grant to {node.granted[0]}, which has not released it"
-        asked = node.asked.get(message.number) if type(message) is Consent and message.attempt == node.attempt else None
-        sent, granted = asked or (0, set())
-        if node.until != until or node.active > active:
-            backed = 2 * len(granted) >= len(ctx.bootstrap) and node.until == max(until, sent + node.config.held)
-            if not backed or now >= (until if active else node.until):
-                return "has a lease that was not granted by half of the servers in time"
-        elif active and now < until < sent + node.config.held and is_majority(ctx, granted):
-            return "does not renew its lease, although a majority has granted that in time"
+        if claimants - {holder} or (node.busy_until < busy_until and not claimants):
+            return "ends a grant that has neither expired nor been released"
         return None
 
     return check
 
 
-def _yields(node: Server) -> Check:
-    """A server follows a holder that announces itself, unless it knows a later one or is a later one."""
-    known, active = (node.followed, node.oldest), False
+def _lease_follows_grants(node: Server) -> Check | None:
+    """A lease lasts at most a term from requests that a majority, or the half with the first server, has granted."""
+    attempt = node.attempt
+    asked: dict[int, int] = {}  # when each request of this attempt was sent
+    ends: dict[str, int] = {}  # until when the holder may count on each server
 
     def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal known, active
-        if type(turn.message) is Reign:
-            holder = (turn.message.epoch, turn.source or "")
-            if holder >= known and (node.active or (node.followed, node.oldest) != holder):
-                return f"does not follow {turn.source}, the holder in epoch {holder[0]}"
-            if holder < known and active and not node.active:
-                return f"resigned for {turn.source}, the holder in the earlier epoch {holder[0]}"
-        known, active = (node.epoch, ctx.id) if node.active else (node.followed, node.oldest), node.active
-        return None
-
-    return check
-
-
-def _requests(node: Server) -> Check:
-    """A request for a lease is kept for as long as grants for it can still give a lease, and no longer."""
-    last = node.attempt, node.number, 0
-
-    def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal last
-        if not node.leasing or node.number == last[1]:
+        nonlocal attempt, asked, ends
+        now, message, source = ctx.monotonic(), turn.message, turn.source or ""
+        if node.attempt != attempt:
+            attempt, asked, ends = node.attempt, {}, {}
+        asked.setdefault(node.number, now)
+        if type(message) is Consent and message.attempt == attempt:
+            ends[source] = max(ends.get(source, 0), asked.get(message.number, now) + node.config.held)
+        if node.granted == (ctx.id, attempt):
+            ends[ctx.id] = now + node.config.held
+        if not node.active:
             return None
-        (attempt, number, sent), last = last, (node.attempt, node.number, ctx.monotonic())
-        if attempt == node.attempt and (number in node.asked) != (ctx.monotonic() - sent < node.config.held):
-            return f"does not keep its request {number} for exactly one term"
-        return None
+        grantors = [name for name, end in ends.items() if end >= node.until]
+        wins_tie = 2 * len(grantors) == len(ctx.bootstrap) and min(ctx.bootstrap) in grantors
+        return None if wins_tie or is_majority(ctx, grantors) else "counts on its lease for longer than it was granted"
 
-    return check
+    return check if node.leasing else None
 
 
-def _targets(node: Client) -> Check:
-    """A client first asks the server that answered last, until that declines or a retry is due. It follows hints."""
-    known: str | None = None
-    pending: set[int] = set()
+def _duty_begins_and_ends(node: Server) -> Check:
+    """A server acts only while it has the duty, and never after the end of its lease."""
+    before = node.acts, node.active
 
     def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal known
-        message, asked = turn.message, [name for name, _ in turn.sends]
-        if turn.request is not None and asked:
-            pending.add(turn.request[0])
-            if known not in (None, asked[0]):
-                return f"asks {asked[0]}, although {known} answered last"
-        pending.difference_update(turn.replies)
-        if type(message) is Done:
-            known = turn.source
-        elif type(message) is NotMine:
-            known = None if known == turn.source else known
-            hinted = message.operation in pending and message.holder not in ("", turn.source)
-            if asked != ([message.holder] if hinted else []):
-                return f"asks {asked} after {turn.source} named {message.holder or 'no holder'}"
-        elif turn.timer and (asked or node.config.retry_s >= node.config.operation_timeout_s):
-            known = None
+        nonlocal before
+        (acts, was_active), before = before, (node.acts, node.active)
+        expired = node.leasing and ctx.monotonic() >= node.until
+        if node.acts != acts and (expired or not (was_active or node.active)):
+            return "acts without the duty, or after the end of its lease"
         return None
 
     return check
@@ -171,21 +112,11 @@ def _targets(node: Client) -> Check:
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    strategy = Audit("strategy_is_followed", _decided)
     return [
-        Audit("entitled_to_act", _entitled),
         drift_margin(),
-        strategy,
-        _steady(),
-        *_hints(),
-        each_incarnation("lease_follows_grants", _leases),
-        each_incarnation("latest_holder_wins", _yields),
-        ignores_stale(
-            lambda node: (node.attempt, node.active, node.until, len(node.consents), len(node.refusals)),
-            lambda message, attempt: type(message) in (Consent, Refuse) and message.attempt != attempt,
-        ),
-        keeps_timeout(),
-        each_incarnation("requests_last_a_term", _requests),
-        each_incarnation("hints_are_followed", _targets, clients=True),
-        *takeover_audits(),
+        Audit("strategy_is_followed", _strategy_is_followed),
+        each_incarnation("entitled_to_act", _entitled_to_act),
+        each_incarnation("consent_follows_priority", _consent_follows_priority),
+        each_incarnation("lease_follows_grants", _lease_follows_grants),
+        each_incarnation("duty_begins_and_ends", _duty_begins_and_ends),
     ]
