@@ -11,7 +11,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(("or not self.inside or self.stopped:", "or not self.inside:"),),
         caught_by=("linearizable", "virtual_synchrony", "virtual-synchrony"),
-        seed=11,
+        seed=60,
     ),
     Mutant(
         name="own-messages-only",
@@ -30,7 +30,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="changing",
         edits=(("        if accepted:\n", "        if False:\n"),),
         caught_by=("primary_component", "virtual-synchrony"),
-        seed=7,
+        seed=30,
     ),
     Mutant(
         name="promise-not-kept",
@@ -38,7 +38,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="changing",
         edits=(('            ctx.persist("promised", promised)\n', ""),),
         caught_by=("primary_component", "virtual_synchrony", "linearizable", "virtual-synchrony"),
-        seed=11,
+        seed=22,
         extremes=(),
     ),
     Mutant(
@@ -47,7 +47,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(('if self.config.delivery == "safe" else', 'if self.config.delivery == "none" else'),),
         caught_by=("linearizable", "virtual_synchrony"),
-        seed=6,
+        seed=7,
     ),
     Mutant(
         name="minority-decides",
