@@ -1,20 +1,19 @@
-"""What the simulator checks of each node after its turns; see :mod:`protocols.audit`."""
+"""Audits of a server's disk, memory and answers; see :mod:`protocols.audit`."""
 
 from __future__ import annotations
 
-from collections import defaultdict
 from typing import Any
 
 from msgspec.structs import replace
 
 from ...audit import Audit, Turn, each_incarnation, persisted
+from ...common_audits import Check
 from ...eviction import FLOOR
 from ...node import Context
-from ...tables import keyed, per_incarnation
-from .audits_deciding import Deciding
-from .audits_moves import Receiving, Sending, shapes
-from .audits_routing import Routing, answers
-from .messages import SERVES, Chunk, Directory, Got, Lost, Result, Taken
+from ...requests import Read
+from ...tables import bounded, keyed, per_incarnation
+from .messages import LEFT, SERVES, Ask, Directory, Done, Result, Taken
+from .placing import position
 from .server import Server
 from .shaping import Coordinator
 
@@ -37,64 +36,58 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     items = {key: value for data in node.data.values() for key, value in data.items()}
     sessions = {f"{at}/{name}": Result(*each[1:]) for at, kept in node.sessions.items() for name, each in kept.items()}
     directory = None if node.coordinator is None else _directory(ctx, node.coordinator)
-    expected = keyed(holding=holdings, item=items, session=sessions) | {"silent": node.silent or None}
+    expected = keyed(holding=holdings, item=items, session=sessions)
+    if node.silent or ctx.read("silent") is not None:
+        expected["silent"] = node.silent
     return expected | ({"directory": directory} if directory else {})
 
 
-def _sessions_are_bounded(ctx: Context, node: Server, servers: Any) -> str | None:
-    for at, kept in node.sessions.items():
-        if FLOOR in kept and not kept[FLOOR][1]:
-            return f"{ctx.id} records an eviction from partition {at} that removed no session"
-        if len(kept) > node.config.max_sessions and at not in node.incoming:
-            size = len(kept.keys() - {FLOOR})
-            if size > node.config.max_sessions:
-                return f"{ctx.id} keeps {size} sessions of partition {at}, and the limit is {node.config.max_sessions}"
+def _sizes(node: Server) -> dict[str, tuple[int, int]]:
+    """The target of a move evicts sessions only when it has them all."""
+    sizes = (len(kept) - (FLOOR in kept) for at, kept in node.sessions.items() if at not in node.incoming)
+    return {"sessions of one partition": (max(sizes, default=0), node.config.max_sessions)}
+
+
+def _chunks_are_stored(node: Server) -> Check:
+    """A target confirms a move only if it has taken over, and a source drops its copy only after that confirmation."""
+    version = node.version
+    confirmed = {Taken(at, held.epoch) for at, held in node.holdings.items() if held.state == LEFT}
+
+    def check(ctx: Context, turn: Turn) -> str | None:
+        nonlocal version
+        for _, sent in turn.sends:
+            if type(sent) is Taken:
+                holding = node.holdings.get(sent.partition)
+                if holding is None or holding.epoch < sent.epoch:
+                    return f"confirms the move of partition {sent.partition}, which it has not taken over"
+        if type(turn.message) is Taken:
+            confirmed.add(turn.message)
+        if node.version != version:
+            version = node.version
+            for at, held in node.holdings.items():
+                if held.state == LEFT and Taken(at, held.epoch) not in confirmed:
+                    return f"dropped partition {at} before {held.other} had confirmed the move"
+        return None
+
+    return check
+
+
+def _owners_answer(ctx: Context, node: Server, turn: Turn) -> str | None:
+    """Only a key's owner answers a read, and it acknowledges a write only if it would recognise a retry."""
+    ask, config = turn.message, node.config
+    if type(ask) is not Ask or not any(
+        type(sent) is Done and sent.operation == ask.operation for _, sent in turn.sends
+    ):
+        return None
+    at = node.table.find(position(ask.request.key, config.placement, config.partitions)).partition
+    if at not in node.holdings or node.holdings[at].state != SERVES:
+        # Any server may repeat the stored answer to a write.
+        return f"{ctx.id} reads {ask.request.key}, which it does not own" if type(ask.request) is Read else None
+    sessions = node.sessions[at]
+    recorded = any(name in sessions and sessions[name][1] >= ask.sequence for name in (ask.session, FLOOR))
+    if type(ask.request) is not Read and not recorded:
+        return f"{ctx.id} acknowledges a write of {ask.request.key} that it has not recorded in its session"
     return None
-
-
-def _chunks_are_stored(ctx: Context, node: Server, turn: Turn) -> str | None:
-    """Each answer to a chunk lets the move go on. No history shows a move that never ends, since the source serves."""
-    chunk = turn.message
-    if not isinstance(chunk, Chunk) or node.silent:
-        return None
-    held = node.holdings.get(chunk.partition)
-    taken = held is not None and held.epoch >= chunk.epoch
-    answers = [sent for _, sent in turn.sends]
-    match answers:
-        case [Taken()] if taken:
-            return None
-        case [Got(number=number)] if number >= chunk.number and not taken and not chunk.last:
-            return None
-        case [Lost()] if chunk.number > 1 and not taken:
-            return None
-    return f"{ctx.id} answers chunk {chunk.number} of partition {chunk.partition} with {answers}"
-
-
-class Moving:
-    """The coordinator keeps to the limit ``moves``, and a balancing move narrows a gap in what ``even`` names."""
-
-    def __init__(self, node: Server) -> None:
-        self.node = node
-        self.idle = False  # whether nothing moved or waited after the last turn
-
-    def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Judge the moves under way."""
-        head, config = self.node.coordinator, self.node.config
-        if head is None:
-            return None
-        idle, self.idle = self.idle, not (head.moves or head.waiting)
-        if len(head.moves) > config.moves:
-            return f"has {len(head.moves)} moves under way, and the limit is {config.moves}"
-        if turn.timer != "decide" or not idle or not head.moves or config.merge_keys:  # a merge moves partitions too
-            return None
-        amounts = {at: {"keys": keys, "rate": rate}.get(config.even, 0.0) for at, (keys, rate) in head.guessed.items()}
-        sums: defaultdict[str, float] = defaultdict(float)
-        for at, entry in head.entries.items():
-            sums[entry.server] += amounts[at]
-        for at, move in head.moves.items():
-            if not 0 < amounts[at] <= sums[move.source] - sums[move.target]:
-                return f"moves partition {at} to {move.target}, which evens out nothing with even={config.even}"
-        return None
 
 
 def audits() -> list[Audit]:
@@ -102,13 +95,7 @@ def audits() -> list[Audit]:
     # A restart leaves the data of an interrupted move on disk without loading it.
     return [
         per_incarnation(lambda: persisted(_on_disk)),
-        Audit("tables_are_bounded", _sessions_are_bounded),
-        Audit("chunks_are_stored", _chunks_are_stored, turns=True),
-        each_incarnation("moves_as_set", Moving),
-        Audit("owners_answer", answers, turns=True),
-        each_incarnation("routes_as_set", Routing, clients=True),
-        each_incarnation("chunks_are_sent_in_order", Sending),
-        each_incarnation("chunks_are_taken_in_order", Receiving),
-        Audit("shapes_as_ordered", shapes, turns=True),
-        each_incarnation("decides_as_set", Deciding),
+        bounded(_sizes),
+        each_incarnation("chunks_are_stored", _chunks_are_stored),
+        Audit("owners_answer", _owners_answer, turns=True),
     ]
