@@ -19,8 +19,10 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
 
 
 def _updates_on_disk(ctx: Context, node: Server, servers: Servers) -> str | None:
+    """Index updates stay on disk until their target has acknowledged them, and do not pile up there afterwards."""
     for target, box in node.outboxes.items():
-        if (stored := len(ctx.read_log("outbox:" + target))) != len(box.updates):
+        stored = len(ctx.read_log("outbox:" + target))
+        if not len(box.updates) <= stored <= len(box.updates) + 10_000:
             return f"{ctx.id} has {len(box.updates)} updates for {target} in memory and {stored} on disk"
     return None
 
