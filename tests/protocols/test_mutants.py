@@ -79,6 +79,8 @@ BY_HAND = {
     ("pbft", "new-view-by-one-vote"): "test_views.test_each_check_of_a_new_view_is_needed",
     ("pbft", "new-view-of-forged-votes"): "test_views.test_each_check_of_a_new_view_is_needed",
     ("broadcast", "fixed-repair-window"): "test_repair.test_a_fixed_window_leaves_a_member_behind",
+    ("sharded", "redirect-ignores-the-epoch"): "test_settings.test_a_late_redirect_does_not_bring_a_former_owner_back",
+    ("sharded", "forwards-without-limit"): "test_settings.test_a_router_stops_at_max_forwards",
     ("delivery", "epoch-not-bumped"): "test_producers.test_a_restarted_producer_needs_a_new_epoch",
     **dict.fromkeys(
         (("mvcc", name) for name in ("merged-before-checked", "far-future-accepted", "restart-keeps-values")),
