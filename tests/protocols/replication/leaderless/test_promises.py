@@ -19,6 +19,8 @@ from protocols.registry import load
 from .hand import Store
 
 MS = 1_000_000
+SLOW_WRITES = (("Replicate", Exponential(100 * MS)),)
+"""Replicas then differ for longer than a read takes, so that an anomaly does not depend on the seed."""
 
 
 def models(protocol: str, mutant: str | None = None, **params: Any) -> tuple[str, ...]:
@@ -40,7 +42,7 @@ def test_a_stale_read_is_measured_and_no_violation() -> None:
         protocol="leaderless",
         nodes=4,
         duration=2000 * MS,
-        network=Network(latency=Exponential(20 * MS)),
+        network=Network(latency=Exponential(20 * MS), by_message=SLOW_WRITES, fifo=False),
         params={"read_level": "ONE", "write_level": "ONE", "read_repair": "none", "routing": "outside"},
         workload=Workload(clients=6, keys=2),
         measure=("register", "monotonic-reads"),
@@ -83,7 +85,7 @@ def test_what_a_read_returned_a_later_one_finds_if_they_share_a_replica(read: st
         protocol="leaderless",
         seed=1,
         duration=1500 * MS,
-        network=Network(latency=Exponential(10 * MS)),
+        network=Network(latency=Exponential(10 * MS), by_message=SLOW_WRITES, fifo=False),
         params={"read_level": read, "write_level": write},
         workload=Workload(clients=8, rate=500.0, keys=4, mix=(("read", 0.5), ("write", 0.5))),
         measure=("register",),
