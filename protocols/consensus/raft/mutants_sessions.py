@@ -41,7 +41,7 @@ SESSIONS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
-        seed=3,
+        seed=18,
         params=_FEW,
     ),
     Mutant(

@@ -113,7 +113,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="core",
         edits=(("if durable.lost or durable.corrupt or (promise", "if (promise"),),
         caught_by=("views_rise", "survival", "agreement", "linearizable"),
-        seed=2,
+        seed=47,
     ),
     Mutant(
         name="no-crash-vectors",
@@ -129,7 +129,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="transfer",
         edits=(("if message.view < self.view and self.status != RECOVERING:", "if False:"),),
         caught_by=("views_rise", "survival", "agreement", "linearizable"),
-        seed=21,
+        seed=4,
     ),
     Mutant(
         name="checkpoint-without-client-table",

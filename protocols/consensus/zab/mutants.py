@@ -40,7 +40,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("Epochs(self.promised, self.current))", "Epochs(self.current, self.current))"),),
         caught_by=_LOST,
         params={"timeout_s": (0.02, 0.03)},
-        seed=32,
+        seed=58,
         extremes=(),
     ),
     Mutant(
