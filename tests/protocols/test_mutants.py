@@ -54,6 +54,10 @@ def test_the_nemesis_catches_it_and_passes_the_real_protocol(protocol: str, name
 BY_HAND = {
     ("raft", "joint-election-by-one-majority"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
     ("raft", "change-without-joint-consensus"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
+    ("raft", "lease-kept-after-handover"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
+    ("epaxos", "accepted-no-op-skipped"): (
+        "test_execution.test_skipping_an_accepted_no_op_executes_a_command_before_its_dependency"
+    ),
     ("epaxos", "promise-taken-for-acceptance"): "test_recovery.test_of_what_was_accepted_the_highest_ballot_counts",
     ("epaxos", "states-without-decisions"): (
         "test_transfer.test_who_takes_states_over_knows_how_all_that_is_in_them_was_decided"
@@ -71,6 +75,7 @@ BY_HAND = {
         "test_zab.test_who_acknowledges_a_new_leader_has_its_history_on_disk"
     ),
     ("zab", "page-of-another-epoch"): "test_synchronization.test_a_page_of_an_epoch_that_is_over_is_not_taken",
+    ("pbft", "claims-believed"): "test_quorum.test_believing_one_claim_lets_a_liar_replace_a_prepared_batch",
     ("pbft", "commit-before-durable"): "test_ordering.test_who_commits_still_tells_of_it_after_a_crash",
     ("pbft", "departure-not-persisted"): (
         "test_views.test_whoever_has_left_a_view_accepts_nothing_in_it_also_after_a_restart"

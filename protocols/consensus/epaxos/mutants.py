@@ -96,7 +96,7 @@ EXECUTION = (
             ),
         ),
         caught_by=("execution_consistency", "linearizable"),
-        seed=35,
+        seed=0,
         extremes=(),
     ),
     Mutant(

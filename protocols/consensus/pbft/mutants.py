@@ -36,7 +36,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("nothing_later >= q and accepted > f", "nothing_later >= q and accepted"),),
         caught_by=("committed_agree", "executed_agree", "linearizable"),
-        seed=59,
+        seed=0,
         extremes=(),
     ),
     Mutant(
@@ -94,7 +94,7 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A replica accepts another batch under a number that it has accepted one for in this view (4.2).",
         file="ordering",
         edits=(('slot is None or slot.batch is not None or slot.digest not in (b"", name):', "slot is None:"),),
-        caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable"),
+        caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable", "votes_once"),
         seed=2120,
         extremes=(),
     ),

@@ -86,7 +86,7 @@ MEMBERSHIP: tuple[Mutant, ...] = (
                 "            self.term += 1\n            self._won(ctx)\n",
             ),
         ),
-        caught_by=("election_safety", "log_matching", "leader_completeness"),
+        caught_by=("election_safety", "log_matching", "leader_completeness", "quorum_reached"),
         seed=350,
     ),
 )

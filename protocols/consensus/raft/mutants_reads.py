@@ -45,7 +45,7 @@ READS: tuple[Mutant, ...] = (
         file="election",
         edits=(("            self.leasable = False  #", "            pass  #"),),
         caught_by=("linearizable", "lease_safety"),
-        seed=373,
+        seed=0,
         extremes=(),
         params={"reads": "lease", "election_timeout_s": (0.3, 0.36), "max_entries": 64, "retry_s": 0.1},
     ),

@@ -125,7 +125,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("        self._turn_to(ctx, best)\n", ""),
             (_NEXT, f"{_NEXT}        self.current, self.acked = self.promised, {{}}\n"),
         ),
-        caught_by=(*_LOST, "one_history_an_epoch"),
+        caught_by=(*_LOST, "one_history_an_epoch", "phases_have_quorums"),
         seed=66,
     ),
     Mutant(
@@ -155,7 +155,7 @@ MUTANTS: tuple[Mutant, ...] = (
         why="A follower acknowledges an epoch when the first page of its history is here (phase 2).",
         file="synchronization",
         edits=(("if arrival.last >= arrival.goal:", "if arrival.last >= 0:"),),
-        caught_by=_LOST,
+        caught_by=(*_LOST, "joins_with_whole_log"),
         params=SMALL,
         seed=133,
         extremes=(),

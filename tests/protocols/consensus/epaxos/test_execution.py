@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from protocols.consensus.epaxos.execution import Execution
 from protocols.consensus.epaxos.messages import Deps, Id, Instance, Status
 from protocols.requests import Cas, Write
 from protocols.statemachine import Command
 from tests.protocols.consensus.epaxos.hand import read, write
+from tests.protocols.consensus.mistakes import make_mistake
 
 
 class Graph:
@@ -63,6 +66,15 @@ def test_a_no_op_is_waited_for_until_it_is_decided() -> None:
     graph.instances[1, 1] = Instance(Status.ACCEPTED, 4, 4, write("b"), noop=True)
     assert graph.commit((0, 1), write("a"), (0, 1, 0)) == []
     assert graph.commit((1, 1), write("b")) == [(1, 1), (0, 1)]
+
+
+def test_skipping_an_accepted_no_op_executes_a_command_before_its_dependency(monkeypatch: pytest.MonkeyPatch) -> None:
+    make_mistake(monkeypatch, "epaxos", "accepted-no-op-skipped")
+    graph = Graph()
+    graph.know((1, 1), write("b"))
+    graph.instances[1, 1] = Instance(Status.ACCEPTED, 4, 4, write("b"), noop=True)
+    assert graph.commit((0, 1), write("a"), (0, 1, 0)) == [(0, 1)]
+    assert graph.commit((1, 1), write("b")) == [(1, 1)]
 
 
 def test_a_chain_of_thousands_needs_no_recursion() -> None:

@@ -10,6 +10,7 @@ import pytest
 from protocols.consensus.pbft.config import ServerConfig
 from protocols.consensus.pbft.messages import NULL, Checkpoint, ViewChange, Vote
 from protocols.consensus.pbft.quorum import choose, faults, quorum
+from tests.protocols.consensus.mistakes import make_mistake
 
 START = Checkpoint(0, b"0")
 A, B = b"a", b"b"
@@ -49,6 +50,13 @@ def test_a_claim_that_nobody_supports_decides_nothing_and_is_outvoted_by_all_cor
     assert choose([told(1, vote), told(2, vote), told(4, lie)], 4, 10) is None
     begins = choose([told(1, vote), told(2, vote), told(3), told(4, lie)], 4, 10)
     assert begins is not None and begins.digests == (A,)
+
+
+def test_believing_one_claim_lets_a_liar_replace_a_prepared_batch(monkeypatch: pytest.MonkeyPatch) -> None:
+    make_mistake(monkeypatch, "pbft", "claims-believed")
+    vote, lie = Vote(1, 0, A), Vote(1, 8, B)
+    begins = choose([told(1, vote), told(2, vote), told(4, lie)], 4, 10)
+    assert begins is not None and begins.digests == (B,)
 
 
 def test_it_begins_with_a_state_that_f_plus_1_hold_and_a_quorum_is_not_past() -> None:
