@@ -19,6 +19,14 @@ def keyed(**tables: Mapping[Any, Any]) -> dict[str, Any]:
     return {f"{name}:{key}": value for name, table in tables.items() for key, value in table.items()}
 
 
+def counter_on_disk(ctx: Context, key: str, value: int, initial: int = 0) -> dict[str, Any]:
+    """The row of a counter that must not fall in a restart. The disk may be ahead, and may lack the initial value."""
+    stored = ctx.read(key)
+    if value == initial:  # a greater value on disk was not read at boot
+        return {key: None if stored is None else value}
+    return {key: value if stored is None else max(value, stored)}
+
+
 def stamps_on_disk(table: SessionTable) -> dict[str, Any]:
     """What a table of sessions stores."""
     return keyed(stamps=table.kept) | {"evicted": None if table.evicted == NONE else table.evicted}

@@ -7,7 +7,7 @@ from typing import Any
 from ..audit import Audit, Turn, each_incarnation, persisted
 from ..common_audits import Check
 from ..node import Context
-from ..tables import bounded, keyed
+from ..tables import bounded, counter_on_disk, keyed
 from .messages import Done, Submit
 from .orders import Timestamps
 from .server import Server
@@ -20,14 +20,15 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     for name, counts in (("delivered", buffer.delivered), ("stable", buffer.stable)):
         if any(counts.values()) or ctx.read(name) is not None:
             expected[name] = tuple(counts.items())
-    counters = {"sent": node.sent}
+    if node.sent or ctx.read("sent") is not None:
+        expected["sent"] = node.sent
     if isinstance(order, Timestamps):
-        counters["clock"] = order.clock
+        expected |= counter_on_disk(ctx, "clock", order.clock)
         for each in buffer.messages.values():
             if each.number > buffer.delivered[each.sender]:  # proposals are on disk only: one that was made is there
                 made = not each.rank and each.number <= order.stamped[each.sender]
                 expected[f"proposal:{each.name}"] = ctx.read(f"proposal:{each.name}", 0 if made else None)
-    return expected | {key: value for key, value in counters.items() if value or ctx.read(key) is not None}
+    return expected
 
 
 def _sizes(node: Server) -> dict[str, tuple[int, int]]:

@@ -7,16 +7,13 @@ from typing import Any
 from ..audit import Audit, Servers, Turn, persisted
 from ..node import Context
 from ..requests import Read, Write
-from ..tables import keyed, per_incarnation
+from ..tables import counter_on_disk, keyed, per_incarnation
 from .messages import Do, Done, Item
 from .server import Server
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    expected = keyed(item=node.items)
-    if node.forgotten or ctx.read("forgotten") is not None:
-        expected["forgotten"] = node.forgotten
-    return expected
+    return keyed(item=node.items) | counter_on_disk(ctx, "forgotten", node.forgotten)
 
 
 def _certificates() -> Audit:

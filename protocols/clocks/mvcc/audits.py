@@ -7,7 +7,7 @@ from typing import Any
 from ...audit import Audit, Servers, Turn, each_incarnation, persisted
 from ...common_audits import Check
 from ...node import Context
-from ...tables import bounded, keyed, stamps_on_disk
+from ...tables import bounded, counter_on_disk, keyed, stamps_on_disk
 from .client import Client
 from .messages import Applied, Apply, Done, Fetch, Get, Pong, Put, Restart, Session
 from .server import Server
@@ -19,7 +19,7 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     versions = {name: ctx.read("version:" + name, b"") for name in names}
     sessions = {name: ctx.read("session:" + name, Session()) for name in node.table.kept}
     newest = max((times[-1] for times in node.times.values()), default=0) if node.clock.ahead else 0
-    clock = {"clock": max(node.reserve.bound, newest) or None}
+    clock = counter_on_disk(ctx, "clock", max(node.reserve.bound, newest))
     return keyed(version=versions, session=sessions) | stamps_on_disk(node.table) | clock
 
 

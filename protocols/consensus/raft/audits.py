@@ -150,15 +150,17 @@ def _matches(node: Core) -> Check:
 
 
 def _commits(node: Core) -> Check:
-    """A leader commits an entry of an earlier term only together with one of its own term (section 3.6.2)."""
+    """A leader commits an entry of an earlier term only together with one of its own term, or if every server has it
+    (section 3.6.2)."""
     commit = node.commit
 
     def check(ctx: Context, turn: Turn) -> str | None:
         nonlocal commit
         before, commit = commit, node.commit
-        if node.role == LEADER and commit > before and node.log.term(commit) != node.term:
-            return f"commits entry {commit} of an earlier term by counting its replicas"
-        return None
+        if node.role != LEADER or commit <= before or node.log.term(commit) == node.term:
+            return None
+        everywhere = all(node.matches.get(name, 0) >= commit for name in node.log.members.everybody())
+        return None if everywhere else f"commits entry {commit} of an earlier term by counting its replicas"
 
     return check
 

@@ -12,7 +12,8 @@ from .server import Server
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    expected = {"incarnation": node.incarnation}
+    """The incarnation on disk may be ahead."""
+    expected = {"incarnation": max(node.incarnation, ctx.read("incarnation", 0))}
     if node.amnesiac or ctx.read("amnesiac") is not None:
         expected["amnesiac"] = node.amnesiac
     return expected

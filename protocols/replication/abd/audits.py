@@ -53,10 +53,17 @@ def _quorums(node: Client) -> Check:
         phases[message.phase][turn.source] = message
         if message.phase in node.phases:
             return None
-        answers = list(phases.pop(message.phase).values())
+        answers = phases.pop(message.phase)
+        store = next((sent for _, sent in turn.sends if type(sent) is Store), None)
+        if store is not None:  # a server that has reported this version need not acknowledge it again
+            phases[store.phase] = {
+                name: Stored(store.phase)
+                for name, each in answers.items()
+                if type(each) is Newest and each.entry.version == store.entry.version
+            }
         returned = any(type(outcome) is Ok for outcome in turn.replies.values())
-        if returned or any(type(sent) is Store for _, sent in turn.sends):
-            return _too_few(ctx, node, answers, returned=returned)
+        if returned or store is not None:
+            return _too_few(ctx, node, list(answers.values()), returned=returned)
         return None
 
     return check

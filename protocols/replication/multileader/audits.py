@@ -119,6 +119,9 @@ class _Rules:
         if isinstance(request, TYPED):
             return None  # see _Values
         if not made:
+            absent = not _visible(self.items.get(request.key, ()), self.config, merging=False)
+            if isinstance(request, Delete) and absent and _results(turn):
+                self.done.add(session)  # there was nothing to delete
             unfounded = _results(turn) and session not in self.done
             return f"acknowledged a write of {request.key} that it has not made" if unfounded else None
         if session in self.done:
