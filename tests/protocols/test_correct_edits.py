@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from bench.hunt.campaign import judge
+from protocols.node import MILLISECOND
 
-from .planting import plant
+from .planting import failed, loaded, plant
 
 SEEDS = range(1, 11)
 
@@ -62,12 +63,52 @@ EDITS = {
         " and len(self.ids) == self.config.batch",
         "",
     ),
+    "raft-commits an entry of an earlier term that every server has": (
+        "consensus.raft.replication:Replication._advance",
+        "index = agreed(",
+        """if not self.term_committed and self.log.changed_at <= self.commit:
+            everywhere = min(self.matches.get(each, 0) for each in ctx.bootstrap)
+            if everywhere > self.commit and self.log.term(everywhere) < self.term:
+                self._learn_commit(ctx, everywhere)
+        index = agreed(""",
+    ),
+    "abd-counts the servers that already have the value": (
+        "replication.abd.client:Client._enter",
+        "phase.heard = {}",
+        "phase.heard = {name: had for name, had in phase.heard.items() if had == message.entry.version}",
+    ),
+    "multileader-writes no tombstone for an absent key": (
+        "replication.multileader.server:Server.ask",
+        "self.replica.write(",
+        "if request.key in self.replica.items or not isinstance(request, Delete): self.replica.write(",
+    ),
+}
+
+# These change only what is on disk, which a short trial without faults shows.
+STORAGE_EDITS = {
+    "ring-does not store the first layout": (
+        "replication.ring.replica:Replica._enter",
+        "ctx.persist(",
+        "if layout.epoch: ctx.persist(",
+    ),
+    "mvcc-stores a later bound": ("clocks.mvcc.owner:Owner._cover", '"clock", bound', '"clock", bound + 1'),
+    "swim-reserves incarnations on disk": (
+        "membership.swim.server:Server.start",
+        '"incarnation", self.incarnation',
+        '"incarnation", self.incarnation + 10',
+    ),
 }
 
 
 @pytest.mark.parametrize("name", EDITS)
 def test_the_edit_still_fits_the_source(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     plant(monkeypatch, *EDITS[name])
+
+
+@pytest.mark.parametrize("name", STORAGE_EDITS)
+def test_a_node_may_store_its_state_differently(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+    plant(monkeypatch, *STORAGE_EDITS[name])
+    assert not failed(loaded(name.partition("-")[0], duration=300 * MILLISECOND))
 
 
 @pytest.mark.long

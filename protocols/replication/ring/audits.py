@@ -16,7 +16,9 @@ from .server import Server
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    return keyed(item=node.store) | {"layout": node.layout} | once_changed(ctx, "blank", node.blank, 0)
+    """The first layout follows from the parameters, so it need not be stored."""
+    layout = node.layout if node.layout.epoch or ctx.read("layout") is not None else None
+    return keyed(item=node.store) | {"layout": layout} | once_changed(ctx, "blank", node.blank, 0)
 
 
 def _fenced(node: Server) -> Check:
