@@ -264,7 +264,7 @@ def build_configs(family: Family, params: Mapping[str, Any], nodes: int) -> tupl
         UsageError: no such parameter, a value of another type, or out of range.
     """
     if family.all_to_all:
-        parts = f"{nodes:,} nodes of {family.name}, each of which sends to all others,"
+        parts = f"{nodes:,} nodes of {family.name}, each of which may send to all others,"
         limits.LINKS.check_total(nodes * (nodes - 1), parts)
     for name, value in params.items():
         field = _field(family, name)

@@ -70,6 +70,7 @@ family = Family(
     summary="counters, sets and registers that each replica updates locally, sent as states, deltas or operations",
     paper="Shapiro et al.: A Comprehensive Study of Convergent and Commutative Replicated Data Types, INRIA 2011",
     server=Server,
+    all_to_all=True,
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,

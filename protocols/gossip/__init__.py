@@ -25,6 +25,7 @@ family = Family(
     summary="a replicated table spread by epidemics: anti-entropy and rumor mongering",
     paper="Demers et al.: Epidemic algorithms for replicated database maintenance, PODC 1987",
     server=Server,
+    all_to_all=True,
     client=Client,
     server_config=GossipConfig,
     client_config=ClientConfig,

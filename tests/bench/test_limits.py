@@ -80,6 +80,12 @@ def test_an_argument_beyond_a_limit_is_refused_with_the_limit(options, limit, mo
     assert ("cannot be raised" if limit.fixed else limit.variable) in said
 
 
+@pytest.mark.parametrize("protocol", ["causal", "crdt", "gossip", "leaderless", "multileader", "ring"])
+def test_a_huge_cluster_of_peers_is_refused(protocol, monkeypatch) -> None:
+    monkeypatch.setattr("bench.cli.execute.run_trial", None)
+    assert limits.LINKS.variable in refusal("run", protocol, "--no-store", "--nodes", "100000")
+
+
 def test_a_parameter_that_sizes_a_table_has_an_upper_bound() -> None:
     with pytest.raises(UsageError, match="attributes 10000000000 is out of range: 1 to 1000000"):
         bench.make_trial("indexed", param={"attributes": 10**10})

@@ -19,6 +19,7 @@ family = Family(
     summary="causally consistent registers that converge, with local reads and writes on both sides of a partition",
     paper="Ahamad et al.: Causal Memory, Distributed Computing 9(1), 1995; Lloyd et al.: COPS, SOSP 2011",
     server=Server,
+    all_to_all=True,
     client=Client,
     server_config=ReplicaConfig,
     client_config=ClientConfig,

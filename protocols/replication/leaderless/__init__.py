@@ -42,6 +42,7 @@ family = Family(
     summary="a Dynamo-style store: any server coordinates, R and W of N replicas, repair in the background",
     paper="DeCandia et al.: Dynamo: Amazon's Highly Available Key-value Store, SOSP 2007",
     server=Server,
+    all_to_all=True,
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,

@@ -106,6 +106,7 @@ family = Family(
     summary="every server accepts writes and replicates them later; conflicts are detected, then resolved or merged",
     paper="Petersen et al.: Flexible Update Propagation for Weakly Consistent Replication, SOSP 1997",
     server=Server,
+    all_to_all=True,
     client=Client,
     server_config=ServerConfig,
     client_config=ClientConfig,

@@ -36,6 +36,7 @@ family = Family(
     summary="a leaderless ring whose servers join, leave and are replaced while it serves",
     paper="Apache Cassandra: topology changes, and CEP-21: Transactional Cluster Metadata",
     server=Server,
+    all_to_all=True,
     client=Client,
     server_config=ServerConfig,
     client_config=RetrierConfig,
