@@ -101,3 +101,17 @@ def test_a_file_is_not_valid_by_a_check_that_did_not_apply(tmp_path: Path) -> No
     code, said = check(["write", "read"], "--model", "bounded-staleness", "--html", str(page))
     assert code == 0 and "bounded-staleness: did not apply" in said and "no safety property was checked" in said
     assert "did not apply" in page.read_text() and "satisfies" not in page.read_text()
+
+
+@pytest.mark.parametrize(
+    ("function", "argument", "answer", "reason"),
+    [("generate", None, 1, "only one id"), ("send", [["send", 1, 7]], [["send", 1, [0, 7]]], "no message was polled")],
+)
+def test_an_answer_that_nothing_could_contradict_is_unknown(
+    function: str, argument: object, answer: object, reason: str, tmp_path: Path
+) -> None:
+    call = {"process": 0, "f": function}
+    file = tmp_path / "history.json"
+    file.write_text(json.dumps([call | {"type": "invoke", "value": argument}, call | {"type": "ok", "value": answer}]))
+    done = CliRunner().invoke(main, ["check", str(file)])
+    assert done.exit_code == 3 and reason in done.output

@@ -259,8 +259,9 @@ def check_unique_ids(history: Sequence[Operation], budget_s: float = 20.0) -> Ve
     took = perf_counter() - began
     figures = {"generated": float(count), "duplicates": float(len(twice))}
     if not twice:
-        word: Word = "valid" if count else "unknown"
-        reason = f"all {count} ids differ" if count else "no id is recorded"
+        word: Word = "valid" if count > 1 else "unknown"
+        too_few = "only one id is recorded, so none could repeat" if count else "no id is recorded"
+        reason = f"all {count} ids differ" if count > 1 else too_few
         return Verdict(name="unique-ids", verdict=word, reason=reason, took_s=took, figures=figures)
     words = [
         f"{told} was given out {'twice' if len(rows) == 2 else f'{len(rows)} times'}, to "

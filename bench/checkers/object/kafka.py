@@ -64,6 +64,8 @@ def check(history: Sequence[Operation], budget_s: float = 20.0, *, closed: bool 
         return logs.findings.verdict("unknown", f"{words}; with --complete that is a violation", figures)
     if not acknowledged and not logs.seen:
         return logs.findings.verdict("unknown", "no message was acknowledged or polled, so nothing was tested", figures)
+    if not logs.seen:
+        return logs.findings.verdict("unknown", "no message was polled, so no loss could have been seen", figures)
     reason = "no message was lost, duplicated, skipped or reordered"
     if unseen:
         reason += f"; {plural(unseen, 'message')} after the last that was polled cannot be judged without final polls"
