@@ -256,15 +256,16 @@ def unavailability(
     if load_end <= warmup:
         return None
     times = history.completed[measured_ok(history, warmup, load_end)].astype(np.int64)
-    window = seconds(load_end - warmup)
+    faults = tuple(faults)
+    idle = idle_periods(history, faults)
+    window = seconds(int(lengths_outside(idle, np.array([warmup]), np.array([load_end]))[0]))
     if len(times) == 0:
         return Unavailability(
-            longest=window, starts=warmup, threshold=None, unavailable=window, rate=0.0, censored=True
+            longest=window, starts=warmup, threshold=None, unavailable=window, rate=0.0, censored=window > 0
         )
-    faults = tuple(faults)
     first_fault = min((fault.start for fault in faults), default=None)
     gaps, starts = _gaps(times, warmup, load_end)
-    gaps = lengths_outside(idle_periods(history, faults), starts, starts + gaps)
+    gaps = lengths_outside(idle, starts, starts + gaps)
     at = int(np.argmax(gaps))
     longest = seconds(int(gaps[at]))
     acknowledged = history.completed[measured_ok(history, 0, load_end)].astype(np.int64)

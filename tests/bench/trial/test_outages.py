@@ -90,7 +90,7 @@ def test_writes_are_not_back_before_an_outage_that_begins_late() -> None:
     assert found.p99_back == pytest.approx(4, abs=0.02)
 
 
-@pytest.mark.parametrize("idle", ["idle at 0.5s for 1s", "idle at 1s for 5s"])
+@pytest.mark.parametrize("idle", ["idle at 0.5s for 1s", "idle at 1s for 5s", "idle at 0s for 5s"])
 def test_idle_is_no_outage(idle: str) -> None:
     result = run(fault=idle)
     assert (result.unavailable_s, result.unavailable_censored, longer_outages(result)) == (0, False, {})
