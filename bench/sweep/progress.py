@@ -243,6 +243,8 @@ class Lines:
             word = result.error or (result.void_reason if result.trial == "void" else result.verdict)
             if word == "none":
                 word = "computed"
+            elif word == "unknown" and "unknown" not in result.checks.values():
+                word = "unknown: no check failed, but there is too little evidence for a verdict"
             elif word == "valid":
                 word = "valid" + promises.caveat(result.harm, "", result.checks)
             world = "live" if result.runtime == "ray" else "sim"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 
+import msgspec
 import pytest
 
 from bench.console import Console
@@ -83,3 +84,12 @@ def test_without_a_terminal_there_are_plain_lines(capsys: pytest.CaptureFixture[
     assert "sim nodes 3: unavailable -, the disk is on fire" in printed
     assert "Ray died\n" in printed
     assert "\x1b" not in printed
+
+
+@pytest.mark.parametrize("check", ["valid", "unknown"])
+def test_an_unknown_trial_whose_checks_passed_says_so(check: str) -> None:
+    one, out = board(), io.StringIO()
+    result = fake.result(one.cells[0].trial("sim", 1))
+    result = msgspec.structs.replace(result, verdict="unknown", checks={"mutual-exclusion": check})
+    Lines(one, out).finished(one.cells[0], result)
+    assert ("unknown: no check failed" in out.getvalue()) == (check == "valid")
