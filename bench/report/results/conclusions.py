@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from ...stats.groups import Ranking, rank, warnings_of
-from ...stats.intervals import FEW, Interval
+from ...stats.intervals import Interval
 from ...stats.looks import Look, look
 from ...stats.order import Order, order_effect
-from ...stats.separation import below
+from ...stats.separation import FEWEST, below
 from ...units import plural
 from .grid import axis_title, describe, same
 from .harmed import Harmed
@@ -171,7 +171,7 @@ def _alike(values: Sequence[pd.Series[float]]) -> bool:
     from scipy import stats
 
     known = [each.to_numpy() for each in values if len(each)]
-    if len(known) < 2 or min(map(len, known)) < FEW:
+    if len(known) < 2 or min(map(len, known)) < FEWEST:
         return True
     together = np.concatenate(known)
     return bool((together == together[0]).all()) or float(stats.kruskal(*known).pvalue) >= ALPHA
