@@ -31,7 +31,7 @@ CRASH, DOWN, WAITED = nanoseconds(4), nanoseconds(3), nanoseconds(0.1)
 
 
 def trial(part: str, servers: int, groups: int, delay_s: float) -> Trial:
-    """96 clients in a closed loop; or 1,500 operations a second of so many clients that those who wait do not hold up
+    """96 clients in a closed loop; or 750 operations a second of so many clients that those who wait do not hold up
     others, and the server that leads the first group is killed."""
     common: dict[str, Any] = {"keys": 600, "distribution": "uniform", "value_bytes": 100}
     load = Workload(clients=96, mix=(("read", 0.5), ("write", 0.5)), **common)
@@ -45,7 +45,7 @@ def trial(part: str, servers: int, groups: int, delay_s: float) -> Trial:
         network=Network(latency=Lognormal(nanoseconds(delay_s), 0.2)) if delay_s else Network(),
         service=ServiceTimes(message=nanoseconds(0.0002), byte=0.0, fsync=nanoseconds(0.001)),
         params={"groups": groups, "replicas": 3, "settle_s": 0.25, "backoff_s": BACKOFF_S},
-        workload=Workload(clients=300, rate=1500.0, **common) if killed else load,
+        workload=Workload(clients=300, rate=750.0, **common) if killed else load,
         faults=(crash,) if killed else (),
         invariants=False,
     )
@@ -130,7 +130,7 @@ sweep = Sweep(
     conclude=conclude,
     axes={
         "part": "The experiment: throughput runs 96 clients as fast as they can, and crash kills one server under "
-        "1,500 operations per second.",
+        "750 operations per second.",
         "servers": "Number of servers. Each Raft group has its replicas on three of them.",
         "groups": "Number of Raft groups, each with one partition of the keys. More groups spread the leaders over "
         "the servers, but each batches fewer requests.",
