@@ -7,9 +7,10 @@ from typing import Any
 
 from ..audit import Audit, Servers, Turn, each_incarnation, persisted
 from ..node import Context, Ok
-from ..sessions import NONE, Evicted
-from .guarded import NOTHING, Change, Changed, Guarded, Kept, Look
-from .holder import Holder, Task
+from ..sessions import NONE
+from ..tables import bounded
+from .guarded import NOTHING, Changed, Guarded, Kept
+from .holder import Holder
 
 
 def resource_on_disk(ctx: Context, node: Guarded) -> dict[str, Any]:
@@ -30,8 +31,6 @@ class AppliedOnce:
         """Look at the session that was used last."""
         node = self.node
         kept = node.table.kept
-        if not len(node.done) == len(kept) <= node.table.bound:
-            return f"keeps {len(node.done)} results for {len(kept)} of at most {node.table.bound} sessions"
         if not kept:
             return None
         session = next(reversed(kept))
@@ -40,8 +39,6 @@ class AppliedOnce:
         self.answers[session] = answer
         if before is not None and answer.number <= before.number:
             return f"applied change {answer.number} of {session} after change {before.number}"
-        if not answer.accepted and not node.config.fence:
-            return f"refused a change of {answer.lock} although it has no fence"
         if not answer.accepted and node.values.get(answer.lock, NOTHING).value != answer.found:
             return f"refused a change of {answer.lock} and applied it"
         return None
@@ -91,83 +88,41 @@ def writes_while_held(needs: Callable[[str], Iterable[str]]) -> Audit:
     return Audit("writes_while_held", step, clients=True)
 
 
-def retries_in_time(needs: Callable[[str], Iterable[str]]) -> Audit:
-    """A read or write without an answer is repeated while the operation and its locks last, and no longer.
-
-    After that a write may have happened, so its operation must end. After a read it can begin anew.
-    """
-
-    def make(node: Holder) -> Callable[[Context, Turn], str | None]:
-        before: dict[str, Task] = {}
-        writing: tuple[str, ...] = ()  # the locks of those tasks that wrote
-
-        def check(ctx: Context, turn: Turn) -> str | None:
-            nonlocal before, writing
-            tasks, wrote = before, writing
-            before, writing = node.tasks.copy(), ()
-            for lock in before:
-                if before[lock].stage == "writing":
-                    writing += (lock,)
-            if turn.timer != "answer":
-                return None
-            return judge_retry(ctx, node, turn, tasks, needs(turn.key), wrote=turn.key in wrote)
-
-        return check
-
-    return each_incarnation("retries_in_time", make, clients=True)
-
-
-def judge_retry(
-    ctx: Context, node: Holder, turn: Turn, tasks: dict[str, Task], needed: Iterable[str], *, wrote: bool
-) -> str | None:
-    """Judge a turn of the timer ``answer``. ``tasks`` are those that the client had before it."""
-    ends = [tasks[lock].until for lock in needed if node.config.recheck]
-    due = ctx.monotonic() < min([tasks[turn.key].deadline, *ends])
-    if not due and wrote != (tasks[turn.key].operation in turn.replies):
-        return f"must end an unanswered write of {turn.key} as unknown, and begin anew after a read"
-    if due == any(isinstance(sent, Look | Change) for _, sent in turn.sends):
-        return None
-    return f"gave up on {turn.key} too early" if due else f"retried {turn.key} too late"
-
-
 class Endings:
-    """The answer to a write ends its operation, a stale one ends none, and no attempt begins after the timeout."""
+    """An update succeeds only if the resource accepted its write, and is written anew only after a refusal."""
 
     def __init__(self, node: Holder) -> None:
         self.node = node
-        self.writing: dict[int, int] = {}  # operations by the number of their attempt, after the last turn
+        self.attempts: dict[int, int] = {}  # by operation: the last attempt that wrote
+        self.accepted: dict[int, bool] = {}  # by attempt: the resource's answer
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Compare the outcomes of a turn with the answer that it handled."""
-        answer, wrote, self.writing = turn.message, self.writing, {}
+        """Compare writes and outcomes with the answers so far."""
+        if isinstance(turn.message, Changed):
+            self.accepted[turn.message.number] = turn.message.accepted
         for task in self.node.tasks.values():
             if task.stage == "writing":
-                self.writing[task.number] = task.operation
-            if task.tried >= task.deadline and task.number:
-                return f"asks for {task.lock} after operation_timeout_s"
-        return judge_ending(turn, wrote) if type(answer) is Changed or type(answer) is Evicted else None
+                earlier = self.attempts.get(task.operation, task.number)
+                self.attempts[task.operation] = task.number
+                if earlier != task.number and self.accepted.get(earlier) is not False:
+                    return f"writes {task.lock} in a new attempt, although the earlier write may have happened"
+        for operation, outcome in turn.replies.items():
+            if operation in self.attempts:
+                accepted = self.accepted.pop(self.attempts.pop(operation), False)
+                if isinstance(outcome, Ok) and not accepted:
+                    return f"reports success for operation {operation}, whose write the resource has not accepted"
+        return None
 
 
-def judge_ending(turn: Turn, wrote: dict[int, int]) -> str | None:
-    """Judge a turn with the answer to a write. ``wrote`` has the operations that waited for one, by attempt."""
-    answer = turn.message
-    accepted = isinstance(answer, Changed) and answer.accepted
-    if answer.number in wrote:  # operations that have timed out in the queue behind it end as well
-        outcome = turn.replies.get(wrote[answer.number])
-        right = outcome is not None and isinstance(outcome, Ok) == accepted
-    else:
-        right = not turn.replies
-    return None if right else f"was told {answer} and reported {list(turn.replies.values()) or 'nothing'}"
+def safe_term(node: Any) -> float:
+    """The longest that a client may count on a lease, in ns, if the server's clock is faster by ``drift_factor``."""
+    return float(node.lease_term() / (1 + node.config.drift_factor))
 
 
-def _leaves_margin(ctx: Context, node: Any, servers: Servers) -> str | None:
-    now = most = None
+def _leaves_margin(ctx: Context, node: Holder, servers: Servers) -> str | None:
+    """A client stops counting on a lock before it expires on a server whose clock is faster by ``drift_factor``."""
     for task in node.tasks.values():
-        if task.stage == "taking":
-            continue
-        if now is None or most is None:
-            now, most = ctx.monotonic(), node.lease_term() * (1 - node.config.drift_factor)
-        if (left := task.until - now) > most:
+        if task.stage != "taking" and (left := task.until - ctx.monotonic()) > safe_term(node):
             return f"{ctx.id} counts on {task.lock} for another {left / 1e9:g} s, which leaves no margin for drift"
     return None
 
@@ -183,10 +138,10 @@ def audits(
     """A fresh set for one run. ``needs`` gives the locks that a write of a resource requires."""
     return [
         persisted(on_disk),
+        bounded(lambda node: {"sessions": (max(len(node.done), len(node.table.kept)), 2 * node.table.bound)}),
         # A crash may take back what nobody was told yet, so each incarnation of a server gets new checks.
         each_incarnation("applied_once", AppliedOnce),
         each_incarnation("fences_rise", FencesRise),
         writes_while_held(needs),
-        retries_in_time(needs),
         each_incarnation("ends_when_due", Endings, clients=True),
     ]

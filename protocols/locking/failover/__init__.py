@@ -2,16 +2,13 @@
 
 from dataclasses import replace
 
-from ...audit import each_incarnation
 from ...risks import FAILOVER
 from .. import setnx
-from ..audits import DRIFT_MARGIN
-from ..audits import audits as lock_audits
 from ..claims import KNOBS
-from .audits import Pair
+from .audits import audits
 from .client import Client
 from .config import ServerConfig, promises
-from .invariants import UniqueTokens, converged, on_disk
+from .invariants import UniqueTokens, converged
 from .mutants import MUTANTS
 from .server import Server
 
@@ -34,7 +31,7 @@ family = replace(
         {"fence": True, "quiet_s": 0.2, "ttl_s": 0.15, "answer_s": 0.02},
     ),
     knobs=KNOBS | {"failover_s": (0.06, 0.1), "lag_s": (0.01, 0.1), "work_s": (0.01,), "renew_s": (0.01, 0.03)},
-    audits=lambda: [*lock_audits(on_disk), DRIFT_MARGIN, each_incarnation("fails_over_in_order", Pair)],
+    audits=audits,
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "family"]

@@ -3,11 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
 
-from ...node import Context
-from ..audits import resource_on_disk
-from .server import Server, View
+from .server import View
 
 
 class UniqueTokens:
@@ -29,12 +26,6 @@ class UniqueTokens:
     def restarted(self, node: str) -> None:
         """Forget the server's grants of an epoch that may not have reached its disk: none of those has left it."""
         self.granted = {token: grant for token, grant in self.granted.items() if grant[0] != node}
-
-
-def on_disk(ctx: Context, node: Server) -> dict[str, Any]:
-    """What a server must have on disk: its resources, and the epoch with which its tokens begin."""
-    epoch = {"replication/epoch": node.member.epoch} if node.paired and node.member.epoch >= 0 else {}
-    return resource_on_disk(ctx, node) | epoch
 
 
 def converged(views: Mapping[str, View]) -> str:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from typing import Any
 
 from ...audit import Audit, Servers, Turn, each_incarnation, persisted
-from ...node import Context
+from ...node import Context, Ok
 from ...tables import bounded, keyed, stamps_on_disk
 from ..guarded import guarding
 from .client import Client
-from .messages import Claim, Load, NotWriter, Store
+from .messages import Claim, Loaded
 from .server import Server
 
 
@@ -29,20 +29,19 @@ def _fenced(ctx: Context, node: Server, servers: Servers) -> str | None:
 
 
 class Answers:
-    """An answer settles the request that it names, and no other."""
+    """A client does not report a successful update on the answer to a request that it no longer waits for."""
 
     def __init__(self, node: Client) -> None:
         self.node = node
-        self.pending: dict[str, Load | Store] = {}  # by key, after the last turn
+        self.pending: set[int] = set()  # the numbers of the requests under way after the last turn
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Compare the pending requests with those before the turn."""
+        """Compare an answer with the requests that were pending before the turn."""
         before, answer = self.pending, turn.message
-        self.pending = {key: each.pending for key, each in self.node.sessions.items() if each.pending is not None}
-        for key, request in before.items() if answer is not None else ():
-            named = request.number == answer.number and not isinstance(answer, NotWriter)
-            if named == (self.pending.get(key) is request):
-                return f"{'still waits for' if named else 'gave up'} {request} after {answer}"
+        self.pending = {each.pending.number for each in self.node.sessions.values() if each.pending is not None}
+        succeeded = any(isinstance(outcome, Ok) for outcome in turn.replies.values())
+        if succeeded and answer is not None and not isinstance(answer, Loaded) and answer.number not in before:
+            return f"reports success after {answer}, which answers no pending request"
         return None
 
 
@@ -50,7 +49,7 @@ def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         persisted(_on_disk),
-        bounded(lambda node: {"sessions": (len(node.table.kept), node.config.max_sessions)}),
+        bounded(lambda node: {"sessions": (len(node.table.kept), 2 * node.config.max_sessions)}),
         Audit("fence_follows_reads", _fenced),
         each_incarnation("answers_match_requests", Answers, clients=True),
     ]

@@ -3,8 +3,7 @@
 from ...family import Family
 from .. import setnx
 from ..claims import allows, in_run
-from ..setnx.audits import store_audits
-from .audits import MajorityRenewals, gives_up_if_outvoted, held_by_majority
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises
 from .mutants import MUTANTS
@@ -38,7 +37,7 @@ family = Family(
     # An attempt must end within answer_s, so a short one would starve every client on a slow network.
     knobs={**setnx.STORE_KNOBS, "answer_s": (0.06,), "agree": (True, True, False)},
     drift_ppm=setnx.family.drift_ppm,
-    audits=lambda: [*store_audits(MajorityRenewals), held_by_majority(), gives_up_if_outvoted()],
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -2,11 +2,11 @@
 
 from ...family import Family
 from ..claims import KNOBS, allows, in_run
+from .audits import audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, promises, tolerated_ppm
 from .mutants import MUTANTS
 from .server import Server, View
-from .turns import audits
 
 STORE_KNOBS = KNOBS | {
     "reserved_tokens": (0, 1, 3),

@@ -1,44 +1,90 @@
-"""The audits of a store's answers, and of the client that acts on them."""
+"""The audits of a store of locks, and of the client that acts on its answers."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from typing import Any
+
+from msgspec.structs import replace
 
 from ...audit import Audit, Turn, each_incarnation
 from ...common_audits import Check
-from ...node import Context
-from ..audits import DRIFT_MARGIN
+from ...node import SECOND, Context
+from ..audits import DRIFT_MARGIN, resource_on_disk, safe_term
 from ..audits import audits as lock_audits
 from .client import Client
-from .disk import store_on_disk
-from .messages import Busy, Extend, Extended, Free, Take, Taken
-from .server import Locks
+from .messages import Extend, Extended, Free, Take, Taken
+from .server import Key, Locks, Server
+
+Quorum = Callable[[Context, Collection[str]], bool]
+"""Whether the word of these stores is enough to hold a lock."""
+
+
+def store_on_disk(ctx: Context, node: Server) -> dict[str, Any]:
+    """At least what ``keeps`` names. A counter on disk may be ahead, and a restart changes a key's expiry time."""
+    expected = resource_on_disk(ctx, node) | {"booted": True}
+    if node.config.keeps != "nothing":
+        for lock, token in node.tokens.items():
+            expected["token:" + lock] = max(token, ctx.read("token:" + lock, 0))
+    if node.config.keeps == "all":
+        for lock, key in node.keys.items():
+            expected["lock:" + lock] = replace(key, expires=ctx.read("lock:" + lock, key).expires)
+    return expected
+
+
+def _now(ctx: Context, node: Locks) -> int:
+    return ctx.wall() if node.config.clock == "wall" else ctx.monotonic()
 
 
 def _answers_match_keys(ctx: Context, node: Locks, turn: Turn) -> str | None:
+    """A store confirms a grant only to the key's owner, and a renewal only if that same hold now lasts as requested."""
     asked = turn.message
-    if not isinstance(asked, (Take, Extend, Free)):
+    for _, sent in turn.sends:
+        if isinstance(sent, Taken):
+            key = node.keys.get(sent.lock)
+            if key is None or (key.owner, key.token) != (sent.owner, sent.token):
+                return f"{ctx.id} sent {sent}, and the key is {key}"
+        elif isinstance(sent, Extended) and sent.done and isinstance(asked, Extend):
+            key = node.keys.get(asked.lock)
+            if key is None or key.owner != asked.owner or asked.token not in (0, key.token):
+                return f"{ctx.id} confirmed {asked}, and the key is {key}"
+            if key.expires < _now(ctx, node) + asked.ttl:
+                return f"{ctx.id} confirmed {asked}, and the key expires sooner"
+    return None
+
+
+class Keys:
+    """Only its owner ends a lock early. A restarted store shortens no lock, and grants none for ``quiet_s``."""
+
+    def __init__(self, node: Locks) -> None:
+        self.node = node
+        self.keys: dict[str, Key | None] = dict(node.keys)
+        self.booted: int | None = None
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Compare the key that the turn was about with the one before."""
+        if self.booted is None:
+            self.booted = ctx.monotonic()
+            return self._restored(ctx)
+        node, asked = self.node, turn.message
+        if not isinstance(asked, Take | Extend | Free):
+            return None
+        before, key = self.keys.get(asked.lock), node.keys.get(asked.lock)
+        self.keys[asked.lock] = key
+        if before is None:
+            quiet = node.again and ctx.monotonic() - self.booted < round(node.config.quiet_s * SECOND)
+            return f"granted {asked.lock} within quiet_s of its restart" if quiet and key is not None else None
+        ended = key is None or key.owner != before.owner or key.expires < before.expires
+        if ended and before.owner != asked.owner and before.expires > _now(ctx, node):
+            return f"ended {before} for {asked}"
         return None
-    now = ctx.wall() if node.config.clock == "wall" else ctx.monotonic()
-    key = node.keys.get(asked.lock)
-    key = key if key is not None and key.expires > now else None
-    own = key if key is not None and key.owner == asked.owner else None
-    said = [turn.sends[0][1]] if len(turn.sends) == 1 else [message for _, message in turn.sends]
-    if isinstance(asked, Free):
-        right = own is None
-    elif isinstance(asked, Take):
-        answer = Taken(asked.lock, asked.owner, own.token) if own else Busy(asked.lock, asked.owner)
-        right = (key is not None and said == [answer]) or (not said and node.again and node.config.quiet_s > 0)
-    else:
-        own = own if own is not None and asked.token in (0, own.token) else None
-        right = said == [Extended(asked.lock, asked.owner, asked.sent, own is not None)]
-        right = right and (own is None or own.expires >= now + asked.ttl)
-    return None if right else f"{ctx.id} answered {asked} with {said}, and the key is now {key}"
 
-
-ANSWERS_MATCH_KEYS = Audit("answers_match_keys", _answers_match_keys, turns=True, on=(Take, Extend, Free))
-"""A store grants, renews and frees a lock for its owner and nobody else. A needless refusal would only cost a retry."""
+    def _restored(self, ctx: Context) -> str | None:
+        for lock, key in self.node.keys.items():
+            end = ctx.read("lock:" + lock).expires if self.node.config.clock == "wall" else ctx.monotonic() + key.ttl
+            if key.expires < end:
+                return f"restored the key of {lock} to expire {(end - key.expires) / 1e9:g} s too soon"
+        return None
 
 
 def enters_in_time() -> Audit:
@@ -61,36 +107,36 @@ def enters_in_time() -> Audit:
 
 
 class Renewals:
-    """The end of a hold moves when a store answers a renewal, as far as that answer justifies, and at no other time."""
+    """A client extends a hold only as far as its store has confirmed. In Redlock, that takes a majority of stores."""
 
-    def __init__(self, node: Client) -> None:
-        self.node = node
+    def __init__(self, node: Client, enough: Quorum) -> None:
+        self.node, self.enough = node, enough
         self.ends: dict[str, int] = {}  # of each hold after the last turn, by its owner's name
+        self.confirmed: dict[str, dict[str, float]] = {}  # by owner and store: until when the hold is safe there
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare the end of each hold with the one before the turn."""
-        ends, self.ends = self.ends, {}
-        for task in self.node.tasks.values():
-            if task.stage != "taking":
-                self.ends[self.node.owner(task)] = task.until
-        if not ends:
-            return None
-        answer = turn.message
-        if type(answer) is Extended and answer.owner in ends:
-            ends[answer.owner] = self.end_after(ctx, turn, ends[answer.owner])
-        if ends == self.ends:
-            return None
+        node, answer, before = self.node, turn.message, self.ends
+        self.ends = {node.owner(task): task.until for task in node.tasks.values() if task.stage != "taking"}
+        self.confirmed = {owner: self.confirmed.get(owner, {}) for owner in self.ends}
+        if isinstance(answer, Extended) and answer.done and answer.owner in self.ends and turn.source:
+            known = self.confirmed[answer.owner]
+            known[turn.source] = max(known.get(turn.source, 0), answer.sent + safe_term(node))
         for owner, end in self.ends.items():
-            if off := end - ends.get(owner, end):
-                return f"ends the hold of {owner} {off / 1e9:+g} s from where the answers to its renewals put it"
+            if end > before.get(owner, end):
+                stores = [store for store, until in self.confirmed[owner].items() if until >= end]
+                if not self.enough(ctx, stores):
+                    return f"extended the hold of {owner} to a time that {len(stores)} stores have confirmed"
         return None
 
-    def end_after(self, ctx: Context, turn: Turn, end: int) -> int:
-        """The end of a hold after this turn's answer to one of its renewals."""
-        return max(end, self.node.valid_until(turn.message.sent)) if turn.message.done else min(end, ctx.monotonic())
 
-
-def store_audits(renewals: Callable[[Any], Renewals] = Renewals) -> list[Audit]:
+def audits(enough: Quorum = lambda ctx, stores: bool(stores)) -> list[Audit]:
     """A fresh set for one run of a lock on one or several independent stores."""
-    renews = each_incarnation("renews_as_answered", renewals, clients=True)
-    return [*lock_audits(store_on_disk), DRIFT_MARGIN, ANSWERS_MATCH_KEYS, enters_in_time(), renews]
+    return [
+        *lock_audits(store_on_disk),
+        DRIFT_MARGIN,
+        Audit("answers_match_keys", _answers_match_keys, turns=True),
+        each_incarnation("keys_are_protected", Keys),
+        enters_in_time(),
+        each_incarnation("renews_as_answered", lambda node: Renewals(node, enough), clients=True),
+    ]

@@ -3,11 +3,8 @@
 from dataclasses import replace
 
 from .. import setnx
-from ..audits import DRIFT_MARGIN
-from ..audits import audits as lock_audits
-from ..setnx.disk import store_on_disk
-from .audits import waits_as_ordered
-from .client import Client, partner
+from .audits import audits
+from .client import Client
 from .config import ClientConfig
 from .mutants import MUTANTS
 from .server import Server
@@ -31,7 +28,7 @@ family = replace(
     ),
     # Two locks take twice as long to get, so the margin leaves more of the short time to live.
     knobs={**setnx.STORE_KNOBS, "drift_factor": (0.2,), "work_s": (0.005,)},
-    audits=lambda: [*lock_audits(store_on_disk, lambda lock: (lock, partner(lock))), DRIFT_MARGIN, waits_as_ordered()],
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "family"]

@@ -4,9 +4,9 @@ from ...consensus.zab import family as log
 from ...family import Family
 from ..claims import allows
 from ..guarded import Guarded
+from ..service.audits import audits
 from ..service.config import KNOBS, VARIANTS, ServerConfig, drift_ppm, promises
 from ..service.server import RECOVERY
-from .audits import audits
 from .client import Client
 from .config import ClientConfig
 from .mutants import MUTANTS
