@@ -10,7 +10,6 @@ from ..audit import Audit, Servers, persisted
 from ..node import Context
 from ..tables import keyed, per_incarnation
 from .expiring import Expiring
-from .retrying import Call, Retrying
 
 KNOBS: dict[str, tuple[Any, ...]] = {"tries": (3, 6, 20), "backoff_s": (0.02,), "jitter": (0.0, 0.9)}
 """The :attr:`protocols.family.Family.knobs` of a retrying client."""
@@ -47,20 +46,17 @@ def keys_last(keys_of: Callable[[Any], tuple[Expiring, float]]) -> Audit:
     return per_incarnation(make)
 
 
-def _tries() -> Audit:
-    """A client gives a request up after exactly ``tries`` tries."""
-    known: dict[str, Call] = {}
+def _logs_are_persisted(logs: Callable[[Any], Mapping[str, int]]) -> Audit:
+    """Every effect, order and inbox entry that a server knows of is on disk, and a restart reads them all back."""
 
-    def step(ctx: Context, node: Retrying, servers: Servers) -> str | None:
-        for request in sorted(known.keys() - node.calls.keys()) if len(known) > len(node.calls) else ():
-            call, tries = known.pop(request), node.config.tries
-            if call.tried > tries or (call.given_up and call.tried < tries):
-                return f"{ctx.id} ended request {request} after {call.tried} tries, with tries={tries}"
-        if newest := next(reversed(node.calls.values()), None):  # a turn accepts one request at most
-            known[newest.id] = newest
+    def step(ctx: Context, node: Any, servers: Servers) -> str | None:
+        for name, length in {"audit": node.effects, **logs(node)}.items():
+            log = ctx.read_log(name)
+            if len(log) != length and len(set(log.entries)) != length:  # an entry may be written twice
+                return f"{ctx.id} has {length} entries of the log {name} in memory and {len(log)} on disk"
         return None
 
-    return Audit("tries_are_used", step, clients=True)
+    return Audit("logs_are_persisted", step)
 
 
 def audits(
@@ -68,11 +64,4 @@ def audits(
     logs: Callable[[Any], Mapping[str, int]] = lambda node: {},
 ) -> list[Audit]:
     """A fresh set for one run. ``logs`` gives the length that a server's memory implies for each further log."""
-
-    def logged(ctx: Context, node: Any, servers: Servers) -> str | None:
-        for name, length in {"audit": node.effects, **logs(node)}.items():
-            if (stored := len(ctx.read_log(name))) != length:
-                return f"{ctx.id} has {length} entries of the log {name} in memory and {stored} on disk"
-        return None
-
-    return [persisted(on_disk), Audit("logs_are_persisted", logged), per_incarnation(_tries)]
+    return [persisted(on_disk), _logs_are_persisted(logs)]

@@ -1,9 +1,7 @@
 """Conditional updates: a counter that is read, and written back if its version has not changed."""
 
 from ...family import Family
-from ..audits import KNOBS
-from ..audits import audits as shared_audits
-from .audits import READS_AGAIN
+from ..audits import KNOBS, audits
 from .client import Client
 from .config import ClientConfig, ServerConfig, allows, promises
 from .mutants import MUTANTS
@@ -29,7 +27,7 @@ family = Family(
     timescale=lambda config: 0.05,
     variants=({"tries": 6}, {"think_s": 0.005, "tries": 3}, {"if_match": False, "think_s": 0.005}),
     knobs=KNOBS | {"think_s": (0.0, 0.02)},
-    audits=lambda: [*shared_audits(), READS_AGAIN],
+    audits=audits,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

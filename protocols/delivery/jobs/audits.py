@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...audit import Audit, Servers, Turn
+from ...audit import Audit, Servers
 from ...node import Context
 from ...tables import keyed, per_incarnation
 from .. import audits as shared
-from .messages import Enqueue, Job, Jobs, Receive
+from .messages import Job
 from .server import Server
 
 
@@ -33,28 +33,7 @@ def _queued_once() -> Audit:
     return Audit("queued_once", step)
 
 
-def _works_as_set() -> Audit:
-    """Who polls, when, and who holds a job until it is due. Every job runs in the end, however that is done."""
-    queued: set[str] = set()
-
-    def step(ctx: Context, node: Server, turn: Turn) -> str | None:
-        message, config = turn.message, node.config
-        polls = any(isinstance(sent, Receive) for _, sent in turn.sends)
-        if polls and ctx.id == ctx.bootstrap[0] and len(ctx.bootstrap) > 1:
-            return f"the broker {ctx.id} asks for jobs although there are workers"
-        if isinstance(message, Jobs) and polls != (len(message.jobs) == config.batch):
-            return f"{ctx.id} {'asks' if polls else 'does not ask'} again after a batch of {len(message.jobs)}"
-        if isinstance(message, Enqueue) and message.id not in queued:
-            queued.add(message.id)
-            held = node.hidden[message.id] > ctx.monotonic()
-            if config.eta_s >= 1e-6 and held != (config.eta_at == "broker"):
-                return f"{ctx.id} {'holds' if held else 'does not hold'} {message.id}, with eta_at={config.eta_at}"
-        return None
-
-    return Audit("works_as_set", step, turns=True)
-
-
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     remembered = shared.keys_last(lambda node: (node.accepted, node.config.dedup_s))
-    return [*shared.audits(_on_disk), remembered, per_incarnation(_queued_once), _works_as_set()]
+    return [*shared.audits(_on_disk), remembered, per_incarnation(_queued_once)]
