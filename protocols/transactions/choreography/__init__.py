@@ -2,7 +2,7 @@
 
 from ...family import Family
 from ..claims import allows
-from ..saga.audits import service_audits
+from ..saga.audits import audits
 from ..saga.config import KNOBS
 from ..saga.invariants import unsettled
 from ..saga.service import View
@@ -27,7 +27,7 @@ family = Family(
     server_config=ServerConfig,
     client_config=ClientConfig,
     invariants=invariants,
-    audits=service_audits,
+    audits=audits,
     mutants=MUTANTS,
     model="none",
     functions=(),

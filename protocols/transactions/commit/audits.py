@@ -1,168 +1,175 @@
-"""Audits of the log of two-phase commit, and of the protocols that extend it."""
+"""The audits of two-phase commit, and of the protocols that extend it."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from typing import Any
 
-from ...audit import Audit, Servers, Turn, each_incarnation
-from ...common_audits import Check
-from ...fused import Findings, fused
-from ...node import Context
-from ..asking import Answer, Ask
-from ..audits import SAYS_NOTHING, STAYS_SILENT, asking_audits
-from .coordinator import Telling
-from .message_audits import Asks, Retries, Rounds, Votes, follows_parameters
-from .messages import Ack, Decide, Inquire, Prepare, Record, Vote, Work
+from ...audit import Audit, Turn, each_incarnation
+from ...node import Context, Ok
+from ...requests.branches import READS
+from ...tables import bounded
+from ..asking import Answer, Ask, AskingClient
+from ..audits import STAYS_SILENT, results_are_well_formed, says_nothing
+from ..work import steps_of
+from .messages import Ack, Prepare, Vote, Work
+from .participant import Held
 from .server import Server
 
 
-class _Logged:
-    """What a server has promised or still has to tell is on disk, and stays there with the next write."""
-
-    def __init__(self, node: Server) -> None:
-        self.node = node
-        self.lists_members = node.config.lists_members
-        # What was found right, and need not be read again until it or the disk changes, or a write of it is queued.
-        self.promised: dict[str, dict[str, bytes] | None] = {}
-        self.listed: set[str] = set()
-        self.keys: set[str] = set()  # of those two
-        self.telling: dict[str, Telling] = {}  # copies; decisions pile up while a participant is down
-        self.records: dict[str, Record] = {}  # of those, by key
-        self.written = -1  # as of when they were read
-
-    def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        node, promised = self.node, self.promised
-        later, wrote = node.later, turn.written != self.written
-        if wrote or (later and not later.keys().isdisjoint(self.keys)):
-            promised.clear()
-            self.listed.clear()
-            self.keys.clear()
-            self.written = turn.written
-        if self.records and (
-            (later and not self.records.keys().isdisjoint(later.keys()))
-            or (wrote and [*map(ctx.read, self.records)] != [*self.records.values()])
-        ):
-            self.telling.clear()
-            self.records.clear()
-        for name, held in node.held.items():
-            if held.prepared and held.writes != promised.get(name, ()):
-                self.keys.add(key := "prepared:" + name)
-                promise = None if key in later else ctx.read(key)
-                promised[name] = promise and dict(promise.writes)
-                if held.writes != promised[name]:
-                    return f"has voted yes on {name}, and its writes in memory are not those on disk"
-        if node.telling != self.telling:
-            # Nearly always, only the transaction that the turn was about has changed.
-            problem = self._told(ctx, (getattr(turn.message, "transaction", turn.key),))
-            if problem or node.telling != self.telling:
-                problem = self._told(ctx, [*self.telling, *node.telling])
-            if problem:
-                return problem
-        if self.lists_members and not node.running.keys() <= self.listed:
-            for name in node.running:
-                if name not in self.listed:
-                    if (key := "running:" + name) in later or not ctx.read(key):
-                        return f"has asked for votes on {name} without a record of its participants"
-                    self.listed.add(name)
-                    self.keys.add(key)
-        return None
-
-    def _told(self, ctx: Context, names: Iterable[str]) -> str | None:
-        node, copies, records = self.node, self.telling, self.records
-        for name in names:
-            if (telling := node.telling.get(name)) == copies.get(name):
-                continue
-            key = "running:" + name
-            if telling is None:
-                del copies[name], records[key]
-                continue
-            record = None if key in node.later else ctx.read(key)
-            if record is None or record.commit != telling.commit or not {*record.participants}.issuperset(telling.left):
-                return f"waits for acknowledgements of {name}, but a restart would find the record {record}"
-            copies[name], records[key] = Telling(telling.commit, telling.left.copy()), record
-        return None
+def _concerned(turn: Turn) -> list[str]:
+    """The transactions that a turn's timer and messages name."""
+    names = [turn.key, getattr(turn.message, "transaction", None)]
+    names += [getattr(sent, "transaction", None) for _, sent in turn.sends]
+    return [name for name in dict.fromkeys(names) if isinstance(name, str)]
 
 
-def _presumed_abort_logs_commits(ctx: Context, node: Server, servers: Servers) -> str | None:
-    if not node.later or node.config.presume != "abort":
-        return None
-    key = next(reversed(node.later))
-    if key.startswith("running:") and ctx.read(key) is None:
-        return f"{ctx.id} has queued a write of {key}, although presumed abort logs only the commits of writers"
+def _logged(ctx: Context, node: Server, key: str) -> Any:
+    """The record on disk, unless the next write will delete it."""
+    deleted = key in node.later and node.later[key] is None
+    return None if deleted else ctx.read(key)
+
+
+def _must_remember(node: Server, name: str) -> bool:
+    """Whether the coordinator is telling a decision other than the one that it would presume."""
+    return name in node.telling and node.telling[name].commit != (node.config.presume == "commit")
+
+
+def _promises_are_logged(ctx: Context, node: Server, turn: Turn) -> str | None:
+    """A yes vote is on disk with its writes, and so is whatever a restarted coordinator would presume wrongly."""
+    for name in _concerned(turn):
+        if name in node.held and node.held[name].prepared:
+            promise = _logged(ctx, node, "prepared:" + name)
+            if node.held[name].writes != (dict(promise.writes) if promise else None):
+                return f"{ctx.id} has voted yes on {name}, and its writes in memory are not those on disk"
+        if _must_remember(node, name):
+            record = _logged(ctx, node, "running:" + name)
+            if record is None or record.commit != node.telling[name].commit:
+                return f"{ctx.id} waits for acknowledgements of {name}, but a restart would find the record {record}"
+    for _, sent in turn.sends if node.config.lists_members else ():
+        asks = isinstance(sent, Prepare) or (isinstance(sent, Work) and sent.prepare)
+        if asks and not _logged(ctx, node, "running:" + sent.transaction):
+            return f"{ctx.id} has asked for votes on {sent.transaction} without a record of its participants"
     return None
 
 
-_PRESUMED = Audit("presumed_abort_logs_commits", _presumed_abort_logs_commits)
-_PARAMETERS = Audit("follows_parameters", follows_parameters, turns=True)
+class Asks:
+    """A coordinator begins one transaction at most for a request, and none for a request that it may have forgotten."""
+
+    def __init__(self, node: Server) -> None:
+        self.node = node
+        self.token = node.token
+        self.begun: dict[tuple[str, int], str] = {}  # the transaction, by session and number
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Look at the transaction that a client's request has begun, if any."""
+        node, ask, token = self.node, turn.message, self.token
+        self.token = node.token
+        if not isinstance(ask, Ask) or not node.running:
+            return None
+        name, newest = next(reversed(node.running.items()))
+        if newest.ask != ask:
+            return None
+        request = ask.session, ask.number
+        if request not in self.begun and ask.life < token:
+            return f"begins request {ask.number} of {ask.session}, which has token {ask.life} and not {token}"
+        if self.begun.setdefault(request, name) != name:
+            return f"begins request {ask.number} of {ask.session} twice"
+        return f"could use token {node.token} again after a restart" if ctx.read("life", 0) < node.token else None
 
 
-def _server_turns() -> Audit:
-    """The checks of every turn of a server. The rarer ones are made only if the turn shows what they judge."""
-    findings = Findings()
+class Votes:
+    """A participant joins a transaction once at most, and not for a request that is older than its own incarnation."""
 
-    def make(node: Server) -> Check:
-        config, logged, rounds = node.config, _Logged(node).__call__, Rounds(node)
-        commits, leaves, at_once = config.presume == "commit", config.readers == "leave", config.work == "at-once"
-        follows, last, written, queued = rounds.received, -1, -1, 0
+    def __init__(self, node: Server) -> None:
+        self.node = node
+        self.joined: dict[str, Held | None] = dict(node.held)  # None once it is decided
 
-        def check(ctx: Context, turn: Turn) -> str | None:
-            nonlocal last, written, queued
-            if ctx.turn == last and not turn.sends:  # a sync, for which no handler runs
-                return None
-            last, message, timer = ctx.turn, turn.message, turn.timer
-            if node.silent:
-                findings.step(STAYS_SILENT, ctx, node, {})
-                findings.step(SAYS_NOTHING, ctx, node, turn)
-            # The disk is compared when it changes, and when the server makes a promise or is released from one.
-            promises, written = turn.written != written or type(message) is Ack, turn.written
-            if not commits and (promises or len(node.later) != queued):
-                queued = len(node.later)
-                if queued and next(reversed(node.later)).startswith("running:"):
-                    findings.step(_PRESUMED, ctx, node, {})
-            doubted = timer == "idle"
-            for to, sent in turn.sends:
-                kind = type(sent)
-                if kind is Vote:
-                    if sent.word == "yes":
-                        promises, doubted = True, doubted or leaves
-                elif kind is Decide:
-                    if (name := sent.transaction) in node.telling and name not in rounds.unacknowledged:
-                        promises, rounds.unacknowledged[name] = True, set(node.telling[name].left)
-                elif kind is Work:
-                    promises = promises or commits
-                    rounds.places.setdefault(sent.transaction, {})[to] = False
-                    if sent.prepare != at_once or (ctx.read("running:" + sent.transaction) is not None) != commits:
-                        doubted = True
-                elif kind is Inquire or (kind is Ack and (type(message) is not Decide or message.commit == commits)):
-                    doubted = True
-            if promises:
-                findings.check("promises_are_logged", logged, ctx, turn)
-            if doubted:
-                findings.step(_PARAMETERS, ctx, node, turn)
-            kind = type(message)
-            if kind is Ack or (kind is Vote and message.transaction in rounds.places) or timer == "vote":
-                findings.check("rounds_are_complete", follows, ctx, turn)
-            return findings.news
-
-        return check
-
-    return fused("promises_are_logged", make, findings)
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Look at the transaction that a coordinator asks it to join."""
+        node, work = self.node, turn.message
+        if not isinstance(work, Work):
+            return None
+        name = work.transaction
+        if name not in node.held:
+            if name in node.outcomes:
+                self.joined[name] = None
+            return None
+        if name not in self.joined and work.life < node.life:
+            return f"joins {name}, on which an earlier incarnation may have voted"
+        return None if self.joined.setdefault(name, node.held[name]) is node.held[name] else f"joins {name} twice"
 
 
-def _of_messages() -> list[Audit]:
-    return [
-        *asking_audits(),
-        each_incarnation("requests_begin_once", Asks, on=(Ask,)),
-        each_incarnation("votes_once_by_age", Votes, on=(Work, Prepare)),
-        each_incarnation("retries_end", Retries, clients=True, on=(Answer, "again")),
-    ]
+class Rounds:
+    """A coordinator lets readers leave only when all have their locks, and forgets a decision only when all know it."""
+
+    def __init__(self, node: Server) -> None:
+        self.node = node
+        self.unacknowledged: dict[str, set[str | None]] = {}
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Compare what the coordinator does with the answers so far."""
+        node = self.node
+        if isinstance(turn.message, Ack) and turn.message.transaction in self.unacknowledged:
+            self.unacknowledged[turn.message.transaction].discard(turn.source)
+        for name in _concerned(turn):
+            if _must_remember(node, name):
+                self.unacknowledged.setdefault(name, set(node.telling[name].left))
+            elif left := self.unacknowledged.pop(name, None):
+                return f"forgets its decision on {name} with {len(left)} acknowledgements missing"
+        for _, sent in turn.sends if node.config.readers == "leave" else ():
+            running = node.running.get(sent.transaction) if isinstance(sent, Prepare) else None
+            if running is not None and len(running.seen) < len(running.parts):
+                return f"asks for votes on {sent.transaction} before all participants have done their steps"
+        return None
+
+
+class Outcomes:
+    """A client reports success only if it was told so, and begins a writing transaction anew only after its abort."""
+
+    def __init__(self, node: AskingClient) -> None:
+        self.node = node
+        self.attempts: dict[int, list[int]] = {}  # by operation
+        self.told: dict[int, set[str]] = {}  # by attempt
+
+    def __call__(self, ctx: Context, turn: Turn) -> str | None:
+        """Compare new attempts and outcomes with the answers so far."""
+        if isinstance(turn.message, Answer) and turn.message.number in self.told:
+            self.told[turn.message.number].add(turn.message.outcome)
+        for _, sent in turn.sends:
+            if isinstance(sent, Ask) and sent.number not in self.told:
+                earlier = self.attempts.setdefault(self.node.attempts[sent.number].operation, [])
+                in_doubt = earlier and "aborted" not in self.told[earlier[-1]]
+                if in_doubt and any(function not in READS for function, _, _ in steps_of(sent.request)):
+                    return f"begins {sent.request} anew, although its last attempt may have committed"
+                earlier.append(sent.number)
+                self.told[sent.number] = set()
+        for operation, outcome in turn.replies.items():
+            answers = [word for number in self.attempts.pop(operation, ()) for word in self.told.pop(number)]
+            if isinstance(outcome, Ok) and "done" not in answers:
+                return f"reports success for operation {operation}, which no coordinator has confirmed"
+        return None
+
+
+def _promises_nothing(message: Any) -> bool:
+    if isinstance(message, Vote):
+        return message.word == "gone"
+    return isinstance(message, Ack) or (isinstance(message, Answer) and message.outcome == "stale")
 
 
 def shared_audits() -> list[Audit]:
     """A fresh set for one run: those that also hold of three-phase commit and Paxos Commit."""
-    return [STAYS_SILENT, SAYS_NOTHING, each_incarnation("promises_are_logged", _Logged), *_of_messages()]
+    return [
+        STAYS_SILENT,
+        says_nothing(_promises_nothing),
+        bounded(lambda node: {"sessions": (node.sessions.senders, 2 * node.config.max_sessions)}),
+        Audit("promises_are_logged", _promises_are_logged, turns=True),
+        each_incarnation("requests_begin_once", Asks),
+        each_incarnation("votes_once_by_age", Votes, on=(Work,)),
+        results_are_well_formed(),
+        each_incarnation("outcomes_follow_answers", Outcomes, clients=True),
+    ]
 
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [_server_turns(), *_of_messages()]
+    return [*shared_audits(), each_incarnation("rounds_are_complete", Rounds)]

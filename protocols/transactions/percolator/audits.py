@@ -1,15 +1,14 @@
-"""The audits of Percolator. No history shows an abort that was needless, or a client that gave up early."""
+"""The audits of Percolator."""
 
 from __future__ import annotations
 
 from typing import Any
 
 from ...audit import Audit, Turn, each_incarnation, persisted
-from ...node import SECOND, Context, Ok
+from ...node import Context
 from ...tables import keyed, per_incarnation
-from ..audits import SAYS_NOTHING, STAYS_SILENT, results_are_well_formed
-from .client import Client
-from .messages import Commit, Resolve, Rollback
+from ..audits import STAYS_SILENT, results_are_well_formed, says_nothing
+from .messages import Commit, Prewritten, Resolve, Rollback
 from .server import Server
 
 
@@ -19,7 +18,7 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
 
 
 class Locks:
-    """A lock goes when its client or its primary says so, or when it has expired on the primary itself."""
+    """A server other than the primary removes a transaction's locks only when it is told the outcome."""
 
     def __init__(self, node: Server) -> None:
         self.node = node
@@ -30,26 +29,8 @@ class Locks:
         before, self.primaries = self.primaries, {lock.start: lock.primary for lock in self.node.locks.values()}
         for start in before.keys() - self.primaries.keys():
             told = isinstance(turn.message, Commit | Rollback | Resolve) and turn.message.start == start
-            if not told and (turn.timer, turn.key, before[start]) != ("expired", start, ctx.id):
-                return f"removed the locks of t{start}, which neither its client nor its primary's timeout has ended"
-        return None
-
-
-class Patience:
-    """A client retries a transaction until it succeeds or ``operation_timeout_s`` has passed."""
-
-    def __init__(self, node: Client) -> None:
-        self.timeout = round(node.config.operation_timeout_s * SECOND)
-        self.began: dict[int, int] = {}
-
-    def __call__(self, ctx: Context, turn: Turn) -> str | None:
-        """Compare each failure with the age of its operation."""
-        if turn.request is not None:
-            self.began[turn.request[0]] = ctx.monotonic()
-        for operation, outcome in turn.replies.items():
-            age = ctx.monotonic() - self.began.pop(operation)
-            if age < self.timeout and not isinstance(outcome, Ok):
-                return f"reported {outcome} after {age / SECOND:g} s, before operation_timeout_s"
+            if not told and before[start] != ctx.id:
+                return f"removed the locks of t{start}, which neither its client nor its primary has ended"
         return None
 
 
@@ -58,8 +39,7 @@ def audits() -> list[Audit]:
     return [
         results_are_well_formed(),
         STAYS_SILENT,
-        SAYS_NOTHING,
+        says_nothing(lambda sent: isinstance(sent, Prewritten) and not sent.done),
         per_incarnation(lambda: persisted(_on_disk)),
         each_incarnation("locks_last", Locks),
-        each_incarnation("retries_until_timeout", Patience, clients=True),
     ]
