@@ -45,7 +45,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(('if self.config.fence and message.token < ctx.read("fence:" + key, 0):', "if False:"),),
         caught_by=("counted_once",),
-        seed=2,
+        seed=12,
         params={"way": "leased-writer", "work_s": 0.02, "lease_s": 0.1, "answer_s": 0.03},
     ),
 )

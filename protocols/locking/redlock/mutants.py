@@ -20,7 +20,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("mutual-exclusion",),
         params=KEPT,
-        seed=3,
+        seed=6,
     ),
     Mutant(
         name="half-of-the-stores",

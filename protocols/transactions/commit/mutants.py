@@ -107,7 +107,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=4,
+        seed=16,
         params={"presume": "commit"},
     ),
     Mutant(

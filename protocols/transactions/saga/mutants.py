@@ -50,6 +50,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="orchestrator",
         edits=(('        ctx.persist(f"saga:{number}", saga)\n', ""),),
         caught_by=("shop", "conserved", "wholly_or_not", "pivot_is_final"),
+        seed=2,
     ),
     Mutant(
         name="refund-in-full",

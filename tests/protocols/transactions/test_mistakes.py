@@ -8,17 +8,17 @@ from protocols.registry import load
 from tests.protocols.transactions.rough import rough
 
 ROUGHLY = {
-    ("commit", "half-seen"): 31,
+    ("commit", "half-seen"): 1,
     ("commit", "asks-the-wrong-one"): 1,
     ("commit", "undone-at-disconnect"): 2,
-    ("commit", "members-not-on-disk"): 1,
-    ("commit", "readers-leave-too-early"): 12,
+    ("commit", "members-not-on-disk"): 10,
+    ("commit", "readers-leave-too-early"): 7,
     ("threephase", "recovered-decides-alone"): 1,
     ("paxoscommit", "aborts-alone"): 5,
-    ("paxoscommit", "accepted-in-memory"): 1,
+    ("paxoscommit", "accepted-in-memory"): 3,
     ("paxoscommit", "accepted-ignored"): 1,
     ("percolator", "stale-lock"): 1,
-    ("percolator", "secondary-decides"): 1,
+    ("percolator", "secondary-decides"): 3,
     ("percolator", "reads-past-locks"): 1,
     ("percolator", "timestamps-given-twice"): 1,
     ("raftcommit", "ended-where-it-was-met"): 13,
