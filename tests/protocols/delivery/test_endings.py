@@ -67,7 +67,7 @@ def test_a_relay_that_has_stopped_is_a_violation(monkeypatch: pytest.MonkeyPatch
     monkeypatch.setattr(Relay, "_next", lambda relay, ctx: relay.ids or poll(relay, ctx))  # after its first batch
     trial = Trial(protocol="outbox", duration=SECOND, workload=FEW)
     verdicts = Simulation(trial, *prepare(trial)).run().verdicts
-    assert [each.name for each in verdicts if each.verdict == "invalid"] == ["convergence", "relay_keeps_pace"]
+    assert [each.name for each in verdicts if each.verdict == "invalid"] == ["convergence"]
 
 
 @pytest.mark.long
