@@ -42,9 +42,8 @@ def wait_for(path: Path, count: int, process: subprocess.Popen[str]) -> None:
         time.sleep(0.005)
 
 
-@pytest.mark.parametrize(
-    ("jobs", "kills", "lost"), [pytest.param(1, (15, 60), 1, marks=pytest.mark.long), (2, (40,), 10)]
-)
+@pytest.mark.long
+@pytest.mark.parametrize(("jobs", "kills", "lost"), [(1, (15, 60), 1), (2, (40,), 10)])
 def test_after_sigkill_no_trial_is_repeated_and_the_result_is_the_same(
     tmp_path: Path, jobs: int, kills: tuple[int, ...], lost: int
 ) -> None:
