@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from ...stats.separation import FEWEST
+
 ALIKE = "This grid cannot distinguish these cells by "
 
 
 def basis(sizes: Iterable[tuple[str, int]], per: str = "cell", alike_by: str = "") -> str:
     """The number of trials, from the world and the count of each cell, and the metric by which the cells are alike.
+
+    With fewer than ``FEWEST`` trials no cells count as different, however far apart they are, so that goes unsaid.
 
     >>> basis([("simulated", 3), ("simulated", 10), ("live", 1)], alike_by="p99")
     '3 to 10 simulated trials and 1 live trial per cell. This grid cannot distinguish these cells by p99.'
@@ -24,4 +28,5 @@ def basis(sizes: Iterable[tuple[str, int]], per: str = "cell", alike_by: str = "
         parts.append(f"{span} {kind}{'trial' if span == '1' else 'trials'}")
     if not parts:
         return ""
-    return f"{' and '.join(parts)} per {per}." + (f" {ALIKE}{alike_by}." if alike_by else "")
+    compared = any(min(filter(None, counts), default=0) >= FEWEST for counts in by_world.values())
+    return f"{' and '.join(parts)} per {per}." + (f" {ALIKE}{alike_by}." if alike_by and compared else "")

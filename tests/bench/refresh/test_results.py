@@ -240,11 +240,15 @@ def test_the_published_results_are_current() -> None:
 
 
 @pytest.mark.parametrize(
-    ("seeds", "said"),
-    [(1, "1 trial per cell. This grid cannot distinguish these cells by cost."), (4, "4 trials per cell.")],
+    ("seeds", "cost", "said"),
+    [
+        (1, "size * (100 + seed)", "1 trial per cell."),
+        (4, "size * (100 + seed)", "4 trials per cell."),
+        (4, "(size + 100 * seed)", "4 trials per cell. This grid cannot distinguish these cells by cost."),
+    ],
 )
-def test_every_table_says_what_it_rests_on(seeds: int, said: str) -> None:
-    edit(TOY, "size * seed", "size * (100 + seed)")
+def test_every_table_says_what_it_rests_on(seeds: int, cost: str, said: str) -> None:
+    edit(TOY, "size * seed", cost)
     options, result = run(seeds=seeds)
     record = publish(options, result)
     includes = pages.Includes(Path(), Path("page.md"))
