@@ -79,7 +79,7 @@ sweep = Sweep(
     grid={"snapshot_entries": [200, 1000, 5000, NEVER]},
     trial=trial,
     seeds=5,
-    metric="p50_s",
+    metric="snapshot_safety.longest_log",
     conclude=conclude,
     axes={
         "snapshot_entries": "Number of log entries between two snapshots; 1000000 means that none is taken. Frequent "

@@ -109,7 +109,7 @@ sweep = Sweep(
     grid={"every_s": [1.0, 20.0], "longer_s": [1.0, 5.0, 20.0, 100.0]},
     trial=trial,
     seeds=3,
-    metric="p50_s",
+    metric="resurrected_deletes",
     conclude=conclude,
     axes={
         "every_s": "Interval at which replicas compare their Merkle trees (anti-entropy). The longer it is, the later "

@@ -124,7 +124,7 @@ sweep = Sweep(
     grid={"repairs": list(REPAIRS), "after_s": [0.0, 2.0]},
     trial=trial,
     seeds=5,
-    metric="p50_s",
+    metric="messages_per_operation",
     conclude=conclude,
     axes={
         "repairs": "Which repairs are on: read repair updates the replicas of a key that is read, hints are missed "

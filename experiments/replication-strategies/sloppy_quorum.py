@@ -113,7 +113,7 @@ sweep = Sweep(
     grid={"sloppy": [False, True], "trouble": ["two servers down", "halves"]},
     trial=trial,
     seeds=5,
-    metric="p99_s",
+    metric="stale_reads",
     conclude=conclude,
     axes={
         "sloppy": "Whether other servers stand in for replicas that cannot be reached. More operations succeed, but a "
