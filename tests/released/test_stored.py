@@ -18,6 +18,7 @@ import bench
 from bench.cli import main
 from bench.report.results.answer import Answer
 from bench.report.results.store import Description
+from bench.runtime import calibration
 from tests.released.areas import fields
 
 STORED = Path(__file__).with_name("stored")
@@ -69,8 +70,19 @@ def test_a_run_is_replayed(run: str) -> None:
     assert re.search("(identical|different): trace hash", output(f"replay {run}", 0, 70))
 
 
-def test_a_scenario_shows_its_violation() -> None:
-    assert "INVALID: election_safety" in output("run c21b84f/scenario.py", 1)
+@pytest.mark.parametrize("file", ["scenario.py", "explored.py"])
+def test_a_scenario_shows_its_violation(file: str) -> None:
+    assert "INVALID: election_safety" in output(f"run c21b84f/{file}", 1)
+
+
+def test_a_floor_calibrates(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(calibration, "machine", lambda: {"id": "008cf09d2c0e"})
+    assert calibration.kept(Path("c21b84f/inputs/floor.json")).measured == "2026-12-21T22:57:06+00:00"
+
+
+@pytest.mark.parametrize(("option", "file"), [("network", "rtt"), ("network", "matrix"), ("latency", "trace")])
+def test_a_measured_network_is_read(option: str, file: str) -> None:
+    assert bench.make_trial("raft", **{option: f"c21b84f/inputs/{file}.csv"}) != bench.make_trial("raft")
 
 
 def test_interrupted_sweeps_have_their_trials() -> None:
