@@ -10,15 +10,14 @@ from bench.runtime.sim.run import Simulation
 from bench.workload.spec import Workload
 from protocols.audit import Audit, Turn
 from protocols.node import SECOND, Context
-from protocols.registry import load
+from protocols.registry import MODULES, load
 
 from .planting import loaded
 
-PROTOCOLS = (
-    "raft", "paxos", "vr", "zab", "epaxos", "pbft", "crdt", "gossip", "heartbeat", "lease", "splitbrain", "swim",
-    "views", "sharded", "abd", "groupreplication", "leaderless", "causal", "sequential", "multileader", "primary",
-    "ring",
-)  # fmt: skip
+WITHOUT_THE_SETTING = ("joins", "outbox", "delivery", "idempotency", "etag", "jobs")
+ONE_ATTEMPT = ("commit", "threephase", "paxoscommit")
+"""Their clients must not repeat a transaction that may have committed, so the timeout only limits retries of aborts."""
+PROTOCOLS = [name for name in MODULES if name not in WITHOUT_THE_SETTING + ONE_ATTEMPT]
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)

@@ -64,6 +64,12 @@ def test_a_holder_renews_every_renew_s_and_retries_every_answer_s(renew_s: float
     assert (count(sent, Extend), count(sent, Look)) == (renewals, 2)
 
 
+def test_confirmed_renewals_keep_a_redlock_beyond_its_ttl() -> None:
+    params = {"ttl_s": 0.2, "renew_s": 0.05, "work_s": 0.5}
+    result, _ = run_trial(scripted("redlock", ["c1 update k0 1 at 10ms"], [], 0.7, params))
+    assert result.operations.ok == 1
+
+
 def test_only_a_majority_of_refusals_ends_an_attempt_at_a_redlock() -> None:
     client, take = asking("redlock")
     assert not count(client.receive("n1", Busy("k0", take.owner)), Free)

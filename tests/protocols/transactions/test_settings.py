@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 import pytest
+from msgspec.structs import replace
 
 from bench.run import run_trial
 from bench.trial.params import build_configs
@@ -67,6 +68,15 @@ def test_a_rival_is_aborted_only_after_abandoned_s(abandoned_s: float, aborts: b
     _, record = run_trial(loaded("raftcommit", duration=400 * MS, groups=2, abandoned_s=abandoned_s))
     assert times(record, "conflicts")
     assert bool(times(record, "ended_another")) == aborts
+
+
+@pytest.mark.parametrize("protocol", ["commit", "percolator"])
+def test_conflicts_are_retried_until_operation_timeout_s(protocol: str) -> None:
+    def given_up(timeout_s: float) -> int:
+        trial = loaded(protocol, duration=300 * MS, operation_timeout_s=timeout_s)
+        return run_trial(replace(trial, workload=replace(trial.workload, rate=None)))[0].operations.fail
+
+    assert given_up(0.001) > given_up(60.0) == 0
 
 
 @pytest.mark.parametrize(("recovery", "undoes"), [("forward", False), ("backward", True)])
