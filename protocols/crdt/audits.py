@@ -9,6 +9,7 @@ from ..clocks.vectors import descends
 from ..common_audits import Check
 from ..node import SECOND, Context
 from ..replication.audits import once_changed
+from ..requests import Add
 from ..tables import bounded, keyed, stamps_on_disk
 from .gossip import DeltaGossip
 from .members import server_of
@@ -46,6 +47,8 @@ def _answers(ctx: Context, node: Server, turn: Turn) -> str | None:
     ask = turn.message
     if type(ask) is not Ask or not isinstance(ask.request, Command):
         return None
+    if type(ask.request) is Add and node.config.set_type in ("g-set", "2p-set"):
+        return None  # repeating it changes nothing
     for client, sent in turn.sends:
         answers = type(sent) is Answer and sent.number == ask.number
         if answers and ctx.read(f"answer:{client}/{ask.number}") != sent:

@@ -84,6 +84,76 @@ EDITS = {
     ),
 }
 
+# These differ from the present code only in rare schedules: function, present text, edited text, a seed that has one
+RARE_EDITS = {
+    "raft-learns of commits from the leader of an earlier term": (
+        "consensus.raft.replication:Replication.append_entries",
+        "if message.term < self.term:",
+        """if message.term < self.term:
+            at, log = message.prev_index, self.log
+            if self.role != LEADER and log.base <= at <= log.last and log.term(at) == message.prev_term:
+                self._learn_commit(ctx, min(message.commit, at))""",
+        4,
+    ),
+    "raft-keeps up with the term after it has lost its disk": (
+        "consensus.raft.replication:Replication.append_entries",
+        "if self.role == AMNESIAC:",
+        """if self.role == AMNESIAC:
+            self.term = max(self.term, message.term)
+            self._save(ctx)""",
+        2,
+    ),
+    "chain-learns of commits from an earlier epoch": (
+        "replication.chain.propagation:Propagation.acknowledged",
+        "if message.epoch != self.chain.epoch",
+        """earlier = message.epoch < self.chain.epoch and source == self.successor
+        if earlier and not self.tail and message.committed <= self.history.last:
+            self._commit(ctx, message.committed)
+        if message.epoch != self.chain.epoch""",
+        7,
+    ),
+    "chain-confirms a version at any member without dirty ones": (
+        "replication.chain.reads:Reads.version_query",
+        "self.tail and",
+        "self.member and",
+        3,
+    ),
+    "ring-answers a read of the previous epoch until reads switch": (
+        "replication.ring.replica:Replica.query",
+        "self.layout.epoch != message.epoch",
+        'not 0 <= self.layout.epoch - message.epoch <= (self.layout.phase == "streaming")',
+        1,
+    ),
+    "primary-votes at once for the holder of its lease": (
+        "replication.primary.cluster.election:Election.nominated",
+        "if message.epoch >",
+        """if source == self.server.ballot.primary and message.epoch > self.server.ballot.promised:
+            self.free_at = ctx.monotonic()
+        if message.epoch >""",
+        9,
+    ),
+    "multileader-breaks ties by the timestamp": (
+        "replication.multileader.resolution:ranked",
+        "each.depth, each.version",
+        "each.depth, each.stamp, each.version",
+        13,
+    ),
+    "crdt-keeps no session for an add to a grow-only set": (
+        "crdt.server:Server._serve",
+        "elif session in self.sessions.kept:",
+        """elif type(request) is requests.Add and (self.config.set_type, self.config.replication) == ("g-set", "delta"):
+            ctx.send(client, self._execute(ctx, message.number, request))
+        elif session in self.sessions.kept:""",
+        21,
+    ),
+    "mvcc-leaves it to the client to carry the time of its write": (
+        "clocks.mvcc.server:Server.applied",
+        "self.admit(ctx, token)",
+        "True",
+        2,
+    ),
+}
+
 # These change only what is on disk, which a short trial without faults shows.
 STORAGE_EDITS = {
     "ring-does not store the first layout": (
@@ -109,6 +179,21 @@ def test_the_edit_still_fits_the_source(monkeypatch: pytest.MonkeyPatch, name: s
 def test_a_node_may_store_its_state_differently(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     plant(monkeypatch, *STORAGE_EDITS[name])
     assert not failed(loaded(name.partition("-")[0], duration=300 * MILLISECOND))
+
+
+@pytest.mark.representatives(2)
+@pytest.mark.parametrize("name", RARE_EDITS)
+def test_a_correct_edit_passes_a_rare_schedule(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+    function, present, edited, seed = RARE_EDITS[name]
+    plant(monkeypatch, function, present, edited)
+    outcome = judge(name.partition("-")[0], None, seed)
+    assert not outcome.failed, outcome.reason
+
+
+def test_a_ring_may_replace_a_leaving_server_with_a_spare(monkeypatch: pytest.MonkeyPatch) -> None:
+    spares = "joining = joining or leaving and [each for each in self.servers if each not in members]"
+    plant(monkeypatch, "replication.ring.metadata:Metadata._start_change", "new: Members", spares)
+    assert not failed(loaded("ring", "remove n2 at 10ms", duration=300 * MILLISECOND, replicas=2, spares=1))
 
 
 @pytest.mark.long

@@ -9,7 +9,7 @@ from ...common_audits import Check
 from ...node import Context
 from ...tables import bounded, counter_on_disk, keyed, stamps_on_disk
 from .client import Client
-from .messages import Applied, Apply, Done, Fetch, Get, Pong, Put, Restart, Session
+from .messages import Fetch, Get, Pong, Session
 from .server import Server
 
 
@@ -34,16 +34,13 @@ def _sizes(node: Server) -> dict[str, tuple[int, int]]:
 
 
 def _timestamps_are_merged(ctx: Context, node: Server, turn: Turn) -> str | None:
-    """A gateway acts on a timestamp only while it trusts its clock, and its later reads are not older than that."""
-    message = turn.message
-    acts = any(type(sent) in (Apply, Fetch, Done) for _, sent in turn.sends)
-    if not acts or not isinstance(message, Put | Get | Applied | Restart):
-        return None
-    if node.stopped or not node.verified:
-        return f"{ctx.id} acts on {message} although it does not trust its clock"
-    time = message.token if isinstance(message, Put | Get) else message.time
-    if node.clock.carried and node.clock.now(ctx) < time:
-        return f"{ctx.id} acts on {message}, and its clock is still at {node.clock.now(ctx)}"
+    """A gateway begins a read only while it trusts its clock, and not below its client's token."""
+    get = turn.message
+    for _, sent in turn.sends if type(get) is Get else ():
+        if type(sent) is Fetch and (node.stopped or not node.verified):
+            return f"{ctx.id} begins {get} although it does not trust its clock"
+        if type(sent) is Fetch and sent.time < get.token:
+            return f"{ctx.id} begins {get} at {sent.time}, which is below its token"
     return None
 
 

@@ -43,7 +43,7 @@ def _position(node: Core) -> tuple[int, int] | None:
 
 def _progress(node: Core) -> tuple[Any, ...]:
     counted = len(node.votes), sum(node.matches.values()), sum(node.rounds.values()) - node.round
-    return node.term, node.voted_for, node.log.last, node.commit, counted
+    return node.term, node.voted_for, node.log.last, counted
 
 
 # --- elections -------------------------------------------------------------------------------------------------------
@@ -234,7 +234,7 @@ def audits() -> list[Audit]:
         persisted(_stored),
         log_is_persisted("log", lambda node: node.log),
         keeps_its_word({Appended: lambda answer: (answer.term, answer.match * answer.success)}, _position),
-        stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.term, node.log.last)),
+        stays_silent(lambda node: node.role == AMNESIAC, lambda node: (node.voted_for, node.log.last)),
         ignores_stale(_progress, lambda message, term: getattr(message, "term", term) < term),
         each_incarnation("votes_are_safe", _votes),
         each_incarnation("votes_keep_leases", _keeps_leases),

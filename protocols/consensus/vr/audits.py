@@ -113,7 +113,7 @@ def _recovers(node: Recoveries) -> Check | None:
 
 
 def _progress(node: Core) -> tuple[Any, ...]:
-    return node.view, node.status, node.log.last, node.commit, sum(node.acked.values())
+    return node.view, node.status, node.log.last, sum(node.acked.values())
 
 
 def _is_stale(message: Any, view: int) -> bool:

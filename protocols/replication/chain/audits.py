@@ -83,10 +83,8 @@ def _misplaced(ctx: Context, node: Server, to: str, message: Any) -> str | None:
     kind, history, chain = type(message), node.history, node.chain
     if kind in (Forward, Ack, Version, Chunk) and node.blank:
         return "it has lost its disk"
-    if kind is Version and ctx.id != chain.members[-1]:
-        return "it is not the tail"
-    if kind is Version and chain.joiner and message.committed < history.last:
-        return "its joiner may have committed a later version"
+    if kind is Version and (ctx.id != chain.members[-1] or chain.joiner) and message.committed < history.last:
+        return "a server after it may have committed a later version"
     if kind is Answer and (update := history.seen.get((to, message.number))) and update.sequence > history.committed:
         return "the update is not committed"
     if kind is Ping and message.synced == chain.epoch and node.received < history.committed:
@@ -100,11 +98,12 @@ def _misplaced(ctx: Context, node: Server, to: str, message: Any) -> str | None:
 
 
 def _progress(node: Server) -> tuple[int, ...]:
-    return node.history.last, node.history.committed, node.received, len(node.early), len(node.copied)
+    """Commits are left out: they are final, so a server may learn of them from any epoch."""
+    return node.history.last, node.received, len(node.early), len(node.copied)
 
 
 def _roles(node: Server) -> Check:
-    """A message of another epoch changes no data and answers no read. A server vouches only for what its role and its
+    """A message of another epoch adds no update and answers no read. A server vouches only for what its role and its
     history allow."""
     progress = _progress(node)
 
@@ -113,7 +112,8 @@ def _roles(node: Server) -> Check:
         received, epoch = turn.message, node.chain.epoch
         before, progress = progress, _progress(node)
         stale = isinstance(received, WITHIN_EPOCH) and received.epoch != epoch
-        if stale and (progress != before or any(type(sent) is Answer for _, sent in turn.sends)):
+        answers = type(received) is Version and any(type(sent) is Answer for _, sent in turn.sends)
+        if stale and (progress != before or answers):
             return f"acted in epoch {epoch} on a {type(received).__name__} of epoch {received.epoch}"
         for to, message in turn.sends:
             if why := _misplaced(ctx, node, to, message):

@@ -76,15 +76,6 @@ def _reads(ctx: Context, node: Server, turn: Turn) -> str | None:
     return None
 
 
-def _levels(ctx: Context, node: Client, turn: Turn) -> str | None:
-    """A client asks for no fewer replicas than ``read_level`` and ``write_level`` say."""
-    for _, request in turn.sends:
-        level = node.config.read_level if type(request) is Get else node.config.write_level
-        if required.replies(request.level, node.n) < min(required.replies(level, node.n), node.n):
-            return f"{ctx.id} asks for the level {request.level} instead of {level}"
-    return None
-
-
 def _tokens(node: Client) -> Check | None:
     """With ``sessions``, a read carries a token that covers all that its client has read and written of the key."""
     asked: dict[int, Get | Put] = {}
@@ -133,7 +124,6 @@ def audits() -> list[Audit]:
         Audit("replicas_answer", _answers, turns=True),
         Audit("coordinates_as_set", _reads, turns=True),
         Audit("clock_is_persisted", _clock_on_disk, clients=True),
-        Audit("asks_as_set", _levels, clients=True, turns=True),
         each_incarnation("session_tokens_rise", _tokens, clients=True),
         each_incarnation("writes_follow_reads", _stamps, clients=True),
     ]

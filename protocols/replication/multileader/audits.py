@@ -37,13 +37,13 @@ def _sizes(node: Server) -> dict[str, tuple[int, int]]:
 
 
 def _visible(leaves: Leaves, config: ServerConfig, *, merging: bool) -> list[bytes]:
-    """What a reader should get, sorted. It is derived from the rules again, and ignores the order of the leaves."""
+    """What a reader should get, sorted. The leader's order of the leaves only breaks ties, as any order may."""
     if merging and config.resolution in ("merge", "crdt"):
         return sorted({element for leaf in leaves for element in leaf.value or ()})
     if config.resolution in ("lww", "crdt"):
-        winner = max(leaves, key=lambda leaf: (leaf.stamp, leaf.version), default=None)
+        winner = max(leaves, key=lambda leaf: leaf.stamp, default=None)
     else:
-        winner = max((leaf for leaf in leaves if leaf.value), key=lambda leaf: (leaf.depth, leaf.version), default=None)
+        winner = max((leaf for leaf in leaves if leaf.value), key=lambda leaf: leaf.depth, default=None)
     return sorted(winner.value or ()) if winner else []
 
 
@@ -219,7 +219,7 @@ class _Values:
         if resolution == "crdt":
             return frozenset(self.adds[key].values()) if is_set else self.sums[key]
         if resolution != "merge" or not is_set:
-            leaves = tuple(sorted(leaves, key=lambda e: (e.stamp if resolution == "lww" else e.depth, e.version))[-1:])
+            leaves = tuple(sorted(leaves, key=lambda leaf: -(leaf.stamp if resolution == "lww" else leaf.depth))[:1])
         return _parsed(b"".join(part for leaf in leaves for part in leaf.value or ()), is_set=is_set)
 
     def _request(self, turn: Turn, request: Update | ReadCounter | ReadSet) -> str | None:
@@ -282,17 +282,13 @@ def _durable_answers() -> list[Audit]:
 
 
 def _routing() -> Audit:
-    """All tries of a write go to one leader. Where ``writes_at`` avoids conflicts, so do all writes of a key."""
-    leaders: dict[str, str] = {}
+    """All tries of a write go to one leader, because another would apply it again."""
+    leaders: dict[tuple[str, int], str] = {}
 
     def step(ctx: Context, node: Client, turn: Turn) -> str | None:
         for to, sent in turn.sends:
-            request, way = sent.request, node.config.writes_at
-            if isinstance(request, READS):
-                continue
-            subject = f"{ctx.id}/{sent.number}" if way == "local" else request.key
-            if leaders.setdefault(subject, to) != to:
-                return f"{ctx.id} asks {to} instead of {leaders[subject]}, with writes_at={way}"
+            if not isinstance(sent.request, READS) and (first := leaders.setdefault((ctx.id, sent.number), to)) != to:
+                return f"{ctx.id} sends a write to {to} that it has sent to {first}"
         return None
 
     return Audit("one_leader_is_asked", step, clients=True, turns=True)

@@ -10,8 +10,8 @@ from ...node import Context
 from ...tables import bounded, keyed
 from ..audits import once_changed
 from .claims import sizes
-from .layout import Layout
-from .messages import Answer, Change, Chunk, Replicated, Report
+from .layout import Layout, Placement
+from .messages import Answer, Chunk, Query, Replicate, Replicated, Report
 from .server import Server
 
 
@@ -21,25 +21,42 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     return keyed(item=node.store) | {"layout": layout} | once_changed(ctx, "blank", node.blank, 0)
 
 
-def _fenced(node: Server) -> Check:
-    """A server's epoch only rises. It serves and streams only in that epoch, and not without its data."""
-    epoch = node.layout.epoch
+def _fenced() -> Audit:
+    """A server's epoch only rises. It streams only in that epoch, serves a request of another only if both place the
+    key alike, and does neither without its data."""
+    known: dict[int, tuple[str, Placement]] = {}
 
-    def check(ctx: Context, turn: Turn) -> str | None:
-        nonlocal epoch
-        before, epoch = epoch, node.layout.epoch
-        if epoch < before:
-            return f"went back from epoch {before} to {epoch}"
-        request = node.job if turn.timer == "work" else turn.message
-        asked_in = getattr(request, "epoch", epoch)
-        for to, sent in turn.sends:
-            if type(sent) in (Answer, Replicated) and (node.blank or asked_in != epoch):
-                return f"served epoch {asked_in} in epoch {epoch}, or without its disk"
-            if type(sent) is Chunk and not sent.blank and (node.blank or sent.epoch > epoch):
-                return f"streamed to {to} before it adopted epoch {sent.epoch}, or without its disk"
-        return None
+    def replicas(request: Query | Replicate, epoch: int) -> object:
+        phase, placement = known[epoch]
+        place = placement.of(request.key)
+        return place if type(request) is Replicate else place.new if phase == "switched" else place.old
 
-    return check
+    def is_misplaced(request: Query | Replicate, epoch: int) -> bool:
+        return request.epoch != epoch and replicas(request, request.epoch) != replicas(request, epoch)
+
+    def make(node: Server) -> Check:
+        epoch = node.layout.epoch
+
+        def check(ctx: Context, turn: Turn) -> str | None:
+            nonlocal epoch
+            before, epoch = epoch, node.layout.epoch
+            known[epoch] = node.layout.phase, node.placement
+            if epoch < before:
+                return f"went back from epoch {before} to {epoch}"
+            request = node.job if turn.timer == "work" else turn.message
+            if any(type(sent) in (Answer, Replicated) for _, sent in turn.sends):
+                if node.blank:
+                    return "served a request without its disk"
+                if isinstance(request, Query | Replicate) and is_misplaced(request, epoch):
+                    return f"served epoch {request.epoch} in epoch {epoch}, which places {request.key} differently"
+            for to, sent in turn.sends:
+                if type(sent) is Chunk and not sent.blank and (node.blank or sent.epoch > epoch):
+                    return f"streamed to {to} before it adopted epoch {sent.epoch}, or without its disk"
+            return None
+
+        return check
+
+    return each_incarnation("epochs_are_fenced", make)
 
 
 def _takes(node: Server) -> Check:
@@ -91,42 +108,26 @@ def _waits() -> Audit:
     return Audit("phases_wait", step)
 
 
-def _has_cause() -> Audit:
-    """The ring changes only on request or for a lost disk, and only its own rebuild makes an empty server serve."""
-    asked: set[tuple[str, bool]] = set()
-    blank: dict[str, bool] = {}
-
-    def received(ctx: Context, node: Server, source: str, message: Any) -> None:
-        if type(message) is Change:
-            asked.add((message.server, message.add))
+def _rebuilds() -> Audit:
+    """A server that has lost its disk serves again only in an epoch that rebuilds it."""
+    blank: dict[str, int] = {}
 
     def step(ctx: Context, node: Server, servers: Any) -> str | None:
-        layout = node.layout
-        if node.blank:
-            blank[ctx.id] = True
-        elif blank.get(ctx.id):
-            blank[ctx.id] = False
-            if layout.rebuilt != ctx.id:
-                return f"{ctx.id} serves again in epoch {layout.epoch}, which does not rebuild it"
-        if layout.rebuilt and layout.rebuilt not in blank:
-            return f"epoch {layout.epoch} rebuilds {layout.rebuilt}, which has not lost its disk"
-        if layout.phase == "streaming" and layout.epoch > 3 * node.config.random_changes:
-            old, new = dict(layout.old), dict(layout.new)
-            for server in node.servers:
-                if (server in old) != (server in new) and (server, server in new) not in asked:
-                    return f"epoch {layout.epoch} moves {server}, which nobody has asked for"
+        before, blank[ctx.id] = blank.get(ctx.id), node.blank
+        if before and not node.blank and node.layout.rebuilt != ctx.id:
+            return f"{ctx.id} serves again in epoch {node.layout.epoch}, which does not rebuild it"
         return None
 
-    return Audit("changes_have_a_cause", step, received=received)
+    return Audit("serves_when_rebuilt", step)
 
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         persisted(_on_disk),
-        each_incarnation("epochs_are_fenced", _fenced),
+        _fenced(),
         each_incarnation("streams_are_complete", _takes),
         _waits(),
-        _has_cause(),
+        _rebuilds(),
         bounded(lambda node: {"operations": (len(node.rounds), node.config.max_operations)}),
     ]

@@ -14,7 +14,7 @@ CASES = [
     Case("mvcc", "tables_are_bounded", f"{OWNER}._write", "len(times) > self.config.versions", "False",
          {"versions": 2}),
     Case("mvcc", "token_is_persisted", "clocks.mvcc.client.Client.done", "ctx.persist(", "("),
-    Case("mvcc", "timestamps_are_merged", "clocks.mvcc.server.Server.applied", "self.admit(ctx, token)", "True",
+    Case("mvcc", "timestamps_are_merged", "clocks.mvcc.server.Server.get", "message.token", "0",
          {"clock": "lamport"}),
     Case("mvcc", "measures_own_pings", "clocks.mvcc.monitor.Monitor.pong", "not self.booted <= message.sent <= now",
          "False", {"heartbeat_s": 0.03}, ("pause n1 at 10ms for 150ms", "crash n2 at 100ms for 10ms")),

@@ -49,7 +49,6 @@ CASES = [
          faults=WIPE + PAUSE),
     Case("leaderless", "coordinates_as_set", f"{DYNAMO}.coordinator.Coordinator._answer_if_held", "work.merged is None",
          "True", {"read_repair": "blocking"}, ("cut n1-n2 at 20ms for 250ms",)),
-    Case("leaderless", "asks_as_set", f"{DYNAMO}.client.Client._level", "return level", 'return "ONE"'),
     Case("leaderless", "session_tokens_rise", f"{DYNAMO}.client.Client.acknowledged",
          "self._note(put.key, put.written.version)", "pass", {"sessions": True}),
     Case("leaderless", "writes_follow_reads", f"{DYNAMO}.client.Client._hear", "version > self.cause", "False",
@@ -76,8 +75,8 @@ CASES = [
          "ballot.needs", {"session": "read-your-writes", "read_from": "secondary", "apply_delay_s": 0.02}),
     Case("ring", "tables_are_bounded", "replication.ring.coordinator.Coordinator.request", "self.config.max_operations",
          "1000", {"max_operations": 1}),
-    Case("ring", "changes_have_a_cause", "replication.ring.metadata.Metadata._start_change",
-         "rebuilt=server", 'rebuilt="n3"', faults=WIPE),
+    Case("ring", "serves_when_rebuilt", "replication.ring.streaming.Streaming.announced",
+         "self.learn(ctx, message.layout)", "self.blank = 0", faults=WIPE),
 ]  # fmt: skip
 
 

@@ -81,6 +81,11 @@ def test_an_isr_client_repeats_a_request_after_its_timeout() -> None:
     assert 0.079 < min(gaps([each for each in appends if each.message.number == number])) < 0.1
 
 
+def test_leaderless_requests_name_their_levels() -> None:
+    run = traffic("leaderless", {"read_level": "TWO", "write_level": "ALL"})
+    assert [{each.message.level for each in run.of(kind)} for kind in ("Get", "Put")] == [{"TWO"}, {"ALL"}]
+
+
 def test_leaderless_routing_chooses_the_coordinator() -> None:
     def coordinators(routing: str) -> tuple[set[str], set[str]]:
         run = traffic("leaderless", {"routing": routing}, nodes=5, clients=2)
@@ -222,6 +227,12 @@ def test_a_leaving_server_streams_chunks_of_chunk_bytes_and_then_deletes_its_key
     run = traffic("ring", params, "remove n4 at 10ms", nodes=4, mix="read=1")
     assert max(len(each.message.items) for each in run.of("Chunk")) == 2
     assert not run.nodes["n4"].store
+
+
+@pytest.mark.parametrize("changes", [0, 2])
+def test_a_ring_makes_random_changes_of_three_epochs_each(changes: int) -> None:
+    run = traffic("ring", {"random_changes": changes, "spares": 1, "poll_s": 0.01}, nodes=4, duration=0.4, rate=20)
+    assert run.nodes["n1"].layout.epoch == 3 * changes
 
 
 def test_a_silent_source_is_asked_every_poll_and_passed_over_after_dead_after() -> None:

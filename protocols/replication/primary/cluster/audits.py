@@ -188,7 +188,7 @@ def _shows(node: Server) -> Check:
 
 
 def _votes(node: Server) -> Check:
-    """A server votes for one candidate per epoch, and only once the lease that it granted has ended or was returned."""
+    """A server votes for one candidate per epoch, and not against a lease that it has granted to another server."""
     ballot, leading, granted = node.ballot, node.primary is not None, NONE
     candidates: dict[int, str] = {}
 
@@ -204,7 +204,7 @@ def _votes(node: Server) -> Check:
             if type(sent) is Ack and sent.stamp != NONE:
                 granted = ctx.monotonic() + node.settings.lease
             elif type(sent) is Status and sent.free and type(message) is Nominate:
-                if leading or ballot.recovering or ctx.monotonic() < granted:
+                if leading or ballot.recovering or (to != before.primary and ctx.monotonic() < granted):
                     return "votes although it leads, is recovering or has granted a lease"
                 if message.epoch <= before.promised and candidates.get(message.epoch) != to:
                     return f"votes in epoch {message.epoch} after it has promised {before.promised}"
