@@ -26,6 +26,7 @@ class AppliedOnce:
     def __init__(self, node: Guarded) -> None:
         self.node = node
         self.answers: dict[str, Changed] = dict(node.done)
+        self.values = {lock: kept.value for lock, kept in node.values.items()}
 
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Look at the session that was used last."""
@@ -39,8 +40,10 @@ class AppliedOnce:
         self.answers[session] = answer
         if before is not None and answer.number <= before.number:
             return f"applied change {answer.number} of {session} after change {before.number}"
-        if not answer.accepted and node.values.get(answer.lock, NOTHING).value != answer.found:
+        value = node.values.get(answer.lock, NOTHING).value
+        if not answer.accepted and value != self.values.get(answer.lock, NOTHING.value):
             return f"refused a change of {answer.lock} and applied it"
+        self.values[answer.lock] = value
         return None
 
 
@@ -143,5 +146,5 @@ def audits(
         each_incarnation("applied_once", AppliedOnce),
         each_incarnation("fences_rise", FencesRise),
         writes_while_held(needs),
-        each_incarnation("ends_when_due", Endings, clients=True),
+        each_incarnation("outcomes_follow_answers", Endings, clients=True),
     ]

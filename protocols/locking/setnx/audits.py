@@ -22,7 +22,7 @@ Quorum = Callable[[Context, Collection[str]], bool]
 
 def store_on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     """At least what ``keeps`` names. A counter on disk may be ahead, and a restart changes a key's expiry time."""
-    expected = resource_on_disk(ctx, node) | {"booted": True}
+    expected = resource_on_disk(ctx, node) | ({"booted": True} if node.config.quiet_s else {})
     if node.config.keeps != "nothing":
         for lock, token in node.tokens.items():
             expected["token:" + lock] = max(token, ctx.read("token:" + lock, 0))

@@ -25,9 +25,10 @@ OVERRUN = {"ttl_s": 0.02, "work_s": 0.03, "recheck": False}
 CHANGE = "locking.guarded.Guarded.change"
 CASES = [
     Case("setnx", "applied_once", CHANGE, "number <= before", "number < before", HASTY),
+    Case("setnx", "applied_once", CHANGE, "if accepted:", "if True:", OVERRUN | {"fence": True}),
     Case("setnx", "tables_are_bounded", CHANGE, "del self.done[gone]", "continue", {"max_sessions": 1}),
     Case("setnx", "fences_rise", CHANGE, "max(message.token, kept.token)", "0", {"fence": True}),
-    Case("setnx", "ends_when_due", "locking.holder.Holder.changed", "if message.accepted", "if True",
+    Case("setnx", "outcomes_follow_answers", "locking.holder.Holder.changed", "if message.accepted", "if True",
          OVERRUN | {"fence": True}),
     Case("setnx", "drift_margin", "locking.setnx.client.Client.valid_until", "self.config.drift_factor", "0",
          {"drift_factor": 0.2}),
