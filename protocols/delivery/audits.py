@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import deque
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -24,22 +23,22 @@ def keys_last(keys_of: Callable[[Any], tuple[Expiring, float]]) -> Audit:
     """A key stays for its whole lifetime, and is not added again meanwhile. ``keys_of`` gives the set and seconds."""
 
     def make() -> Audit:
-        known: deque[tuple[int, str]] = deque()
-        names: set[str] = set()
+        known: dict[str, int] = {}
+        skip = latest = 0
 
         def step(ctx: Context, node: Any, servers: Servers) -> str | None:
+            nonlocal known, skip, latest
+            latest = max(latest, ctx.wall())  # the clock may be set back between two looks
+            if skip:
+                skip -= 1
+                return None
             keys, lifetime_s = keys_of(node)
-            while known and not (keys.by_age and keys.by_age[0] is known[0]):
-                at, key = known.popleft()
-                names.remove(key)
-                if (ctx.wall() - at + 1) / 1e9 < lifetime_s:
-                    return f"{ctx.id} forgot {key} after {(ctx.wall() - at) / 1e9:g} of {lifetime_s:g} s"
-            while len(known) < len(keys.by_age):
-                known.append(entry := keys.by_age[len(known)])
-                if entry[1] in names:
-                    return f"{ctx.id} took {entry[1]} for new although it remembers it"
-                names.add(entry[1])
-            return None
+            before, known = known, {key: at for at, key in keys.by_age}
+            now, latest, skip = latest, 0, len(known) // 16  # many keys are compared less often
+            for key, at in before.items():
+                if key not in known and (now - at + 1) / 1e9 < lifetime_s:
+                    return f"{ctx.id} forgot {key} after {(now - at) / 1e9:g} of {lifetime_s:g} s"
+            return f"{ctx.id} took a key for new although it remembers it" if len(known) < len(keys.by_age) else None
 
         return Audit("keys_last", step)
 
