@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Iterable
 from typing import Any
 
 from ...audit import Audit, Turn, each_incarnation
 from ...node import Context, Ok
 from ...requests.branches import READS
+from ...requests.transactions import Step
 from ...tables import bounded
 from ..asking import Answer, Ask, AskingClient
 from ..audits import STAYS_SILENT, results_are_well_formed, says_nothing
@@ -27,6 +29,10 @@ def _logged(ctx: Context, node: Server, key: str) -> Any:
     """The record on disk, unless the next write will delete it."""
     deleted = key in node.later and node.later[key] is None
     return None if deleted else ctx.read(key)
+
+
+def _only_reads(steps: Iterable[Step]) -> bool:
+    return all(function in READS for function, _, _ in steps)
 
 
 def _must_remember(node: Server, name: str) -> bool:
@@ -53,7 +59,7 @@ def _promises_are_logged(ctx: Context, node: Server, turn: Turn) -> str | None:
 
 
 class Asks:
-    """A coordinator begins one transaction at most for a request, and none for a request that it may have forgotten."""
+    """A coordinator begins a request that writes once at most, and not if it may have forgotten that request."""
 
     def __init__(self, node: Server) -> None:
         self.node = node
@@ -67,7 +73,7 @@ class Asks:
         if not isinstance(ask, Ask) or not node.running:
             return None
         name, newest = next(reversed(node.running.items()))
-        if newest.ask != ask:
+        if newest.ask != ask or _only_reads(steps_of(ask.request)):
             return None
         request = ask.session, ask.number
         if request not in self.begun and ask.life < token:
@@ -109,17 +115,18 @@ class Rounds:
     def __call__(self, ctx: Context, turn: Turn) -> str | None:
         """Compare what the coordinator does with the answers so far."""
         node = self.node
-        if isinstance(turn.message, Ack) and turn.message.transaction in self.unacknowledged:
+        refuses = isinstance(turn.message, Vote) and turn.message.word in ("busy", "poor")  # it has aborted
+        if (refuses or isinstance(turn.message, Ack)) and turn.message.transaction in self.unacknowledged:
             self.unacknowledged[turn.message.transaction].discard(turn.source)
         for name in _concerned(turn):
             if _must_remember(node, name):
                 self.unacknowledged.setdefault(name, set(node.telling[name].left))
             elif left := self.unacknowledged.pop(name, None):
                 return f"forgets its decision on {name} with {len(left)} acknowledgements missing"
-        for _, sent in turn.sends if node.config.readers == "leave" else ():
+        for place, sent in turn.sends if node.config.readers == "leave" else ():
             running = node.running.get(sent.transaction) if isinstance(sent, Prepare) else None
-            if running is not None and len(running.seen) < len(running.parts):
-                return f"asks for votes on {sent.transaction} before all participants have done their steps"
+            if running is not None and len(running.seen) < len(running.parts) and _only_reads(running.parts[place]):
+                return f"lets {place} leave {sent.transaction} before all participants have done their steps"
         return None
 
 
@@ -139,7 +146,7 @@ class Outcomes:
             if isinstance(sent, Ask) and sent.number not in self.told:
                 earlier = self.attempts.setdefault(self.node.attempts[sent.number].operation, [])
                 in_doubt = earlier and "aborted" not in self.told[earlier[-1]]
-                if in_doubt and any(function not in READS for function, _, _ in steps_of(sent.request)):
+                if in_doubt and not _only_reads(steps_of(sent.request)):
                     return f"begins {sent.request} anew, although its last attempt may have committed"
                 earlier.append(sent.number)
                 self.told[sent.number] = set()
@@ -150,21 +157,24 @@ class Outcomes:
         return None
 
 
-def _promises_nothing(message: Any) -> bool:
+def _promises_nothing(message: Any, refusals: Collection[str]) -> bool:
     if isinstance(message, Vote):
-        return message.word == "gone"
+        return message.word in refusals
     return isinstance(message, Ack) or (isinstance(message, Answer) and message.outcome == "stale")
 
 
-def shared_audits() -> list[Audit]:
-    """A fresh set for one run: those that also hold of three-phase commit and Paxos Commit."""
+def shared_audits(refusals: Collection[str] = ("gone", "busy")) -> list[Audit]:
+    """A fresh set for one run: those that also hold of three-phase commit and Paxos Commit.
+
+    ``refusals`` are the votes that do no harm after a forgotten yes.
+    """
     return [
         STAYS_SILENT,
-        says_nothing(_promises_nothing),
+        says_nothing(lambda sent: _promises_nothing(sent, refusals)),
         bounded(lambda node: {"sessions": (node.sessions.senders, 2 * node.config.max_sessions)}),
         Audit("promises_are_logged", _promises_are_logged, turns=True),
         each_incarnation("requests_begin_once", Asks),
-        each_incarnation("votes_once_by_age", Votes, on=(Work,)),
+        each_incarnation("joins_once", Votes, on=(Work,)),
         results_are_well_formed(),
         each_incarnation("outcomes_follow_answers", Outcomes, clients=True),
     ]

@@ -23,6 +23,9 @@ class Quorums:
         self.led = set(self.node.leading)
         if isinstance(vote, Accepted | Promised):
             self.heard.setdefault((type(vote), vote.transaction, vote.ballot), set()).add(turn.source)
+        if own := self.node.registers.get(name := self.node.written):  # a leader needs no message from itself
+            self.heard.setdefault((Promised, name, own.promised), set()).add(ctx.id)
+            self.heard.setdefault((Accepted, name, own.ballot), set()).add(ctx.id)
         for _, sent in turn.sends:
             if isinstance(sent, Propose) and not self._has_quorum(Promised, sent):
                 return f"sends {sent} without the promises of a majority for that ballot"
@@ -38,4 +41,5 @@ class Quorums:
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    return [*shared_audits(), each_incarnation("quorums_of_one_ballot", Quorums)]
+    # A coordinator aborts alone on any other refusal, although acceptors may have the forgotten yes.
+    return [*shared_audits(refusals=("gone",)), each_incarnation("quorums_of_one_ballot", Quorums)]

@@ -6,15 +6,21 @@ from typing import Any
 
 from ...audit import Audit, Turn, each_incarnation, persisted
 from ...node import Context
-from ...tables import keyed, per_incarnation
+from ...tables import counter_on_disk, keyed, per_incarnation
 from ..audits import STAYS_SILENT, results_are_well_formed, says_nothing
-from .messages import Commit, Prewritten, Resolve, Rollback
+from .messages import Commit, Got, Prewritten, Resolve, Rollback
 from .server import Server
 
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     tables = keyed(versions=node.versions, lock=node.locks, ended=node.ended)
-    return {} if node.silent else tables | {"reserved": node.reserved or None}
+    return {} if node.silent else tables | counter_on_disk(ctx, "reserved", node.reserved)
+
+
+def _refuses(message: Any) -> bool:
+    if isinstance(message, Got):
+        return message.values is None
+    return isinstance(message, Prewritten) and not message.done
 
 
 class Locks:
@@ -39,7 +45,7 @@ def audits() -> list[Audit]:
     return [
         results_are_well_formed(),
         STAYS_SILENT,
-        says_nothing(lambda sent: isinstance(sent, Prewritten) and not sent.done),
+        says_nothing(_refuses),
         per_incarnation(lambda: persisted(_on_disk)),
         each_incarnation("locks_last", Locks),
     ]

@@ -9,12 +9,12 @@ from ...node import Context
 from ...requests import Order
 from ...tables import keyed, per_incarnation
 from ..audits import STAYS_SILENT, results_are_well_formed, says_nothing
-from .messages import Try
+from .messages import Tried, Try
 from .participant import Participant
 from .server import Server
 
 
-def _refused_if_short(ctx: Context, node: Participant, source: str, message: object) -> str | None:
+def _never_overdrawn(ctx: Context, node: Participant, source: str, message: object) -> str | None:
     """A service reserves no more money or stock than there is. Balances add up either way."""
     if isinstance(message, Try) and isinstance(order := message.request, Order):
         for account in (order.buyer, order.article):
@@ -30,6 +30,7 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
 
 def audits() -> list[Audit]:
     """A fresh set for one run."""
-    covered = Audit("refused_if_short", received=_refused_if_short)
+    covered = Audit("never_overdrawn", received=_never_overdrawn)
     on_disk = per_incarnation(lambda: persisted(_on_disk))  # a server with a corrupt disk loads nothing
-    return [results_are_well_formed(), STAYS_SILENT, says_nothing(), covered, on_disk]
+    only_refuses = says_nothing(lambda sent: isinstance(sent, Tried) and not sent.reserved)
+    return [results_are_well_formed(), STAYS_SILENT, only_refuses, covered, on_disk]

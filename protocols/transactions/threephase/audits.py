@@ -36,6 +36,8 @@ class Readiness:
         for _, sent in turn.sends:
             if isinstance(sent, PreCommit) and sent.transaction in running:
                 self.awaited.setdefault(sent.transaction, set(running[sent.transaction].parts))
+        for name in self.awaited.keys() & self.node.ready.keys():  # a coordinator needs no message from itself
+            self.awaited[name].discard(ctx.id)
         if isinstance(message, Ready) and (name := message.transaction) in self.awaited:
             self.awaited[name].discard(turn.source)
             if self.awaited[name] and name not in running:

@@ -18,5 +18,5 @@ def test_every_audit_of_every_protocol_is_listed() -> None:
 
 
 def test_an_audit_is_described_by_its_docstring_and_linked() -> None:
-    row = "| [`refused_if_short`](transactions/tcc/audits.py) | A service reserves no more money or stock"
+    row = "| [`never_overdrawn`](transactions/tcc/audits.py) | A service reserves no more money or stock"
     assert row in PAGE.read_text()

@@ -22,10 +22,12 @@ CASES = [
     Case("commit", "promises_are_logged", f"{PARTICIPANT}._agree", 'self._force(ctx, "prepared", ',
          "self.later.update("),
     Case("commit", "requests_begin_once", f"{COORDINATOR}.ask", "message.life != self.token", "False", faults=RESTART),
-    Case("commit", "votes_once_by_age", f"{PARTICIPANT}.work", "message.life != self.life", "False", faults=RESTART),
+    Case("commit", "joins_once", f"{PARTICIPANT}.work", "message.life != self.life", "False", faults=RESTART),
     Case("commit", "rounds_are_complete", f"{COORDINATOR}.ack", "if not telling.left", "if True"),
     Case("paxoscommit", "says_nothing", f"{PAXOS}.lead", "if self.silent", "if False",
          {"patience_s": 0.02, "retry_s": 0.02}, LOST_DISK),
+    Case("paxoscommit", "says_nothing", f"{PARTICIPANT}.work", "if self.silent:",
+         'if self.silent:\n            ctx.send(source, Vote(name, self.life, "busy"))', faults=LOST_DISK),
     Case("paxoscommit", "quorums_of_one_ballot", f"{PAXOS}.promised", "self.majority", "1", {"vote_s": 0.03}, RESTART),
     Case("threephase", "commits_when_ready", f"{THREE}.acknowledged", "not readying", "True"),
     Case("threephase", "phases_in_order", f"{THREE}.late", "if name in self.readying", "if False"),
@@ -35,7 +37,7 @@ CASES = [
     Case("percolator", "locks_last", f"{PERCOLATOR}.expired", "primary == ctx.id", "True", {"lock_s": 0.006}),
     Case("choreography", "idle_if_silent", "transactions.choreography.server.Server.happened", "not self.silent",
          "True", faults=LOST_DISK),
-    Case("tcc", "refused_if_short", "transactions.tcc.participant.Participant._reserve", "_change(ctx, needed)",
+    Case("tcc", "never_overdrawn", "transactions.tcc.participant.Participant._reserve", "_change(ctx, needed)",
          "_change(ctx, tuple((account, 10**9 * amount) for account, amount in needed))"),
 ]  # fmt: skip
 
