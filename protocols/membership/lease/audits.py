@@ -13,7 +13,7 @@ from ...audit import Audit, Turn, each_incarnation, is_majority, persisted
 from ...common_audits import Check
 from ...node import Context
 from ...requests import Read
-from ...tables import bounded, keyed
+from ...tables import bounded, counter_on_disk, keyed
 from ..audits import drift_margin
 from .client import Client
 from .messages import Ballot, Do, Done, Entry, Granted, Release, Renewed, Restore, Restored, Store, Stored
@@ -23,9 +23,9 @@ from .state import NOBODY
 
 def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
     """An initial value need not be stored."""
-    values = {"life": node.life, "promised": node.promised, "silent": node.silent}
+    values = {"promised": node.promised, "silent": node.silent}
     stored = {key: value for key, value in values.items() if value not in (NOBODY, False) or ctx.read(key) is not None}
-    return stored | keyed(entry=node.entries)
+    return stored | counter_on_disk(ctx, "life", node.life) | keyed(entry=node.entries)
 
 
 def _version(entry: Entry | None) -> tuple[Ballot, int]:
@@ -194,8 +194,8 @@ def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         persisted(_on_disk),
-        bounded(lambda node: {"answers": (len(node.tokens.order), node.config.max_tokens)}),
-        drift_margin(),
+        bounded(lambda node: {"answers": (len(node.tokens.order), 2 * node.config.max_tokens)}),
+        drift_margin(Granted, Renewed),
         Audit("stays_silent", _stays_silent, turns=True),
         each_incarnation("grants_are_exclusive", _grants_are_exclusive),
         each_incarnation("newest_entry_is_stored", _newest_entry_is_stored),

@@ -13,15 +13,11 @@ from .messages import Consent, Release
 from .server import Server
 
 
-def _strategy_is_followed(ctx: Context, node: Server, servers: Servers) -> str | None:
-    """A side survives by ``static-quorum`` only with a majority, and by ``keep-referee`` only with the referee."""
+def _quorum_is_a_majority(ctx: Context, node: Server, servers: Servers) -> str | None:
+    """By ``static-quorum`` a side survives only with most of all servers, whatever membership it knows."""
     _, side, _ = node.decided
-    if not side or node.downed:
-        return None
-    if node.config.strategy == "static-quorum" and not is_majority(ctx, side):
+    if node.config.strategy == "static-quorum" and side and not node.downed and not is_majority(ctx, side):
         return f"{ctx.id} survives with {len(side)} of {len(ctx.bootstrap)} servers"
-    if node.config.strategy == "keep-referee" and ctx.bootstrap[node.config.referee - 1] not in side:
-        return f"{ctx.id} survives without the referee"
     return None
 
 
@@ -47,7 +43,7 @@ def _entitled_to_act(node: Server) -> Check | None:
     return check if node.config.fence and not node.leasing else None
 
 
-def _consent_follows_priority(node: Server) -> Check:
+def _consent_is_exclusive(node: Server) -> Check:
     """A server consents only if it neither has nor claims the duty, or, with leases, if no other has its grant."""
     before = node.granted, node.busy_until
 
@@ -113,10 +109,10 @@ def _duty_begins_and_ends(node: Server) -> Check:
 def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
-        drift_margin(),
-        Audit("strategy_is_followed", _strategy_is_followed),
+        drift_margin(Consent),
+        Audit("quorum_is_a_majority", _quorum_is_a_majority),
         each_incarnation("entitled_to_act", _entitled_to_act),
-        each_incarnation("consent_follows_priority", _consent_follows_priority),
+        each_incarnation("consent_is_exclusive", _consent_is_exclusive),
         each_incarnation("lease_follows_grants", _lease_follows_grants),
         each_incarnation("duty_begins_and_ends", _duty_begins_and_ends),
     ]

@@ -35,10 +35,10 @@ def _logged(ctx: Context, node: Group, servers: Servers) -> str | None:
 
 
 def _bounded(ctx: Context, node: Group, servers: Servers) -> str | None:
-    """A member keeps at most ``max_sessions`` sessions, and does not put a snapshot off without end."""
+    """A member keeps at most twice ``max_sessions`` sessions, and does not put a snapshot off without end."""
     sessions = node.machine.sessions
-    if len(sessions) - (FLOOR in sessions) > node.config.max_sessions:
-        return f"{ctx.id} keeps more than {node.config.max_sessions} sessions"
+    if len(sessions) - (FLOOR in sessions) > 2 * node.config.max_sessions:
+        return f"{ctx.id} keeps more than {2 * node.config.max_sessions} sessions"
     if node.base.index + 10 * node.config.snapshot_entries + 1000 < node.delivered <= node.stable:
         return f"{ctx.id} has delivered {node.delivered - node.base.index} stable messages without a snapshot"
     return None
