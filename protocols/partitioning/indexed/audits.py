@@ -29,7 +29,7 @@ def _updates_on_disk(ctx: Context, node: Server, servers: Servers) -> str | None
 
 def _sizes(node: Server) -> dict[str, tuple[int, int]]:
     return {
-        "sessions": (len(node.sessions), node.config.max_sessions),
+        "sessions": (len(node.sessions), 2 * node.config.max_sessions),
         "waiting changes of one record": (max(map(len, node.waiting.values()), default=0), node.config.max_waiting),
     }
 

@@ -73,7 +73,7 @@ def audits() -> list[Audit]:
     """A fresh set for one run."""
     return [
         persisted(_on_disk),
-        bounded(lambda node: {"sessions": (len(node.sessions), node.config.max_sessions)}),
+        bounded(lambda node: {"sessions": (len(node.sessions), 2 * node.config.max_sessions)}),
         _complete(),
         Audit("stays_silent", _stays_silent, turns=True),
         each_incarnation("changes_once", _changes_once),

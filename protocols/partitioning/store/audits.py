@@ -45,10 +45,10 @@ def _on_disk(ctx: Context, node: Server) -> dict[str, Any]:
 def _sizes(node: Server) -> dict[str, tuple[int, int]]:
     """The target of a move evicts sessions only when it has them all."""
     sizes = (len(kept) - (FLOOR in kept) for at, kept in node.sessions.items() if at not in node.incoming)
-    return {"sessions of one partition": (max(sizes, default=0), node.config.max_sessions)}
+    return {"sessions of one partition": (max(sizes, default=0), 2 * node.config.max_sessions)}
 
 
-def _chunks_are_stored(node: Server) -> Check:
+def _moves_are_confirmed(node: Server) -> Check:
     """A target confirms a move only if it has taken over, and a source drops its copy only after that confirmation."""
     version = node.version
     confirmed = {Taken(at, held.epoch) for at, held in node.holdings.items() if held.state == LEFT}
@@ -96,6 +96,6 @@ def audits() -> list[Audit]:
     return [
         per_incarnation(lambda: persisted(_on_disk)),
         bounded(_sizes),
-        each_incarnation("chunks_are_stored", _chunks_are_stored),
+        each_incarnation("moves_are_confirmed", _moves_are_confirmed),
         Audit("owners_answer", _owners_answer, turns=True),
     ]

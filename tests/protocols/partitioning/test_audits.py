@@ -14,7 +14,7 @@ INDEXED = "partitioning.indexed.server.Server"
 MOVING = {"move_every_s": 0.02, "partitions": 3}
 CASES = [
     Case("partitioned", "tables_are_bounded", f"{STORE}.core.Core._evict", "not gone", "True", {"max_sessions": 1}),
-    Case("partitioned", "chunks_are_stored", f"{STORE}.moves.Moves.chunk",
+    Case("partitioned", "moves_are_confirmed", f"{STORE}.moves.Moves.chunk",
          "Got(partition, message.attempt, known.number)", "Taken(partition, message.epoch)", MOVING),
     Case("partitioned", "owners_answer", f"{STORE}.core.Core._carry_out", "message.session, message.sequence, found",
          "message.session, 0, found"),
