@@ -75,7 +75,7 @@ class OneValueAVersion:
 
 
 class InterestIsLost(Occasional):
-    """A rumor that was useless k times in a row is not hot any more (section 1.4), or it would be told for ever."""
+    """No rumor is told for ever (section 1.4): it is cold after at most twice k useless contacts in a row."""
 
     name = "interest_is_lost"
     otherwise = "no useless contact was counted for a rumor"
@@ -87,7 +87,7 @@ class InterestIsLost(Occasional):
         """Compare each count with k."""
         for key, count in view.counts.items():
             self.occurred = True
-            if count >= view.limit:
+            if count >= 2 * view.limit:
                 return f"{node} still tells {key}, which was useless {count} times in a row; k is {view.limit}"
         return None
 

@@ -82,6 +82,68 @@ EDITS = {
         "self.replica.write(",
         "if request.key in self.replica.items or not isinstance(request, Delete): self.replica.write(",
     ),
+    "commit-runs a repeated read again": (
+        "transactions.commit.coordinator:Coordinator.ask",
+        "if not self.sessions.first(message.session, message.number):",
+        'if not self.sessions.first(message.session, message.number) and not all(step[0] == "r" for steps in '
+        "parts_of(message.request, self.servers).values() for step in steps):",
+    ),
+    "commit-asks a writer for its vote at once": (
+        "transactions.commit.coordinator:Coordinator.vote",
+        'if message.word == "worked":',
+        'if message.word == "worked":\n'
+        '                if any(step[0] in ("append", "w") for step in running.parts[source]):\n'
+        "                    ctx.send(source, Prepare(name))",
+    ),
+    "commit-takes a late no for an acknowledgement": (
+        "transactions.commit.coordinator:Coordinator.vote",
+        "if running is None:",
+        "if running is None:\n"
+        '            if message.word in ("busy", "poor"):\n'
+        "                self.ack(ctx, source, Ack(name))",
+    ),
+    "threephase-makes itself ready without a message": (
+        "transactions.threephase.server:Server._commit",
+        "ctx.send(place, PreCommit(name))",
+        "if place == ctx.id and len(places) > 1 and name in self.held:\n"
+        '                self._force(ctx, "ready", {f"ready:{name}": True})\n'
+        "                self.ready[name] = None\n"
+        '                ctx.set_timer("doubt", self.config.patience, name)\n'
+        "                del self.readying[name][place]\n"
+        "            else:\n"
+        "                ctx.send(place, PreCommit(name))",
+    ),
+    "paxoscommit-promises to itself without a message": (
+        "transactions.paxoscommit.server:Server._lead",
+        "ctx.send(acceptor, Lead(name, ballot))",
+        "mine = self.registers.get(name, FREE)\n"
+        "            if acceptor == ctx.id and self.majority > 1 and ballot > mine.promised:\n"
+        "                self._keep(ctx, name, msgspec.structs.replace(mine, promised=ballot))\n"
+        "                self.leading[name].promises[acceptor] = (mine.ballot, mine.commit)\n"
+        "            else:\n"
+        "                ctx.send(acceptor, Lead(name, ballot))",
+    ),
+    "delivery-remembers an id anew when it is retried": (
+        "delivery.expiring:Expiring.add",
+        "            return False",
+        '            self.by_age.remove((ctx.read("added:" + key), key))\n'
+        "            self.by_age.append((ctx.wall(), key))\n"
+        '            ctx.persist("added:" + key, ctx.wall())\n'
+        "            return False",
+    ),
+    "commit-serves a read with an old token": (
+        "transactions.commit.coordinator:Coordinator.ask",
+        "if message.life != self.token:",
+        'if message.life != self.token and not all(step[0] == "r" for steps in parts_of(message.request, self'
+        ".servers).values() for step in steps):",
+    ),
+    "lease-remembers one more answer": (
+        "membership.lease.tokens:Tokens.answered",
+        "> self.bound",
+        "> self.bound + 1",
+    ),
+    "gossip-tells a rumor once more": ("gossip.server:Server._lose_interest", ">= self.config.k", "> self.config.k"),
+    "heartbeat-keeps one more sample": ("membership.heartbeat.window:Window.add", "> self.size", "> self.size + 1"),
 }
 
 # These differ from the present code only in rare schedules: function, present text, edited text, a seed that has one
@@ -167,6 +229,43 @@ STORAGE_EDITS = {
         '"incarnation", self.incarnation',
         '"incarnation", self.incarnation + 10',
     ),
+    "percolator-reserves more timestamps on disk": (
+        "transactions.percolator.server:Server.stamp",
+        '"reserved", self.reserved',
+        '"reserved", self.reserved + 10',
+    ),
+    "lease-skips incarnations on disk": (
+        "membership.lease.server:Server.start",
+        '"life", self.life',
+        '"life", self.life + 10',
+    ),
+    "setnx-stores its boot only if quiet": (
+        "locking.setnx.server:Locks.start",
+        'ctx.persist("booted", True)',
+        'if self.config.quiet_s: ctx.persist("booted", True)',
+    ),
+}
+
+# These change what a server says after it has lost its disk.
+LOST_DISK_EDITS = {
+    "commit-votes no after losing its disk": (
+        "transactions.commit.participant:Participant.work",
+        "if self.silent:",
+        "if self.silent:\n"
+        '            ctx.send(source, Vote(name, self.life, "busy"))',
+    ),
+    "percolator-refuses reads after losing its disk": (
+        "transactions.percolator.server:Server.get",
+        "if self.silent:",
+        "if self.silent:\n"
+        "            ctx.send(source, Got(message.number, None))",
+    ),
+    "tcc-refuses a Try after losing its disk": (
+        "transactions.tcc.participant:Participant.reserve",
+        "if self.silent:",
+        "if self.silent:\n"
+        "            ctx.send(source, Tried(*place, False))",
+    ),
 }
 
 
@@ -179,6 +278,12 @@ def test_the_edit_still_fits_the_source(monkeypatch: pytest.MonkeyPatch, name: s
 def test_a_node_may_store_its_state_differently(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
     plant(monkeypatch, *STORAGE_EDITS[name])
     assert not failed(loaded(name.partition("-")[0], duration=300 * MILLISECOND))
+
+
+@pytest.mark.parametrize("name", LOST_DISK_EDITS)
+def test_a_server_without_its_disk_may_refuse(monkeypatch: pytest.MonkeyPatch, name: str) -> None:
+    plant(monkeypatch, *LOST_DISK_EDITS[name])
+    assert not failed(loaded(name.partition("-")[0], "lose-disk n2 at 100ms for 10ms", duration=300 * MILLISECOND))
 
 
 @pytest.mark.representatives(2)

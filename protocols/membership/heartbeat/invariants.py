@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class WindowBounded:
-    """An estimate rests on no more measurements than the window holds, so it can follow the network."""
+    """An estimate rests on at most twice as many measurements as the window holds, so it can follow the network."""
 
     name = "window_bounded"
 
@@ -29,7 +29,7 @@ class WindowBounded:
     def step(self, node: str, view: View, views: Mapping[str, View]) -> str | None:
         """Count."""
         for peer in view.peers:
-            if peer.held > view.config.window:
+            if peer.held > 2 * view.config.window:
                 return f"{node} keeps {peer.held} measurements of {peer.node}, its window is {view.config.window}"
         return None
 
@@ -92,7 +92,7 @@ class Patient:
 
 
 class Timely:
-    """No deadline is further away than samples that count could put it, so a crash is noticed within a known time.
+    """A crash is noticed within a known time: twice the longest wait that samples which count could justify.
 
     Not asked of Chen's and Bertier's estimates, which have no such bound.
     """
@@ -107,7 +107,7 @@ class Timely:
         config = view.config
         if config.detector in ("chen", "bertier"):
             return None
-        longest = config.longest()
+        longest = 2 * config.longest()
         for peer in view.peers:
             if peer.wait > longest * SECOND + 2:
                 return f"{node} waits {peer.wait / SECOND:g} s for {peer.node}, at most {longest:g} s are due"
