@@ -17,11 +17,10 @@ from .errors import UsageError
 from .faults.lying import check_lie
 from .faults.notation import check_runtime, exact_duration, format_fault, validate_target
 from .faults.spec import Action, AnyFault, Membership
-from .faults.targets import zones_of
+from .faults.targets import aims_at_a_role, zones_of
 from .plugins import protocol_names
 from .provenance import provenance
 from .stats.assess import all_verdicts, assess, with_floor
-from .stats.recovery import aimed_at_a_role
 from .trial import Floor, Result, Trial
 from .trial.collecting import collected
 from .trial.mutation import load_family
@@ -178,9 +177,9 @@ def _not_simulated(trial: Trial) -> UsageError:
 
 def _note_random_targets(trial: Trial, record: RunRecord) -> None:
     """Say which server a scheduled fault hit in place of the leader or follower that the protocol does not name."""
-    scheduled = set(map(format_fault, trial.faults))
+    scheduled = {format_fault(each) for each in trial.faults if aims_at_a_role(each)}
     for place, fault in enumerate(record.faults):
-        if fault.detail in scheduled and fault.targets and aimed_at_a_role(fault):
+        if fault.detail in scheduled and fault.targets:
             note = (
                 f"{trial.protocol} names no leader (Family.leader), so '{fault.detail}' hit "
                 f"{', '.join(fault.targets)}, chosen at random"

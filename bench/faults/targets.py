@@ -7,6 +7,7 @@ from random import Random
 
 from ..errors import UsageError, unknown_name
 from ..network.spec import Network
+from .spec import Membership
 
 WORDS = ("leader", "follower", "random", "minority", "majority", "servers", "clients", "client")
 """Targets that are resolved when the fault fires; beside them a node's name, ``zone:NAME`` and ``host:SERVER``."""
@@ -17,6 +18,12 @@ ONE_SERVER = ("leader", "follower", "random")
 """The words that mean one server."""
 SHAPES = ("halves", "isolate", "majority-ring", "bridge", "one-way")
 """Of a partition."""
+
+
+def aims_at_a_role(fault: object) -> bool:
+    """Whether the fault is to hit the leader or a follower. Any server can be asked for a change of members."""
+    target = getattr(fault, "target", "")
+    return not isinstance(fault, Membership) and target.removeprefix(HOST) in ("leader", "follower")
 
 
 def largest_minority(servers: int) -> int:

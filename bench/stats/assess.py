@@ -19,7 +19,7 @@ from ..history.history import CAS, READ, WRITE
 from ..network.replay import Replays
 from ..runtime import opinions
 from ..trial import ClockReport, Floor, Latency, Messages, Operations, Recovery, Result, Trial
-from ..trial.claims import allowed_because, measures, stated
+from ..trial.claims import allowed_because, measures, stated, withdrawn
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
@@ -128,7 +128,7 @@ def assess(
         verdict=word,
         checks=by_name(verdicts),
         examined={each.name: each.examined for each in verdicts if each.examined},
-        not_applicable=not_applicable(verdicts),
+        not_applicable=not_applicable(verdicts) | withdrawn(trial, family, happened),
         violations=tuple(verdict for verdict in verdicts if verdict.verdict == "invalid"),
         harm=harm,
         harm_reason="" if word == "invalid" else allowed_because(trial, family, harm, happened),
@@ -377,7 +377,11 @@ def shortfall(trial: Trial, record: RunRecord, gap: summary.Unavailability | Non
     if trial.workload.rate is None or record.offered <= 0 or gap is None or end <= trial.warmup:
         return None
     disturbed = [(fault.start, end) for fault in record.faults]
-    disturbed += summary.silent_periods(record.history, trial.warmup, end, gap.rate)
+    first_fault = min([end, *(fault.start for fault in record.faults)])
+    for start, stop in summary.silent_periods(record.history, trial.warmup, end, gap.rate):
+        # An overloaded system answers in bursts. The pauses between them are shorter than a response, and count.
+        if start == trial.warmup or stop >= first_fault or seconds(stop - start) > (gap.threshold or 0.0):
+            disturbed.append((start, stop))
     calm = _complement(disturbed, trial.warmup, end)
     asked = record.offered / end * sum(stop - start for start, stop in calm)
     if asked < MINIMUM_ASKED:

@@ -101,12 +101,6 @@ def silencings(record: FaultRecord, lives: Lives = ()) -> list[Silencing]:
     return [Silencing(record.start, record.targets, record)]
 
 
-def aimed_at_a_role(fault: FaultRecord) -> bool:
-    """Whether the fault was to hit the leader or a follower. Any server can be asked for a change of members."""
-    target = getattr(_written(fault), "target", "")
-    return fault.kind != "membership" and target.removeprefix("host:") in ("leader", "follower")
-
-
 def leader_hit(faults: Iterable[FaultRecord], leaders: Sequence[tuple[int, str]]) -> bool | None:
     """Whether the first fault that was aimed at the leader hit it; None if none was.
 

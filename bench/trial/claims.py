@@ -11,6 +11,8 @@ from protocols.risks import LOST_DISK, Happened, Promise
 from ..checkers.harm import Harm, done
 from ..faults.nemesis import generate
 from ..faults.spec import ClockJump, LoseDisk
+from ..faults.targets import aims_at_a_role
+from ..plugins import protocol_names
 from ..workload.loads import kind_of
 from ..workload.loads import promised as models_of
 from . import Trial
@@ -43,6 +45,15 @@ def promised(trial: Trial, family: Family, happened: Happened | None = None) -> 
     if (promise := _in_run(trial, family, happened)) is not None:
         models += promise.models
     return models_of(trial.workload, family, tuple(dict.fromkeys(models)))
+
+
+def withdrawn(trial: Trial, family: Family, happened: tuple[str, ...] | None) -> dict[str, str]:
+    """The models that would have judged the run if nothing had happened in it, each with the reason."""
+    if not happened:
+        return {}
+    kept = promised(trial, family, happened)
+    reason = f"these settings do not promise it after what happened ({', '.join(happened).replace('_', ' ')})"
+    return {model: reason for model in promised(trial, family, ()) if model not in kept}
 
 
 def _in_run(trial: Trial, family: Family, happened: Happened | None) -> Promise | None:
@@ -91,7 +102,10 @@ def measures(trial: Trial, family: Family) -> tuple[str, ...]:
 
 def stated(trial: Trial, family: Family) -> tuple[str, ...]:
     """Sentences that a report must show beside the trial's numbers."""
-    return () if family.stated is None else family.stated(_configs(trial, family)[0])
+    own = () if family.stated is None else family.stated(_configs(trial, family)[0])
+    if family.leader is None and trial.protocol in protocol_names() and any(map(aims_at_a_role, trial.faults)):
+        return (*own, f"{trial.protocol} names no leader, so 'leader' or 'follower' in a fault is a random server.")
+    return own
 
 
 def caveats(trial: Trial, family: Family) -> list[str]:

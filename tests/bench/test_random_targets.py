@@ -4,6 +4,8 @@ import pytest
 
 from bench.python import make_trial
 from bench.run import run_trial
+from bench.trial.claims import stated
+from bench.trial.mutation import load_family
 
 
 @pytest.mark.parametrize(
@@ -15,3 +17,9 @@ def test_a_random_victim_is_noted(protocol: str, target: str, noted: bool) -> No
     (fault,) = run_trial(make_trial(protocol, rate=50, duration=0.3, fault=written))[0].faults
     note = f"abd names no leader (Family.leader), so '{written}' hit {fault.targets[0]}, chosen at random"
     assert fault.note == (note if noted else "")
+
+
+def test_sweeps_and_studies_must_say_so_too() -> None:
+    for protocol, said in (("abd", True), ("raft", False)):
+        trial = make_trial(protocol, fault="pause leader at 100ms for 100ms")
+        assert any("random server" in each for each in stated(trial, load_family(protocol))) is said

@@ -239,6 +239,13 @@ def test_an_outage_and_its_fault_are_not_a_shortfall() -> None:
     assert judge(run(history(steady(0, 4 * S, 16 * MS)))).trial == "void"
 
 
+def test_an_overload_that_is_answered_in_bursts_is_a_shortfall() -> None:
+    bursts = [steady(at, at + 5 * MS, 50_000, latency=600 * MS) for at in range(600 * MS, 4 * S, 100 * MS)]
+    answered = history(row for burst in bursts for row in burst)
+    assert "fell short" in (judge(run(answered, offered=8000)).void_reason or "")
+    assert judge(run(answered, offered=4000)).trial == "complete"
+
+
 def test_the_shortfall_is_not_judged_under_a_fault_that_never_ends() -> None:
     fault = FaultRecord(kind="crash", targets=("n1",), start=100 * MS, end=None)
     assert judge(run(offered=800, faults=[fault])).trial == "complete"
