@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import msgspec
 import numpy as np
 
 from ..history import transactions
 from ..history.history import CAS, FAIL, OK, WRITE, History
-from ..history.operations import Operation
+from ..history.operations import MISSING, Operation
 from ..history.packed import PackedRegisters, PackedTransactions
 from ..history.readers import Read
 from ..history.readers.micro import KINDS, are_micro_operations
@@ -20,7 +22,10 @@ BLIND = frozenset(
     {"write", "put", "append", "add", "increment", "decrement", "enqueue", "push", "broadcast", "transfer", "supply"}
 )
 """Functions that are only acknowledged. Any number of them is correct in any order."""
+READS = frozenset({"read", "get", "dequeue", "pop", "drain"})
 NOTHING_READ = "nothing was read, so nothing wrong could have been seen"
+NOTHING_WRITTEN = "no update was acknowledged or seen, so nothing could have been lost"
+ONLY_NIL = "every read returned nil, which is not checked; if it means no value, give --nil-reads value"
 
 
 def counted(verdict: Verdict, history: Read, model: Model, options: Options) -> Verdict:
@@ -30,11 +35,44 @@ def counted(verdict: Verdict, history: Read, model: Model, options: Options) -> 
     # The writes of a versioned register return the version that they made.
     blind = frozenset() if model.name == "versioned-register" else BLIND
     count = _observations(history, blind, refusals=options.failed_cas == "unequal")
-    if count:
-        return msgspec.structs.replace(verdict, examined=count)
-    if verdict.verdict == "valid":
-        return msgspec.structs.replace(verdict, examined=0, reason=NOTHING_READ, satisfied=())
-    return verdict
+    if verdict.verdict == "valid" and (reason := _only_nil(history, model, blind, options) if count else NOTHING_READ):
+        return msgspec.structs.replace(verdict, examined=0, reason=reason, satisfied=())
+    return msgspec.structs.replace(verdict, examined=count) if count else verdict
+
+
+def _only_nil(history: Read, model: Model, blind: frozenset[str], options: Options) -> str:
+    """Why the reads of a file prove nothing, if none of them returned a value; otherwise empty."""
+    if isinstance(history, History | Transactions):
+        return ""
+    updated = False
+    for each in history:
+        if each.outcome == FAIL and each.function == "cas" and options.failed_cas == "unequal":
+            return ""
+        if each.outcome != OK:
+            continue
+        if steps := micro_operations(each):
+            seen = [step[-1] for step in steps if KINDS[step[0].removeprefix(":")] == transactions.READ]
+            updated |= len(seen) < len(steps)
+        elif each.function in READS:
+            keyed = isinstance(each.result, tuple) and each.result[1:] == (None,)
+            seen = [None if keyed else each.result]
+        elif each.function in blind:
+            seen, updated = [], True
+        else:
+            return ""
+        if any(value not in (None, MISSING, ()) for value in seen):
+            return ""
+    if not updated:
+        return NOTHING_WRITTEN
+    return ONLY_NIL if options.nil_reads == "unknown" and "nil_reads" in model.options else ""
+
+
+def micro_operations(operation: Operation) -> tuple[Any, ...]:
+    """The reads and writes of a transaction, with what the reads returned; empty for any other operation."""
+    for steps in (operation.result, operation.argument):
+        if isinstance(steps, tuple) and steps and are_micro_operations(steps):
+            return steps
+    return ()
 
 
 def _observations(history: Read, blind: frozenset[str], *, refusals: bool) -> int:
@@ -72,6 +110,6 @@ def _steps(operation: Operation) -> object:
 
 def undecided_if_unread(verdict: Verdict) -> Verdict:
     """For the only check of a file: unknown if it examined nothing, unless it was asked only to measure."""
-    if verdict.applies or (verdict.figures and verdict.reason != NOTHING_READ):
+    if verdict.applies or (verdict.figures and verdict.reason not in (NOTHING_READ, NOTHING_WRITTEN, ONLY_NIL)):
         return verdict
     return msgspec.structs.replace(verdict, verdict="unknown", reason=verdict.reason or NOTHING_READ)

@@ -48,6 +48,8 @@ def _of_operations(history: Sequence[Operation]) -> Iterator[_Step]:
         function = {"get": "read", "put": "write", "cas": "write"}.get(each.function, each.function)
         value = each.result if function == "read" else each.argument
         if each.function == "cas" and isinstance(value, tuple):
+            if each.outcome == OK and each.result is not False:  # it has read what it expected
+                yield _Step("read", each.key, value[0], each.invoked, each.completed)
             value = value[-1]
         if each.outcome == OK or function != "read":
             yield _Step(function, each.key, value, each.invoked, each.completed)

@@ -16,7 +16,7 @@ from ..history.packed import Packed
 from ..history.readers import Recorded, names
 from ..history.readers.micro import are_micro_operations
 from ..units import format_duration
-from .examined import undecided_if_unread
+from .examined import micro_operations, undecided_if_unread
 from .guessing import model_of
 from .judging import judge
 from .options import Options, flag, refuse_idle
@@ -88,9 +88,9 @@ def judge_recorded(
             reason = f"the verdict depends on {reading.doubt}"
             verdicts = [Verdict(name=each.name, verdict="unknown", reason=reason) for each in verdicts]
             break
-    if word == "valid" and "nil_reads" in chosen.options and options.nil_reads is None:
-        notes += _unchecked_reads(operations, options.of_format(recorded.format))
     verdicts = list(map(undecided_if_unread, verdicts))
+    if all(each.verdict == "valid" for each in verdicts) and "nil_reads" in chosen.options and not options.nil_reads:
+        notes += _unchecked_reads(operations, options.of_format(recorded.format))
     if timed and not unit_given:
         verdicts = _in_known_unit(verdicts, recorded, operations, timed, notes)
     if recorded.may_be_keys and any(each.verdict == "invalid" for each in verdicts):
@@ -105,7 +105,8 @@ def judge_recorded(
 def _unchecked_reads(operations: Sequence[Operation], options: Options) -> list[str]:
     """A note if reads of nil were left out. Each of them may have seen a lost write."""
     for each in operations if options.nil_reads == "unknown" else ():
-        if each.outcome == OK and each.function in ("read", "get") and each.result is None:
+        nil = each.function in ("read", "get") and each.result is None
+        if each.outcome == OK and (nil or any(step[-1] is None for step in micro_operations(each))):
             return [f"reads of nil (line {each.line}) are not checked; if they found no value, give --nil-reads value"]
     return []
 

@@ -176,15 +176,19 @@ def command(
     if html is not None:
         store.check_writable(Path(html))
     outcome = check(history, request, lambda note: click.echo(f"note: {note}", err=True))
-    if html is not None:
-        checked.draw(Path(html), outcome, budget)
-    if as_json:
-        checked.print_json(checked.report(outcome))
-    else:
-        checked.print_all(outcome.recorded, outcome.found, outcome.harm, guessed=model is None)
+    drawn = False
+    try:
         if html is not None:
-            click.echo(f"drawn in {html}")
-        click.echo(checked.last_line(outcome))
+            checked.draw(Path(html), outcome, budget)
+            drawn = True
+    finally:  # a full disk must not cost the verdict
+        if as_json:
+            checked.print_json(checked.report(outcome))
+        else:
+            checked.print_all(outcome.recorded, outcome.found, outcome.harm, guessed=model is None)
+            if drawn:
+                click.echo(f"drawn in {html}")
+            click.echo(checked.last_line(outcome))
     return outcome.exit_code(fail_on_harm)
 
 

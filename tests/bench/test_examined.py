@@ -20,6 +20,8 @@ from bench.cli.summary import console, print_summary
 from bench.history.operations import Operation
 from bench.trial import Result
 
+from .history.readers.test_locks import checked, events
+
 
 def run(protocol: str, **options: Any) -> Result:
     return bench.run_trial(protocol, **{"rate": 100, "duration": 1} | options).result
@@ -115,3 +117,44 @@ def test_an_answer_that_nothing_could_contradict_is_unknown(
     file.write_text(json.dumps([call | {"type": "invoke", "value": argument}, call | {"type": "ok", "value": answer}]))
     done = CliRunner().invoke(main, ["check", str(file)])
     assert done.exit_code == 3 and reason in done.output
+
+
+@pytest.mark.parametrize(
+    ("update", "read", "nothing", "something"),
+    [
+        (("write", 1, 1), ("read", None), None, 1),
+        (("write", [7, 1], [7, 1]), ("read", [7, None]), [7, None], [7, 1]),
+        (("enqueue", 1, 1), ("drain", None), [], [1]),
+        (("txn", [["append", 7, 1]], [["append", 7, 1]]), ("txn", [["r", 7, None]]), [["r", 7, []]], [["r", 7, [1]]]),
+    ],
+)
+def test_a_file_needs_an_update_that_was_acknowledged_or_seen(
+    tmp_path: Path, update: tuple[Any, ...], read: tuple[Any, ...], nothing: Any, something: Any
+) -> None:
+    unseen = checked(tmp_path, events((0, *update, "info"), (1, *read, nothing)))
+    assert (unseen.verdict, unseen.reason.partition(",")[0]) == ("unknown", "no update was acknowledged or seen")
+    assert checked(tmp_path, events((0, *update, "info"), (1, *read, something))).verdict == "valid"
+
+
+def test_reads_of_nil_that_are_not_checked_are_no_evidence(tmp_path: Path) -> None:
+    text = events((0, "write", 1, 1), (1, "read", None, None))
+    assert checked(tmp_path, text, initial=0).verdict == "unknown"
+    (tmp_path / "sums").write_text(text.replace("write", "add"))
+    assert bench.check_history(tmp_path / "sums", "counter-bounds")[0].verdict == "unknown"
+    write, read, lost = [["w", 7, 1]], [["r", 7, 1]], [["r", 7, None]]
+    (tmp_path / "txns").write_text(events((0, "txn", write, write), (0, "txn", lost, read), (0, "txn", lost, lost)))
+    done = CliRunner().invoke(main, ["check", str(tmp_path / "txns"), "--initial", "0"])
+    assert "reads of nil (line 5)" in done.output
+
+
+def test_a_model_that_a_fault_has_withdrawn_is_listed() -> None:
+    assert "register" not in run("primary", param="sync_replicas=0").not_applicable
+    result = run("primary", param="sync_replicas=0", duration=2, fault="crash leader at 200ms for 1500ms")
+    assert "(crash, failover)" in result.not_applicable["register"] and "linearizable" not in result.checks
+
+
+def test_a_page_that_cannot_be_written_does_not_cost_the_verdict(tmp_path: Path) -> None:
+    (tmp_path / "history").write_text(events((0, "write", 1, 1), (1, "read", None, 1)))
+    (tmp_path / "page.html").symlink_to("/dev/full")
+    done = CliRunner().invoke(main, ["check", str(tmp_path / "history"), "--html", str(tmp_path / "page.html")])
+    assert (done.exit_code, done.stdout.splitlines()[-1]) == (2, "VALID") and "No space left" in done.stderr

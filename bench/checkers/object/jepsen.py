@@ -226,14 +226,14 @@ def check_counter(history: Sequence[Operation], budget_s: float = 20.0) -> Verdi
             if not least <= each.result <= most:
                 bounds[row] = (least, most)
                 found.append((each.result, row))
-    if not reads and not any(each.function == "add" and each.outcome == OK for each in history):
-        reason = "nothing was read, and no addition acknowledged"
+    if not reads:
+        reason = "nothing was read that could contradict the additions"
         return Verdict(name="counter", verdict="unknown", reason=reason, took_s=perf_counter() - began)
     words = {"out-of-bounds": "was read, outside of what the additions allow"}
     if found:
         least, most = bounds[found[0][1]]
         words["out-of-bounds"] = f"was read, where the additions allow {least} to {most}"
-    fine = f"all {reads} reads lie within the additions" if reads else "nothing was read that could contradict them"
+    fine = f"all {reads} reads lie within the additions"
     return _verdict(
         "counter",
         {"out-of-bounds": found},

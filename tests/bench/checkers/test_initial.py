@@ -17,8 +17,9 @@ from tests.bench.history.readers.test_locks import checked, events, table
         events((0, "txn", [["r", 1, None], ["w", 1, 2]], [["r", 1, 7], ["w", 1, 2]])),
         table("key,value", "a,get,x,7", "a,put,x,1"),
         table("value", "a,read,7", "a,add,1", "a,read,8"),
+        events((0, "cas", [7, 1], [7, 1]), (1, "read", None, 1)),
     ],
-    ids=["register", "keys", "transactions", "store", "counter"],
+    ids=["register", "keys", "transactions", "store", "counter", "cas"],
 )
 def test_the_hint_leads_to_a_valid_history(tmp_path: Path, text: str) -> None:
     assert "7 is read before it is written" in checked(tmp_path, text).reason

@@ -75,7 +75,8 @@ class TestVerdicts:
 
     def test_reads_of_nil(self, bench, tmp_path):
         read = [{"type": "invoke", "process": 2, "f": "read"}, {"type": "ok", "process": 2, "f": "read", "value": None}]
-        file = jsonl(tmp_path / "history.jsonl", STALE[:2] + read)
+        seen = [read[0], read[1] | {"value": STALE[0]["value"]}]
+        file = jsonl(tmp_path / "history.jsonl", STALE[:2] + seen + read)
         done = bench("check", file)
         assert (done.exit_code, "--nil-reads unknown" in done.stdout) == (1, True), "what was written is gone"
         assert bench("check", file, "--nil-reads", "unknown").exit_code == 0
