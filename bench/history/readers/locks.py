@@ -248,6 +248,15 @@ def _decide(source: Source, calls: list[Call], *, unknown_grants: bool) -> str:
     words = {answer for each in grants for answer in each.answers.values()}
     good = {answer for each in grants if id(each) in released for answer in each.answers.values()}
     bad = {answer for each in grants if id(each) in retried for answer in each.answers.values()}
+
+    def is_blank(call: Call) -> bool:
+        silent = all(each is None for each in call.answers.values())
+        return any(call.answers.get(name) is None for name in telling) or (fenced and silent)
+
+    blanks = [id(each) for each in grants if is_blank(each) and not each.refused and (each.token or 0) <= 0]
+    # An empty answer is the usual way to refuse, unless this file has a word for that, or releases after one.
+    says_no = any(each.refused and not is_blank(each) for each in grants)
+    blank_may_grant = retried.isdisjoint(blanks) and (says_no or not released.isdisjoint(blanks))
     unclear, doubt = [], ""
     for call in calls:
         if call.outcome != OK:
@@ -258,12 +267,13 @@ def _decide(source: Source, calls: list[Call], *, unknown_grants: bool) -> str:
         elif any(map(is_error, answers)):
             call.outcome = INFO
         elif call.acquires and id(call) not in released and (call.token or 0) <= 0:
-            blank = any(call.answers.get(name) is None for name in telling) or (fenced and not answers)
+            blank = is_blank(call)
             strange = [each for each in answers if len(words) > 1 and _is_strange(each, call) and each not in good]
-            if strange and bad.isdisjoint(strange):
+            if (strange and bad.isdisjoint(strange)) or (blank and blank_may_grant):
                 if unknown_grants:
                     continue
-                what = f"the answer {shown(strange[0])!r} in line {call.operation.line}"
+                what = f"the answer {shown(strange[0])!r}" if strange else "the empty answer"
+                what += f" in line {call.operation.line}"
                 doubt = doubt or f"whether {what} grants the lock: write granted or refused"
             counts_from_zero = call is grants[0] and call.token == 0
             if (blank or strange) and not counts_from_zero:

@@ -10,10 +10,14 @@ from __future__ import annotations
 
 import re
 from collections.abc import Collection, Iterator, Mapping
+from contextlib import suppress
+from copy import copy
+from itertools import pairwise
 from typing import Any, Final
 
 import msgspec
 
+from ...errors import UsageError
 from ..history import FAIL, INFO, NEVER, OK
 from ..operations import MISSING, Operation
 from . import answers, etcd, messages, names, table
@@ -23,7 +27,7 @@ from .fields import Fields, Roles, fields_of
 from .jsonl import frozen
 from .objects import objects
 from .recording import Line, Recording, finished, note_short, numbered
-from .text import Source
+from .text import Reading, Source
 from .unread import ASKS, check_unread, set_aside
 
 _ANSWERED: Final = frozenset({"contains", "fetch-add", "cas", "acquire", "renew", "release", etcd.FUNCTION})
@@ -32,6 +36,7 @@ _COUNTED: Final = frozenset({"incr", "incrby", "decr", "decrby"})
 """Additions that are answered with the sum, as by Redis and memcached."""
 _DECREMENTS: Final = frozenset({"dec", "decr", "decrby", "decrement", "sub", "subtract"})
 _FROM_START: Final = "its one time is taken as the start of each operation, which lasts as long as it says"
+_START_OR_END: Final = "whether its one time is the start or the end of each operation: call that column start or end"
 _BY_KEY: Final = "etcd's requests are judged key by key; --format etcd-report also checks revisions and transactions"
 _PORCUPINE: Final = ("get", "put", "append")
 _BY_NUMBER: Final = "functions are taken as Porcupine's key-value model numbers them: 0 get, 1 put, 2 append"
@@ -102,7 +107,7 @@ def _is_event(record: Mapping[str, Any]) -> bool:
 
 
 def _is_call(roles: Collection[str | None]) -> bool:
-    return ("start" in roles and not {"end", "duration"}.isdisjoint(roles)) or {"time", "duration"} <= set(roles)
+    return {"start", "end"} <= set(roles) or ("duration" in roles and not {"start", "end", "time"}.isdisjoint(roles))
 
 
 def _flat(source: Source, line: int, record: dict[str, Any]) -> Fields | None:
@@ -148,14 +153,47 @@ def frozen_values(record: Mapping[str, Any]) -> dict[str, Any]:
 def _finish(source: Source, records: list[tuple[int, Fields]]) -> tuple[list[Operation], bool]:
     if not records:
         source.refuse(1, "it holds no operation")
-    operations = calls(source, records)
+    called = calls(source, records)
+    source.names_clients = any(fields.get("process") is not None for _, fields in records)
+    operations = _arranged(source, called)
+    check_unread(source, operations)
+    if _FROM_START in source.notes:
+        earlier = _if_times_are_ends(called, records)
+        # Clients that wait for each answer show which is meant: in the wrong reading their own calls overlap.
+        if _overlap(called) or not _overlap(earlier):
+            other = copy(source)
+            other.notes, other.readings = [], []
+            with suppress(UsageError):  # then the file cannot be meant in that way
+                source.readings.append(Reading(_arranged(other, earlier), _START_OR_END))
+    return operations, True
+
+
+def _arranged(source: Source, operations: list[Operation]) -> list[Operation]:
     if any(each.function == etcd.FUNCTION for each in operations):
         operations = etcd.by_key(operations)
         source.notes.append(_BY_KEY)
-    source.names_clients = any(fields.get("process") is not None for _, fields in records)
-    operations = finished(source, one_at_a_time(operations))
-    check_unread(source, operations)
-    return operations, True
+    return finished(source, one_at_a_time(operations))
+
+
+def _if_times_are_ends(operations: list[Operation], records: list[tuple[int, Fields]]) -> list[Operation]:
+    """The operations if each was logged when it ended. All are then moved by one amount, so no time is negative."""
+    lone = [fields if fields.get("start") is None and fields.get("end") is None else {} for _, fields in records]
+    lengths = [fields.get("duration") or 0 for fields in lone]
+    longest = max(lengths)
+    return [
+        msgspec.structs.replace(
+            each,
+            invoked=each.invoked + longest - length,
+            completed=NEVER if each.completed == NEVER else each.completed + longest - length,
+        )
+        for each, length in zip(operations, lengths, strict=True)
+    ]
+
+
+def _overlap(operations: list[Operation]) -> bool:
+    """Whether a client began an operation before its previous one was answered."""
+    spans = sorted((each.process, each.invoked, each.completed) for each in operations if each.completed != NEVER)
+    return any(first[0] == second[0] and second[1] < first[2] for first, second in pairwise(spans))
 
 
 def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
@@ -179,19 +217,20 @@ def calls(source: Source, records: list[tuple[int, Fields]]) -> list[Operation]:
     numbers = numbered(source, [fields.get("process") for _, fields in records])
     operations, times = [], []
     for line, fields in records:
-        start = fields.get("start")
+        start, end = fields.get("start"), fields.get("end")
+        first, last = "start", "duration" if end is None else "end"
         if start is None and fields.get("time") is not None:
-            start = fields["time"]
+            start, first = fields["time"], "time"
             if _FROM_START not in source.notes:
                 source.notes.append(_FROM_START)
+        elif start is None and end is not None and fields.get("duration") is not None:
+            start, first = end - fields["duration"], "duration"
         if start is None:
             source.refuse(line, "it has no time at which it began")
-        end = fields.get("end")
-        last = "duration" if end is None else "end"
         if end is None and fields.get("duration") is not None:
             end = start + fields["duration"]
         if end is not None:
-            _refuse_other_units(source, line, fields, "time" if fields.get("start") is None else "start", last)
+            _refuse_other_units(source, line, fields, first, last)
         if end is not None and end < start:
             source.refuse(line, f"it ended at {end} ns, before it began at {start} ns")
         times += [start] if end is None else [start, end]

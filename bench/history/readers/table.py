@@ -140,7 +140,7 @@ def _header(text: Sheet) -> tuple[int, list[str], str] | None:
     for number, cells, separator in text.headers():
         roles = {role for role, _ in names.roles(cells).values()}
         if {"function", "type"} & roles and (
-            {"start"} <= roles or {"type", "process"} <= roles or {"time", "duration"} <= roles
+            "start" in roles or {"type", "process"} <= roles or ("duration" in roles and {"time", "end"} & roles)
         ):
             return number, cells, separator
     return None

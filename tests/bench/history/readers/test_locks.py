@@ -260,3 +260,25 @@ def test_answers_in_the_output_of_a_call(tmp_path: Path) -> None:
         for at, (client, name, answer, token) in enumerate(calls)
     )  # fmt: skip
     assert checked(tmp_path, text).anomalies == ("fencing-token",)
+
+
+@pytest.mark.parametrize(
+    ("before", "expected"),
+    [("", "valid"), ("c,lock,job,true c,unlock,job,true d,lock,job,false", "unknown"),
+     ("c,lock,job, c,unlock,job,", "unknown")],
+)  # fmt: skip
+def test_an_empty_answer_is_a_refusal_only_if_the_file_has_no_other_use_for_it(
+    tmp_path: Path, before: str, expected: str
+) -> None:
+    text = table("key,granted", *before.split(), "a,lock,job,true", "b,lock,job,", "a,unlock,job,true")
+    assert checked(tmp_path, text).verdict == expected
+
+
+@pytest.mark.parametrize(
+    ("column", "more", "expected"),
+    [("time", "", "unknown"), ("start", "", "valid"), ("end", "", "invalid"),
+     ("time", "200,c,read,2,1\n202,c,read,2,9\n", "valid")],
+)  # fmt: skip
+def test_a_lone_time_may_be_the_start_or_the_end(tmp_path: Path, column: str, more: str, expected: str) -> None:
+    rows = "40,a,write,1,5\n100,a,write,2,50\n120,b,read,1,5\n"
+    assert checked(tmp_path, f"{column}_ms,client,op,value,latency_ms\n{rows}{more}").verdict == expected
