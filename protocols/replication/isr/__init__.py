@@ -12,6 +12,8 @@ from .server import Server, View
 DRAWN = 14
 UNCLEAN = "unclean_election"
 """The mark of the only kind of election that can lose a committed record."""
+DEPOSED = "leader_deposed"
+"""The mark of the end of a leader's epoch in a further partition. A run records only the failovers of partition 0."""
 
 
 def _losses(server: ServerConfig, client: ClientConfig, nodes: int, happened: Happened) -> list[str]:
@@ -19,7 +21,7 @@ def _losses(server: ServerConfig, client: ClientConfig, nodes: int, happened: Ha
     crashes = server.counts(nodes)[2] if server.eligible_leader_replicas else 1
     who = f"{crashes} or more replicas" if crashes > 1 else "the last in-sync replica"
     crashed = (SEVERAL_CRASHES if crashes > 1 else CRASH) in happened
-    moved = FAILOVER in happened or server.num_partitions > 1  # only the leaders of partition 0 are recorded
+    moved = FAILOVER in happened or DEPOSED in happened
     ways = {
         f"records are acknowledged before they are replicated (acks={client.acks})": (
             client.acks == "0" or (client.acks == "1" and moved)
@@ -98,7 +100,7 @@ family = Family(
     kinds={"log": promise},
     allows=allows,
     in_run=in_run,
-    risky_marks=(UNCLEAN,),
+    risky_marks=(UNCLEAN, DEPOSED),
     leader=lambda view: 0 in view.leaders,
     glance=glance,
     converged=differing,

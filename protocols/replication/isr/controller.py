@@ -99,6 +99,8 @@ class Controller:
         for partition, (old, new) in enumerate(zip(self.latest.partitions, metadata.partitions, strict=True)):
             if new.isr != old.isr:
                 ctx.mark("isr_changed", partition=partition, isr=" ".join(new.isr))
+            if partition and old.leader and new.epoch != old.epoch:
+                ctx.mark("leader_deposed", partition=partition)
             if new.unclean_epoch != old.unclean_epoch:
                 ctx.mark("unclean_election", partition=partition, leader=new.leader)
         self.latest = replace(metadata, version=metadata.version + 1)

@@ -39,6 +39,14 @@ def test_asynchronous_replication_is_linearizable_without_a_failover(victim: str
     assert ("linearizable" in result.checks) == (FAILOVER not in happened)
 
 
+@pytest.mark.parametrize(("faults", "checked"), [((), True), (("pause n2 at 0.2s for 0.8s",), False)])
+def test_every_partition_is_checked_until_one_changes_its_leader(faults: tuple[str, ...], checked: bool) -> None:
+    param = {"acks": "1", "num_partitions": 3, "broker_session_timeout_s": 0.2, "broker_heartbeat_interval_s": 0.06}
+    result = run("isr", param=param, fault=faults)
+    assert result.happened == (() if checked else ("leader_deposed",))
+    assert ("log-stale-end-at-least-once" in result.checks) == checked
+
+
 def test_a_failover_that_nobody_scheduled_counts() -> None:
     result = run("primary", param=LAGGING | {"failover_timeout_s": 0.15}, loss=0.4, duration=3)
     assert (result.faults, result.happened) == ((), (FAILOVER,))
@@ -80,7 +88,7 @@ def test_a_model_is_promised_unless_its_risk_occurs(name: str, param: dict[str, 
 def test_a_live_crash_may_have_taken_marks_with_it() -> None:
     trial = make_trial("isr", runtime="ray")
     record = RunRecord(HistoryBuilder().build(), lives=[(1, "n1", False)])
-    assert happened_in(trial, record, prepare(trial)[0]) == (CRASH, FAILOVER, "unclean_election")
+    assert happened_in(trial, record, prepare(trial)[0]) == (CRASH, FAILOVER, "leader_deposed", "unclean_election")
 
 
 def test_nothing_is_ruled_out_of_a_server_that_the_user_runs() -> None:
