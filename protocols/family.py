@@ -231,8 +231,8 @@ class Family:
         drift_ppm: (server config, client config) -> by how many parts per million each clock may run fast or slow with
             every promise kept. Some torture seeds drive the clocks of all nodes to that bound. 0: no bound is stated.
         audits: makes a fresh set of checks of single nodes for one simulated run; see :mod:`protocols.audit`.
-        all_to_all: whether every server may send to all others at once, as in an election. Memory then grows with the
-            square of their number, and a trial with too many links is refused.
+        all_to_all: whether every server may send to all others, or keeps track of them. Memory or time then grows with
+            the square of their number, and a trial with too many links is refused.
         stops_without_disk: whether a server that has lost its disk stays silent for good. Then a scheduled
             ``lose-disk`` may hit one server even where ``tolerates`` is 0, and the run is judged for safety only.
         external: prefixes of stored keys that stand for storage outside the protocol, such as the resource that a lock

@@ -80,7 +80,7 @@ def test_an_argument_beyond_a_limit_is_refused_with_the_limit(options, limit, mo
     assert ("cannot be raised" if limit.fixed else limit.variable) in said
 
 
-@pytest.mark.parametrize("protocol", ["causal", "crdt", "gossip", "leaderless", "multileader", "ring"])
+@pytest.mark.parametrize("protocol", ["crdt", "gossip", "leaderless", "multileader", "ring", "isr", "sharded", "saga"])
 def test_a_huge_cluster_of_peers_is_refused(protocol, monkeypatch) -> None:
     monkeypatch.setattr("bench.cli.execute.run_trial", None)
     assert limits.LINKS.variable in refusal("run", protocol, "--no-store", "--nodes", "100000")

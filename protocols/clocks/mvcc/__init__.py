@@ -55,6 +55,7 @@ family = Family(
         "operation_timeout_s": (0.4,),
     },
     audits=audits,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -37,6 +37,7 @@ family = Family(
     ),
     knobs=KNOBS | {"batch": (1, 2), "dedup_s": (0.01, 0.3), "extend_s": (0.02,)},
     audits=audits,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

@@ -59,6 +59,7 @@ family = Family(
         "reads": ("log", "index"),
         "operation_timeout_s": (1.0,),
     },
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -39,6 +39,7 @@ family = Family(
     ),
     knobs=KNOBS | {"batch": (4,), "retry_s": (0.01,), "transaction_s": (0.0, 0.015)},
     audits=audits,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "family"]

@@ -32,6 +32,7 @@ family = replace(
     ),
     knobs=KNOBS | {"failover_s": (0.06, 0.1), "lag_s": (0.01, 0.1), "work_s": (0.01,), "renew_s": (0.01, 0.03)},
     audits=audits,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "Server", "ServerConfig", "family"]

@@ -73,6 +73,7 @@ family = Family(
     },
     audits=audits,
     stops_without_disk=True,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "TableConfig", "View", "family"]

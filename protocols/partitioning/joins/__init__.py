@@ -37,6 +37,7 @@ family = Family(
     knobs={"max_sessions": (1, 3), "max_open": (2, 8), "attempts": (8,), "rows": (2, 5)},
     audits=audits,
     stops_without_disk=True,
+    all_to_all=True,
 )
 
 __all__ = ["Amend", "Client", "ClientConfig", "Join", "Joined", "Row", "Worker", "WorkerConfig", "family"]

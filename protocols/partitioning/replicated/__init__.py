@@ -39,6 +39,7 @@ family = Family(
         "retry_s": (0.08,),
     },
     drift_ppm=lambda server, client: server.raft.lease_drift_ppm,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -52,6 +52,7 @@ family = Family(
     },
     audits=audits,
     stops_without_disk=True,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "family"]

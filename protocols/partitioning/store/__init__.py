@@ -50,6 +50,7 @@ family = Family(
     },
     audits=audits,
     stops_without_disk=True,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "StoreConfig", "View", "family"]

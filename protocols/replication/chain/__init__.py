@@ -86,6 +86,7 @@ family = Family(
         "snapshot_entries": (2,),
         "retry_s": (0.04,),
     },
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -127,6 +127,7 @@ family = Family(
         "drain_timeout_s": (0.05,),
         "operation_timeout_s": (0.4, 1.0),
     },
+    all_to_all=True,
 )
 
 __all__ = ["PRESETS", "Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

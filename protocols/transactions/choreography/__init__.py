@@ -46,6 +46,7 @@ family = Family(
         {"work_s": 0.001, "semantic_lock": True, "commutative": False},
         {"refusals": 0.1, "more": 2},
     ),
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

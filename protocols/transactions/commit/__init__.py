@@ -51,6 +51,7 @@ family = Family(
         "retry_s": (0.03,),
         "max_sessions": (6,),  # enough for the most clients of a trial, until one of them restarts
     },
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

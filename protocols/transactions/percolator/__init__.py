@@ -38,6 +38,7 @@ family = Family(
         "ask_again_s": (0.03,),
         "operation_timeout_s": (0.3,),
     },
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -37,6 +37,7 @@ family = Family(
         "abandoned_s": (0.02, 0.1),
         "operation_timeout_s": (0.5,),
     },
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

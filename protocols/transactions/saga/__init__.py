@@ -51,6 +51,7 @@ family = Family(
         {"recovery": "backward", "refusals": 0.1, "more": 2, "cancel_s": 0.0},
         {"patience_s": 0.0, "cancel_s": 0.3, "refusals": 0.05},
     ),
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

@@ -46,6 +46,7 @@ family = Family(
         "ask_again_s": (0.05,),
         "operation_timeout_s": (1.5,),
     },
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "View", "family"]

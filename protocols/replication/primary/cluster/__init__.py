@@ -57,6 +57,7 @@ family = Family(
     variants=VARIANTS,
     knobs=KNOBS,
     audits=audits,
+    all_to_all=True,
 )
 
 __all__ = ["Client", "ClientConfig", "Server", "ServerConfig", "Settings", "View", "derive", "family"]
