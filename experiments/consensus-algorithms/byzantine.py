@@ -30,6 +30,7 @@ from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import share_of
 from bench.sweep.panels import lines, pairs, tables
 from bench.trial import Result, Trial
+from bench.trial.collecting import collected
 from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
 from bench.units import nanoseconds, plural
@@ -114,7 +115,7 @@ def price(system: str, clients: int, seed: int = 1) -> dict[str, float | None]:
         params={"reads": "log"} if protocol == "raft" else {},
     )
     result, world = run(trial, load_family(protocol), charged=charged)
-    assert result.verdict == "valid", result.violations
+    collected(result)
     return {
         "rate_ops_s": result.throughput_ops_s,
         "median_s": result.latency_s.p50,
@@ -186,7 +187,8 @@ def lied(lie: str, seed: int) -> Result:
         workload=Workload(clients=4, keys=4, rate=100.0),
         faults=(fault,),
     )
-    return run(trial, family)[0]
+    result = run(trial, family)[0]
+    return result if protocol == "Raft" else collected(result)  # Raft promises nothing if a server lies
 
 
 # --- what follows ----------------------------------------------------------------------------------------------------

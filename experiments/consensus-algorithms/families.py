@@ -17,6 +17,7 @@ from bench.network import Constant, Network
 from bench.report.results.answer import Choice, Comparison, number, shown
 from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
+from bench.sweep.findings import leaders
 from bench.sweep.panels import pairs
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop, open_loop
@@ -117,15 +118,19 @@ COLUMNS = {
 """Heading -> the setting, the metric, its scale and its unit."""
 
 
-def _answer(medians: dict[str, pd.Series[float]]) -> str:
+def _answer(df: pd.DataFrame, medians: dict[str, pd.Series[float]]) -> str:
     """The range of each cost with the protocols at its ends, and what a crash does."""
 
-    def at(name: str, value: float) -> str:
-        alike = medians[name].index[abs(medians[name] - value) <= 0.01 * value]
-        return f"{shown(value, COLUMNS[name][3])} ({listed(list(alike))})"
+    def at(name: str, how: str) -> str:
+        (setting, column, _, unit), value = COLUMNS[name], medians[name].agg(how)
+        if setting == "one client":  # these are counts, which need no test
+            alike = listed(list(medians[name].index[abs(medians[name] - value) <= 0.01 * value]))
+        else:
+            alike = leaders(df[df["setting"] == setting], "family", column, highest=how == "max").text()
+        return f"{shown(value, unit)} ({alike})"
 
     def span(name: str) -> str:
-        return " to ".join(dict.fromkeys(at(name, medians[name].agg(how)) for how in ("min", "max")))
+        return " to ".join(dict.fromkeys(at(name, how) for how in ("min", "max")))
 
     clauses = {
         "writes per second": "throughput in one data centre is {} writes per second",
@@ -162,7 +167,7 @@ def conclude(result: SweepResult) -> Conclusion:
         for family in df["family"].unique()
     ]
     return Conclusion(
-        answer=_answer(medians),
+        answer=_answer(df, medians),
         table=Comparison(tuple(medians), tuple(choices), "protocol"),
         panels=panels[3:] + panels[:3],  # the protocols differ most in the last two
     )
@@ -173,7 +178,7 @@ sweep = Sweep(
     question="What do the consensus protocols cost at the same load?",
     grid={"family": list(WAYS), "setting": list(SETTINGS)},
     named=("setting",),
-    enough=lambda family, setting: 2 if setting in ("one client", "64 clients") else None,  # little is left to chance
+    enough=lambda family, setting: {"one client": 2, "64 clients": 5}.get(setting),  # little is left to chance
     trial=trial,
     measure=measure,
     seeds=30,

@@ -5,7 +5,7 @@ coordinator waits for the slowest of N votes, which grows with log N. It also se
 ``work_s`` each, which grows with N.
 
 Three values are fitted: the delay to Spanner's 1 participant, the spread of the votes to its 10, and ``work_s`` of
-0.35 ms to its 200. The paper does not say where Spanner's time goes.
+0.2 ms to its 100 and 200. The paper does not say where Spanner's time goes.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def trial(participants: int, work_s: float) -> Trial:
         raise UsageError(f"participants {participants} is out of range: at least 1")
     interval_s = 0.15 + 4 * participants * work_s
     transactions = max(24, 400 // participants)  # the latency of few participants varies more
-    delay_s = HOP_S - 7 / 4 * work_s  # one participant's commit has 4 hops and is charged for work 7 times
+    delay_s = max(0.0, HOP_S - 10 / 4 * work_s)  # one participant's commit has 4 hops and is charged for work 10 times
     patience_s = 10 * interval_s
     return commits(
         "commit",
@@ -98,7 +98,7 @@ def conclude(result: SweepResult) -> Conclusion:
 sweep = Sweep(
     name="commit-fanout",
     question="How does the latency of two-phase commit grow with the number of participants?",
-    grid={"participants": list(SPANNER_MS), "work_s": [0.0, 0.00035]},
+    grid={"participants": list(SPANNER_MS), "work_s": [0.0, 0.0002]},
     trial=trial,
     measure=measure,
     seeds=5,

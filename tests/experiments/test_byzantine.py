@@ -39,6 +39,7 @@ def test_one_liar_costs_pbft_time(study: Any) -> None:
 @pytest.mark.long
 def test_both_parts_are_told() -> None:
     result = small.run("consensus-algorithms/byzantine", "clients=1,4", "lie=Raft usurp,PBFT two-faced")
+    assert set(result.complete()["verdict"]) == {"valid", "none"}, "a lie is outside what Raft promises"
     found = small.concluded("consensus-algorithms/byzantine", result)
     assert "in 1 of 1 trial of Raft and 0 of 1 trial of PBFT" in found.answer
     assert found.table is not None
