@@ -377,10 +377,10 @@ def shortfall(trial: Trial, record: RunRecord, gap: summary.Unavailability | Non
     if trial.workload.rate is None or record.offered <= 0 or gap is None or end <= trial.warmup:
         return None
     disturbed = [(fault.start, end) for fault in record.faults]
-    first_fault = min([end, *(fault.start for fault in record.faults)])
     for start, stop in summary.silent_periods(record.history, trial.warmup, end, gap.rate):
         # An overloaded system answers in bursts. The pauses between them are shorter than a response, and count.
-        if start == trial.warmup or stop >= first_fault or seconds(stop - start) > (gap.threshold or 0.0):
+        # A trial with faults may be there to find a violation, so a slow start must not cost it its verdict.
+        if record.faults or start == trial.warmup or stop >= end or seconds(stop - start) > (gap.threshold or 0.0):
             disturbed.append((start, stop))
     calm = _complement(disturbed, trial.warmup, end)
     asked = record.offered / end * sum(stop - start for start, stop in calm)

@@ -13,10 +13,10 @@ SEEDS = range(1, 11)
 
 # protocol-what it does: function, present text, edited text
 EDITS = {
-    "raft-backs up by one entry": (
+    "raft-acknowledges twice": (
         "consensus.raft.replication:Replication.append_entries",
-        "False, prev, first, term,",
-        "False, prev, prev, 0,",
+        "ctx.send(source, Appended(self.term, True, prev, match, 0, message.round))",
+        "ctx.broadcast(Appended(self.term, True, prev, match, 0, message.round), [source, source])",
     ),
     "paxos-ignores a lower ballot": (
         "consensus.paxos.acceptor:Acceptor.prepare",

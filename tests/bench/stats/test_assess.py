@@ -244,6 +244,8 @@ def test_an_overload_that_is_answered_in_bursts_is_a_shortfall() -> None:
     answered = history(row for burst in bursts for row in burst)
     assert "fell short" in (judge(run(answered, offered=8000)).void_reason or "")
     assert judge(run(answered, offered=4000)).trial == "complete"
+    late = FaultRecord(kind="pause", targets=("n1",), start=3900 * MS, end=3950 * MS)
+    assert judge(run(answered, offered=8000, faults=[late])).trial == "complete", "a torture keeps its verdict"
 
 
 def test_the_shortfall_is_not_judged_under_a_fault_that_never_ends() -> None:
