@@ -15,6 +15,7 @@ from bench.network import Exponential, Lognormal, Network
 from bench.report.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
+from bench.sweep.findings import leaders
 from bench.sweep.subsets import one_world
 from bench.trial import ServiceTimes, Trial
 from bench.units import nanoseconds
@@ -97,6 +98,7 @@ def conclude(result: SweepResult) -> Conclusion:
     means = df.groupby("extension")["healthy"].mean()
     swim, whole = means.get("SWIM"), means.get("Lifeguard")
     better = swim is not None and whole is not None and whole < swim
+    fewest = leaders(df, "extension", "healthy", how="mean")
     if swim is None or whole is None:
         answer = "Nothing to compare: SWIM and Lifeguard need complete trials, both of them."
     elif not swim:
@@ -104,9 +106,10 @@ def conclude(result: SweepResult) -> Conclusion:
     else:
         found = f"healthy members were declared dead {shown(swim)} times per trial with plain SWIM, and "
         found += f"{shown(whole)} times with Lifeguard" if whole else "never with Lifeguard"
+        tie = fewest.claim("", "the fewest such mistakes")
         answer = (
-            f"{'Turn on all three extensions' if better else 'The extensions did not help'}: {found}. This counts "
-            "only members that were not slow themselves."
+            f"{'The extensions help' if better else 'The extensions did not help'}: {found}. "
+            f"{tie or 'This counts only members that were not slow themselves.'}"
         )
     columns = {
         "healthy members declared dead per trial": statistic("healthy", how="mean"),
@@ -118,7 +121,7 @@ def conclude(result: SweepResult) -> Conclusion:
         df.assign(of_slow=df["all"] - df["healthy"]),
         "extension",
         columns,
-        recommended={"extension": "Lifeguard"} if better else None,
+        recommended={"extension": fewest.winner} if fewest.winner else None,
     )
     return Conclusion(answer=answer, table=table, panels=[panel(df)])
 
