@@ -16,7 +16,7 @@ from protocols.family import Family
 from ..checkers.verdict import Verdict, inapplicable
 from ..faults.spec import Partition
 from ..network.telling import long_delay
-from ..trial import Trial
+from ..trial import Trial, claims
 from ..trial.record import QUIET
 from ..trial.remedies import remedy
 from ..trial.timing import WAITS, Timing, timing_of
@@ -142,6 +142,11 @@ def retries_rest(trial: Trial, timing: Timing) -> int:
     if timing.server_wait <= QUIET:
         return 0
     return timing.server_wait * (WAITS if trial.runtime == "sim" or trial.network.loss else 2)
+
+
+def awaited(trial: Trial, family: Family) -> tuple[str, ...]:
+    """The models that a run may have to satisfy by its end. Its record settles that only when it is over."""
+    return tuple(filter(EVENTUAL.match, claims.promised(trial, family, ())))
 
 
 def end_quietly(

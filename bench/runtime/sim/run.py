@@ -27,7 +27,7 @@ from ...trial.record import QUIET, RunRecord
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
-from ..phases import CALM, PROBES, end_quietly, liveness, settling
+from ..phases import CALM, PROBES, awaited, end_quietly, liveness, settling
 from ..readback import comes_first, read_back
 from .converging import converge, never_catches_up
 from .faults import Injector
@@ -127,7 +127,8 @@ class Simulation:
                 read_back(self, trial, self.family)
             return self._end_unrecoverable(load_end, began)
         lingers_s, settles = self.family.lingers(self.server_config), kind_of(trial.workload, self.family).settles
-        rested = end_quietly(self, trial, self.models, lingers_s, self._pending, self.timing, always=settles)
+        models = (*self.models, *awaited(trial, self.family))
+        rested = end_quietly(self, trial, models, lingers_s, self._pending, self.timing, always=settles)
         self.load.abandon(world.now - start)
         record = record_of(self, load_end, dead, equal, time.perf_counter() - began)
         record.rested = rested

@@ -9,6 +9,7 @@ import msgspec
 import pytest
 
 from bench.history import HistoryBuilder
+from bench.hunt.torture import torture
 from bench.python import make_trial
 from bench.run import prepare, run_trial
 from bench.trial import Result, claims
@@ -83,6 +84,11 @@ def test_a_model_is_promised_unless_its_risk_occurs(name: str, param: dict[str, 
     assert model in claims.promised(trial, family, ())
     assert model not in claims.promised(trial, family, (risk,))
     assert claims.promised(trial, family, ANYTHING) == claims.promised(trial, family)
+
+
+def test_a_run_waits_for_the_decisions_that_only_its_record_promises() -> None:
+    result, _ = run_trial(torture("threephase", 50))
+    assert (result.verdict, result.checks["atomic-commitment"]) == ("valid", "valid")
 
 
 def test_a_live_crash_may_have_taken_marks_with_it() -> None:

@@ -27,6 +27,7 @@ from ....workload.loads import kind_of
 from ...opinions import agreed
 from ...phases import (
     PROBES,
+    awaited,
     end_quietly,
     handler_verdict,
     last_rest,
@@ -157,7 +158,8 @@ class LiveRun:
         self.watch.enter("the liveness phase", 6 * (self.timing.liveness / 1e9 + PROBE_MARGIN_S) + CREATE_S + rest_s)
         dead = self._liveness()
         settles = kind_of(trial.workload, self.family).settles
-        rested = end_quietly(self, trial, self.models, lingers_s, self._pending, self.timing, always=settles)
+        models = (*self.models, *awaited(trial, self.family))
+        rested = end_quietly(self, trial, models, lingers_s, self._pending, self.timing, always=settles)
         self.progress("collecting")
         self.watch.enter("collecting the results", 2 * ANSWER_S + CREATE_S)
         record = self._collect(start, load_end, dead)
