@@ -254,7 +254,7 @@ def _decide(source: Source, calls: list[Call], *, unknown_grants: bool) -> str:
         return any(call.answers.get(name) is None for name in telling) or (fenced and silent)
 
     blanks = [id(each) for each in grants if is_blank(each) and not each.refused and (each.token or 0) <= 0]
-    # An empty answer is the usual way to refuse, unless this file has a word for that, or releases after one.
+    # By default an empty answer refuses. It may grant if this file has a word for refusals, or releases after one.
     says_no = any(each.refused and not is_blank(each) for each in grants)
     blank_may_grant = retried.isdisjoint(blanks) and (says_no or not released.isdisjoint(blanks))
     unclear, doubt = [], ""
