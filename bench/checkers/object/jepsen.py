@@ -181,7 +181,7 @@ def check_counter(history: Sequence[Operation], budget_s: float = 20.0) -> Verdi
     """Whether each read lies within what the additions allow.
 
     At least what those add up to that ended ok before it began, at most with all others that began before it ended.
-    Additions alone are valid, as Jepsen has it.
+    Without a read the verdict is unknown, where Jepsen says valid.
 
     Args:
         history: ``add`` with a number, ``read`` with the number seen. Additions that failed did not happen; below zero

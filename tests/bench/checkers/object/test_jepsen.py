@@ -28,7 +28,8 @@ def op(function: str, value: Any, began: int, ended: int = -1, outcome: int = OK
 
 @needs_recorded
 def test_recorded() -> None:
-    assert check_counter(operations(HERE / "elle-cli/jepsen/counter.jsonl")).verdict == "valid"
+    # Jepsen calls this history valid, but it has no read that could contradict its additions.
+    assert check_counter(operations(HERE / "elle-cli/jepsen/counter.jsonl")).verdict == "unknown"
     assert check_set(operations(HERE / "elle-cli/jepsen/set.jsonl")).verdict == "valid"
     full = check_set_full(operations(HERE / "elle-cli/jepsen/set_full.jsonl"))
     assert full.verdict == "invalid"
