@@ -9,6 +9,8 @@ from typing import Any, TypeVar
 
 import click
 
+from . import waiting
+
 F = TypeVar("F", bound=Callable[..., Any])
 
 
@@ -110,6 +112,7 @@ _TUNING = (
         metavar="HOST:PORT",
         help="Address of a running Ray cluster, or auto.  [default: this machine alone]",
     ),
+    option("Where", "--wait", "wait_s", type=float, metavar="SECONDS", help=waiting.HELP),
     option(
         "Where",
         "--out",

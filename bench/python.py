@@ -128,6 +128,7 @@ def run_trial(
     connect: str | None = None,
     allow_remote: bool = False,
     credentials: str | Path | None = None,
+    wait: float | None = None,
     **options: Any,
 ) -> Run:
     """Run one trial and judge it.
@@ -141,6 +142,7 @@ def run_trial(
         connect: the URL of an etcd, PostgreSQL or Redis that you already run, to be loaded in place of a new one.
         allow_remote: whether that URL may name another machine.
         credentials: a file with that server's variables, which is read in place of the environment.
+        wait: (live) seconds to wait for the cluster's CPUs before processes share cores.
 
     Raises:
         UsageError: the trial is invalid.
@@ -169,7 +171,7 @@ def run_trial(
         raise UsageError(f"{next(iter(options))} was given beside a trial: put it into the trial")
     else:
         trial = protocol
-    result, record = run(trial, address=address, session=session, progress=progress, visit=visit)
+    result, record = run(trial, address=address, session=session, progress=progress, visit=visit, wait=wait)
     folder = None
     if keep:
         from .cli.store import keep as store
@@ -208,6 +210,7 @@ def run_sweep(
     address: str | None = None,
     precision: float | None = None,
     runtime: str | None = None,
+    wait: float | None = None,
     **options: Any,
 ) -> SweepResult:
     """Run a sweep, or what is left of it: ``run_sweep("raft", {"nodes": [3, 5]}, latency="2ms").frame()``.
@@ -217,11 +220,12 @@ def run_sweep(
             protocol, its file or a real system, which runs on actors. A list always names protocols, to compare.
         grid: axis -> values, instead of the sweep's own.
         seeds, live: simulated and live trials per cell; None: as the sweep says.
-        jobs: simulated trials at once; None: one per core.
+        jobs: trials at once; None: as many as there are CPUs for.
         out: folder of the run; one that holds trials is resumed.
         address: address of a running Ray cluster.
         precision: instead of seeds: add them until each cell's interval is within +- this share of its median.
         runtime: ``sim`` or ``ray``, to use only that one. With ``ray``, ``seeds`` counts live trials.
+        wait: seconds to wait for the cluster's CPUs before processes share cores.
         options: of every trial, as in :func:`make_trial`. A script's sweep takes only ``fault``.
 
     Raises:
@@ -240,7 +244,7 @@ def run_sweep(
     axes = {name: _axis(name, values) for name, values in (grid or {}).items()}
     folder = None if out is None else Path(out)
     how = Options(seeds, live, runtime=runtime, jobs=jobs, address=address, out=folder, precision=precision, plain=True)
-    script = ""
+    how, script = replace(how, wait_s=wait), ""
     if isinstance(sweep, (str, Path)) and (path := script_of(sweep)) is not None:
         script, sweep = path.stem, load(path)
     if not isinstance(sweep, Sweep):

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
-from contextlib import nullcontext
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import contextmanager, nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -23,6 +23,7 @@ from .provenance import provenance
 from .stats.assess import all_verdicts, assess, with_floor
 from .trial import Floor, Result, Trial
 from .trial.collecting import collected
+from .trial.harness import Cpus
 from .trial.mutation import load_family
 from .trial.params import build_configs
 from .trial.record import RunRecord
@@ -95,16 +96,37 @@ def real_system(name: str) -> System | None:
     return system_named(name) if name in system_names() else None
 
 
-def open_session(address: str | None = None, besides: Collection[str] = ()) -> RaySession:
+def open_session(
+    address: str | None = None,
+    besides: Collection[str] = (),
+    *,
+    wait: float | None = None,
+    name: str = "session",
+    embedded: bool = False,
+) -> RaySession:
     """A context manager that keeps node actors between live trials; pass it to :func:`run_trial`.
 
     Args:
         address: of a running cluster; None starts an embedded local one.
-        besides: Ray nodes of that cluster that are left to other sessions.
+        besides: Ray nodes of that cluster that are not to be used.
+        wait: seconds to wait for the cluster's CPUs before processes share cores.
+        name: begins the names of its actors and placement groups.
+        embedded: the address is that of the embedded Ray of another session.
     """
     from .runtime.ray.driver.session import RaySession
 
-    return RaySession(address, besides=besides)
+    return RaySession(address, besides=besides, wait_s=wait, name=name, embedded=embedded)
+
+
+@contextmanager
+def _reserved(
+    trial: Trial, session: RaySession | None, address: str | None, wait: float | None
+) -> Iterator[tuple[RaySession, Cpus]]:
+    """The session, or one for this trial alone, while it holds the trial's CPUs."""
+    name = f"{trial.protocol}-seed{trial.seed}"
+    opened = nullcontext(session) if session else open_session(address, wait=wait, name=name)
+    with opened as used, used.holding(used.demand(trial)) as cpus:
+        yield used, cpus
 
 
 def find_cluster(address: str) -> str:
@@ -197,6 +219,7 @@ def run_trial(
     hashing: bool = True,
     audits: bool = True,
     visit: Visit | None = None,
+    wait: float | None = None,
 ) -> tuple[Result, RunRecord]:
     """Run a trial and judge it.
 
@@ -209,6 +232,7 @@ def run_trial(
         hashing: (sim) compute the trace hash. Without it a trial is a little faster, and its result has none.
         audits: (sim) make the protocol's audits. They change no figure, and can double the time that a trial takes.
         visit: the permission to contact a server that the user runs; a trial of one is refused without it.
+        wait: (ray) seconds to wait for the cluster's CPUs, as ``--wait``; a session has its own limit.
 
     Raises:
         UsageError: the trial cannot be.
@@ -221,15 +245,17 @@ def run_trial(
             "give its address to bench run --connect"
         )
 
-    def judge(record: RunRecord) -> Result:
+    def judge(record: RunRecord, cpus: Cpus | None = None) -> Result:
         record.figures |= {f"derived.{name}": value for name, value in timing_of(trial, family).derived(trial).items()}
         if family.leader is None and real_system(trial.protocol) is None:
             _note_random_targets(trial, record)
         where: dict[str, Any] = {"workers": record.workers} if record.workers else {}
         where |= families.paths(trial.protocol)
         where["code_version"] = collect([trial.protocol]).version
-        return assess(trial, record, family, provenance(None if visit is None else visit.command) | where)
+        result = assess(trial, record, family, provenance(None if visit is None else visit.command) | where)
+        return msgspec.structs.replace(result, cpus=cpus)
 
+    cpus = None
     if (real := real_system(trial.protocol)) is not None:
         from .runtime.systems.course.run import run_system
         from .runtime.systems.members.machines import machines_of
@@ -245,26 +271,27 @@ def run_trial(
                 lambda drawn, system: run_system(drawn, system, family, server_config, progress, history=history)
             )
             return collected(judge(record)), record
-        with nullcontext(session) if address is None or session is not None else open_session(address) as cluster:
-            machines = None if cluster is None else machines_of(cluster.pool)
-            record = run_system(trial, real, family, server_config, progress, machines, history)
+        if address is None and session is None:
+            record = run_system(trial, real, family, server_config, progress, None, history)
+        else:
+            with _reserved(trial, session, address, wait) as (used, cpus):
+                record = run_system(trial, real, family, server_config, progress, machines_of(used.pool), history)
     elif trial.runtime == "sim":
         from .runtime.sim.run import simulate
 
         record = simulate(trial, family, server_config, client_config, hashing=hashing, audits=audits)
     elif session is not None:
-        record = session.run(trial, progress, history=history)
+        with _reserved(trial, session, address, wait) as (_, cpus):
+            record = session.run(trial, progress, history=history)
         # a session's floors know TCP links only: who wants one for another link asks floor_of
         record.floor = session.known_floor(trial.workload.clients) if trial.link == "tcp" else None
     else:
-        from .runtime.ray.driver.session import RaySession
-
-        with RaySession(address) as own:
+        with _reserved(trial, None, address, wait) as (own, cpus):
             record = own.run(trial, progress, history=history)
             record.floor = floor_of(own, trial)
-            result = judge(record)
+            result = judge(record, cpus)
             if result.harness_bound:  # held against a floor of now, not of earlier today
                 record.floor = floor_of(own, trial, anew=True)
                 result = with_floor(result, record.floor)
             return collected(result), record
-    return collected(judge(record)), record
+    return collected(judge(record, cpus)), record

@@ -27,6 +27,7 @@ def run_study(
     runtime: str | None = None,
     address: str | None = None,
     out: str | Path | None = None,
+    wait: float | None = None,
     **options: Any,
 ) -> StudyRun:
     """Search for the best parameters: ``run_study("raft", {"max_entries": (1, 256)}, want="throughput").frame()``.
@@ -40,6 +41,7 @@ def run_study(
         runtime: ``sim`` or ``ray``. By default a protocol runs on actors, and a study where its trials say.
         address: address of a running Ray cluster.
         out: folder of the study; one that holds trials is resumed.
+        wait: seconds to wait for the cluster's CPUs before processes share cores.
         options: ``candidates``, ``seeds``, ``confirm``, ``sampler``, ``seed``, ``jobs`` and ``system`` (``--for``), as
             for ``bench tune``. A protocol also takes those of :func:`make_trial`.
 
@@ -60,7 +62,7 @@ def run_study(
             raise unknown_name("option", name, [*OPTIONS, *_SEARCH])
     how = TuneOptions(want=want, runtime=runtime, address=address, out=None if out is None else Path(out), plain=True)
     how = replace(how, settings=[f"{name}={_typed(name, value)}" for name, value in (values or {}).items()])
-    how = replace(how, **{name: options.pop(name) for name in _SEARCH if name in options})
+    how = replace(how, wait_s=wait, **{name: options.pop(name) for name in _SEARCH if name in options})
     written = {name: converted(name, _written(name, value)) for name, value in options.items() if value is not None}
     names = study if isinstance(study, Sequence) and not isinstance(study, str) else [study]
     declared, how, script = chosen(names, written, how)

@@ -42,7 +42,9 @@ def trials(names: Sequence[str], given: dict[str, Any]) -> list[Trial]:
     return found
 
 
-def run_beside(names: Sequence[str], given: dict[str, Any], output: Output, address: str | None = None) -> int:
+def run_beside(
+    names: Sequence[str], given: dict[str, Any], output: Output, address: str | None = None, wait: float | None = None
+) -> int:
     """Run one after the other, and print the table; the exit code is the worst of all."""
     if len(set(names)) < len(names):
         raise UsageError(f"{', '.join(names)}: one of them is named twice")
@@ -59,6 +61,7 @@ def run_beside(names: Sequence[str], given: dict[str, Any], output: Output, addr
             result, record = run_trial(
                 trial,
                 address=address,
+                wait=wait,
                 progress=lambda text, trial=trial: say(f"{trial.protocol}: {text}"),  # type: ignore[misc]
             )
         if output.store:

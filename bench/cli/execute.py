@@ -104,7 +104,14 @@ def _of_system(trial: Trial) -> Sequence[str]:
     return description_of(trial.protocol).notes(settings, kind_of(trial.workload, family).name)
 
 
-def execute(options: RunOptions, trial: Trial, output: Output, address: str | None, visit: Visit | None = None) -> int:
+def execute(
+    options: RunOptions,
+    trial: Trial,
+    output: Output,
+    address: str | None,
+    visit: Visit | None = None,
+    wait: float | None = None,
+) -> int:
     """Run, keep, show; returns the exit code."""
     if not output.quiet:
         family = load_family(trial.protocol, trial.mutant)
@@ -119,7 +126,7 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
             if output.store and trial.runtime == "ray":
                 folder = begin(trial)  # what clients see is kept there while the trial goes
             history = None if folder is None else folder / HISTORY
-            result, record = run_trial(trial, address=address, progress=say, history=history, visit=visit)
+            result, record = run_trial(trial, address=address, progress=say, history=history, visit=visit, wait=wait)
     except HarnessError as error:
         kept = None if folder is None else keep_partial(folder, error.history)
         if kept is None:

@@ -7,6 +7,7 @@ from typing import Any
 
 import click
 
+from .. import waiting
 from ..options import NUMBER, option, verb
 
 HELP = """Run one trial of PROTOCOL and check it.
@@ -195,6 +196,7 @@ DISTRIBUTION = (
 @option(
     "Cluster", "--address", metavar="HOST:PORT", help="Address of a Ray cluster, or auto.  [default: start a local one]"
 )
+@option("Cluster", "--wait", type=float, metavar="SECONDS", help=waiting.HELP)
 @option(
     "Cluster",
     "--link",
@@ -234,6 +236,7 @@ def command(
     tolerate: tuple[str, ...],
     force: bool,
     fail_on_harm: bool = False,
+    wait: float | None = None,
     connect: str | None = None,
     allow_remote: bool = False,
     credentials: str | None = None,
@@ -268,7 +271,7 @@ def command(
         from .execute import Output
 
         shown = Output(json_to=json_to, store=not no_store, quiet=quiet, shrink=shrink, fail_on_harm=fail_on_harm)
-        return run_beside((given["protocol"], *others), given, shown, address)
+        return run_beside((given["protocol"], *others), given, shown, address, wait)
     if is_system(given["protocol"]):
         given = for_system(given)
     from ..errors import UsageError
@@ -303,7 +306,7 @@ def command(
     if connecting is not None:
         visit = connecting.visit(trial)
         return execute(options, visit.trial, output, None, visit)
-    return execute(options, trial, output, address)
+    return execute(options, trial, output, address, wait=wait)
 
 
 def _script(given: dict[str, Any], json_to: str | None, quiet: bool) -> int:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from .. import waiting
 from ..errors import UsageError
 from ..options import NUMBER, SectionedCommand, option, verb
 from .trial_options import OPTIONS, take, trial_options
@@ -75,7 +76,7 @@ Examples:
     type=click.Choice(["sim", "ray"]),
     help="Use only this runtime.  [default: ray for a protocol, both for a script]",
 )
-@option("Where", "--jobs", type=int, help="Simulated trials that run in parallel.  [default: every core]")
+@option("Where", "--jobs", type=int, help="Trials that run in parallel.  [default: as many as there are CPUs for]")
 @option(
     "Size",
     "--service",
@@ -88,6 +89,7 @@ Examples:
     metavar="HOST:PORT",
     help="Address of a running Ray cluster, or auto.  [default: this machine alone]",
 )
+@option("Where", "--wait", type=float, metavar="SECONDS", help=waiting.HELP)
 @option(
     "Where",
     "--out",
@@ -169,6 +171,7 @@ def _options(given: dict[str, Any]) -> Options:
         jobs=given["jobs"],
         service=given["service"],
         address=given["address"],
+        wait_s=given["wait"],
         out=given["out"],
         baseline=None if given["baseline"] is None else find(given["baseline"]),
         force=given["force"],

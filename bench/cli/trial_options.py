@@ -13,7 +13,7 @@ from . import run
 
 SECTIONS = (run.TRIAL, run.LOAD, run.NETWORK, run.FAULTS, "Cluster")
 CHECKS = ("check_budget", "invariants", "codec")
-OF_THE_VERB = ("runtime", "seed", "service", "address")
+OF_THE_VERB = ("runtime", "seed", "service", "address", "wait")
 """A sweep or a study decides these for all of its trials."""
 OPTIONS: dict[str, click.Option] = {
     str(each.name): each

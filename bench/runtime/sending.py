@@ -18,7 +18,7 @@ SIMULATION = ("mmh3", "pandas", "psutil", "pyarrow", "rustworkx", "scipy")
 class Sender:
     """Makes tasks for the connected Ray. Each brings its code, so a machine that joins later can run it too."""
 
-    def __init__(self, bundle: Bundle, *, embedded: bool = False, retries: int = 0) -> None:
+    def __init__(self, bundle: Bundle, *, embedded: bool = False) -> None:
         """An ``embedded`` Ray imports quorumbench from where the driver does."""
         import ray
 
@@ -27,14 +27,15 @@ class Sender:
         code, archive = ("", b"") if embedded else shipping.product()
         self._product = (code, [ray.put(archive)], receiving.__name__)  # in a list, it is fetched only on demand
         shipping.by_value()
-        self._task: Any = ray.remote(num_cpus=1, max_retries=retries)(bootstrap.call).options(name="trial")
+        self._task: Any = ray.remote(num_cpus=1, max_retries=0)(bootstrap.call).options(name="trial")
 
     def check(self, packages: Sequence[str] = (), modules: Sequence[str] = ()) -> None:
         """Have each machine with a CPU load the code and these modules, and look for these packages.
 
+        A machine that does not answer is left out: it may have been lost before Ray has noticed.
+
         Raises:
             UsageError: one cannot.
-            HarnessError: one does not answer.
         """
         import ray
 
@@ -46,7 +47,8 @@ class Sender:
         }
         arguments = (*self._product, "check", self._packed, packages, [*modules, *self._bundle.needs()])
         causes: dict[str, set[str]] = {}
-        for node, failure in shipping.everywhere(bootstrap.call, names, names, arguments, "to load the code").items():
+        found = shipping.everywhere(bootstrap.call, names, names, arguments, "to load the code", strict=False)
+        for node, failure in found.items():
             if failure is not None:
                 causes.setdefault(failure[1], set()).add(names[node])
         if causes:

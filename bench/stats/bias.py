@@ -41,6 +41,8 @@ def doubts(result: Result) -> list[Doubt]:
     if result.floor is not None and result.floor.disturbed:
         text = f"other programs used {result.floor.load:.0%} of the CPU time while the floor was measured"
         found.append(Doubt("floor", f"{text}, so the true floor is higher"))
+    if result.cpus is not None and not result.cpus.reserved:
+        found.append(Doubt("unreserved", "other work held the cluster's CPUs, so the trial shared cores with it"))
     if result.bias is not None:
         found += _of_bias(result, result.bias)
         found += _of_machines(result, result.bias)

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from .. import limits
+from .. import limits, waiting
 from ..bundle.functions import name_of
 from ..durations import FromFile
 from ..durations.settings import echo, given, read_lines
@@ -304,6 +304,7 @@ class Sweep:
             if number is not None and number < 1:
                 raise UsageError(f"{name} {number} is out of range: at least 1")
         limits.PROCESSES.check(options.jobs or 0, "jobs")
+        waiting.limits(options.wait_s)
         exact = options.seeds is not None and options.budget_s is None
         options = replace(options, seeds_asked=options.seeds, live_asked=options.live)
         return replace(options, seeds=seeds, live=live, budget_s=budget, exact=exact, resolved=True)

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 
 import click
 
+from .. import waiting
 from ..errors import UsageError
 from ..literal import escaped_output
 from ..report.results.result import Options
@@ -50,7 +51,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     found: list[Options] = []
     narrow = "none; --seeds applies" if sweep.precision is None else f"{sweep.precision.width:g}"
     limit = "none" if sweep.budget_s is None else f"{sweep.budget_s:g}"
-    waiting, lanes = (", and live ones that mostly wait", f", and {WAITING}") if sweep.waits else ("", "")
+    lanes = f"; {WAITING} of those that mostly wait" if sweep.waits else ""
 
     @click.command(
         help=_help(sweep),
@@ -72,9 +73,10 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         help=f"Total seconds. Without --seeds, seeds are added until they are spent. [default: {limit}]",
     )
     @click.option("--runtime", type=click.Choice(["sim", "ray"]), help="Use only this runtime. [default: both]")
-    @click.option("--jobs", type=int, help=f"Simulated trials in parallel{waiting}. [default: every core{lanes}]")
+    @click.option("--jobs", type=int, help=f"Trials in parallel. [default: as many as there are CPUs for{lanes}]")
     @click.option("--service", help=f"Service times of simulations: default or calibrated. [default: {sweep.service}]")
     @click.option("--address", help="HOST:PORT of a running Ray cluster, or auto. [default: this machine alone]")
+    @click.option("--wait", type=float, metavar="SECONDS", help=waiting.HELP)
     @click.option(
         "--out",
         type=click.Path(path_type=Path),
@@ -108,6 +110,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         jobs: int | None,
         service: str | None,
         address: str | None,
+        wait: float | None,
         out: Path | None,
         baseline: Path | None,
         fail_on_harm: bool,
@@ -131,6 +134,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
                 jobs=jobs,
                 service=service,
                 address=address,
+                wait_s=wait,
                 out=out,
                 baseline=baseline,
                 force=force,

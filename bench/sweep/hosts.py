@@ -71,6 +71,16 @@ def connected(address: str | None) -> Iterator[None]:
         ray.shutdown()
 
 
+def all_reserved() -> bool:
+    """Whether placement groups hold every CPU of the connected cluster, so that no task can start."""
+    import ray
+    from ray.util.placement_group import placement_group_table
+
+    groups = [group for group in placement_group_table().values() if group["state"] == "CREATED"]
+    held = sum(bundle.get("CPU", 0) for group in groups for bundle in group["bundles"].values())
+    return bool(held >= ray.cluster_resources().get("CPU", 0))
+
+
 def check_simulation(sender: Sender) -> None:
     """Raise :class:`UsageError` if a machine cannot simulate trials with the sender's code."""
     sender.check(SIMULATION, ["bench.sweep.worker", "bench.run"])

@@ -1,180 +1,217 @@
-"""Live trials side by side: on a cluster with room for several, each lane has machines of its own.
+"""Live trials side by side. Each has a driver process, its lane, so that checking one cannot delay another's faults.
 
-Trials share nothing but the network: a lane has a machine for each of a trial's processes, so that a trial runs as it
-would alone on a cluster with room to spare. On a smaller cluster, whose machines each trial shares out among its
-processes, and on the embedded Ray of one machine, one trial runs after the other. Only trials of real
-systems that mostly wait for timeouts share a machine.
+The sweep's own process asks Ray for the CPUs of the waiting trials, and hands a trial to a lane once they are granted.
+Trials of real systems that mostly wait for timeouts run in lanes too, without Ray.
 """
 
 from __future__ import annotations
 
+import logging
 import multiprocessing
-import time
-from collections import deque
-from collections.abc import Sequence
+from collections import Counter
+from contextlib import ExitStack, suppress
+from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
-from typing import Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from .. import run
 from ..bundle.contents import Bundle
 from ..errors import HarnessError
 from ..runtime import receiving
-from ..trial import Trial
-from .hosts import connected
-from .live import live_session, no_session
+from ..trial import Floor, Trial
+from .live import LiveTrials, run_granted
 from .pools import RETRIES, Done, Tag, _no_main
-from .worker import ENTRY, bundle_of, signed, start_worker
+from .worker import ENTRY, bundle_of, run_one, signed, start_worker
 
-SHARED_FROM = 10
-"""Servers above which ten share a process; see :class:`bench.trial.Trial`."""
-ZONE = "zone:"
+if TYPE_CHECKING:
+    from ..runtime.ray.driver.reserving import Demand, Reservation
+    from ..runtime.ray.driver.session import RaySession
+
 WAITING = 3
 """Trials that mostly wait, at once on one machine, where ``--jobs`` gives no other number."""
-START_S = 120.0
-"""Seconds that a lane may take to start its session."""
+MOST = 16
+"""Trials at once on Ray, where ``--jobs`` gives no other number. Their drivers all run on this machine."""
 
 
-def processes(trial: Trial) -> int:
-    """Of a live trial: those of its servers, and those of its load."""
-    each = trial.actor_nodes or (1 if trial.nodes <= SHARED_FROM else SHARED_FROM)
-    return -(-trial.nodes // each) + max(1, trial.generators)
+class Way(NamedTuple):
+    """How another process reaches the Ray of a sweep."""
+
+    name: str
+    address: str
+    embedded: bool
+    runtime_env: dict[str, Any]
 
 
-def divide(machines: Sequence[str], size: int) -> list[list[str]]:
-    """Machines in groups of at least so many; what is left over goes to the last group.
-
-    Empty where they do not make two groups.
-    """
-    count = len(machines) // size
-    if count < 2:
-        return []
-    groups = [list(machines[place * size : (place + 1) * size]) for place in range(count)]
-    groups[-1] += machines[count * size :]
-    return groups
-
-
-def survey(address: str | None, trials: Sequence[Trial]) -> list[list[str]]:
-    """The Ray nodes of each lane for trials such as these; empty for one trial at a time.
-
-    Where machines stand for zones, all of them may be needed for one trial.
-
-    Raises:
-        UsageError: no cluster answers at the address.
-    """
-    if address is None or not trials:
-        return []
+def way_to(trials: LiveTrials) -> Way | None:
+    """None if the user has connected through Ray Client, which does not tell its address."""
     import ray
+    from ray.util.client import ray as client
 
-    with connected(address):
-        alive = [node for node in ray.nodes() if node["Alive"] and node["Resources"].get("CPU", 0) > 0]  # type: ignore[no-untyped-call]
-    if any(name.startswith(ZONE) for node in alive for name in node["Resources"]):
-        return []
-    machines = sorted((node["NodeManagerAddress"], node["NodeID"]) for node in alive)
-    return divide([name for _, name in machines], max(map(processes, trials)))
+    name = trials.session.reservations.name
+    if trials.address is not None:
+        return Way(name, trials.address, False, {})
+    if client.is_connected():  # type: ignore[no-untyped-call]
+        return None
+    context, embedded = ray.get_runtime_context(), trials.session.cluster.embedded
+    return Way(name, context.gcs_address, embedded, {} if embedded else dict(context.runtime_env))
 
 
-def _lane(pipe: Connection, address: str | None, besides: Sequence[str], entry: str, bundle: bytes) -> None:
-    """A process that runs live trials on its machines until the other end is closed."""
+class Order(msgspec.Struct, frozen=True):
+    """A trial for a lane, with the Ray node of each CPU that is reserved for it."""
+
+    trial: Trial
+    machines: tuple[str, ...] = ()
+    floor: Floor | None = None
+
+
+def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
+    """A process that runs live trials until the other end is closed. It also answers which machines are lost."""
     start_worker()
     receiving.install(bundle)
-    with no_session(entry) if address is None else live_session(address, besides, entry) as run_live:
-        pipe.send_bytes(b"")
+    with ExitStack() as stack:
+        session = None if way is None else stack.enter_context(_joined(way))
         while True:
             try:
-                trial = pipe.recv_bytes()
+                order = msgspec.json.decode(pipe.recv_bytes(), type=Order)
             except EOFError:
                 return
-            result = run_live(msgspec.json.decode(trial, type=Trial))
-            pipe.send_bytes(signed(result))
+            if session is None:
+                pipe.send((signed(run_one(order.trial, entry)), False, set()))
+                continue
+            result = run_granted(session, order.trial, entry, order.machines, order.floor)
+            if result.cpus is not None:
+                result = msgspec.structs.replace(result, cpus=msgspec.structs.replace(result.cpus, side_by_side=True))
+            pipe.send((signed(result), result.error is not None, session.pool.lost))
+
+
+def _joined(way: Way) -> RaySession:
+    if way.runtime_env:  # of the user's own ray.init
+        import ray
+
+        ray.init(way.address, runtime_env=way.runtime_env, log_to_driver=False, logging_level=logging.ERROR)
+    return run.open_session(way.address, name=way.name, embedded=way.embedded)
+
+
+@dataclass(eq=False)
+class _Job:
+    tag: Tag
+    trial: Trial
+    demand: Demand = ()
+    reservation: Reservation | None = None
+
+
+@dataclass
+class _Lane:
+    process: Any
+    job: _Job | None = None
+    machines: tuple[str, ...] = ()
 
 
 class Lanes:
-    """Runs live trials, one a lane at a time; a :class:`bench.sweep.pools.Pool`."""
+    """Runs at most so many live trials at once; a :class:`bench.sweep.pools.Pool`."""
 
     def __init__(
-        self, address: str | None, groups: Sequence[Sequence[str]], entry: str = ENTRY, bundle: Bundle | None = None
+        self, most: int, entry: str = ENTRY, bundle: Bundle | None = None, trials: LiveTrials | None = None
     ) -> None:
-        """Start a process a group; each begins its session while the first trials wait.
-
-        Without an address the groups are empty, and the lanes run real systems on this machine.
-        """
-        self.name = f"{len(groups)} live trials at once"
-        self.workers = len(groups)
-        self._address = address
-        self._entry = entry
-        self._bundle = (bundle or bundle_of(entry)).packed
-        self._groups = [list(group) for group in groups]
-        self._waiting: deque[tuple[Tag, bytes, int]] = deque()
-        self._busy: dict[Connection, tuple[Tag, bytes, int]] = {}
-        self._ready: list[Connection] = []
-        self._lanes: dict[Connection, tuple[Any, int, float]] = {}
+        """``trials`` has the connection to Ray. Without it, the lanes run real systems on this machine."""
+        self.name = f"{most} live trials at once" if trials is None else "live trials side by side"
+        self.workers = most if trials is None else min(most, max(1, trials.session.reservations.granted()))
+        self.reruns: Counter[Tag] = Counter()
+        self._most = most
+        self._trials = trials
+        self._arguments = (None if trials is None else way_to(trials), entry, (bundle or bundle_of(entry)).packed)
+        self._waiting: list[_Job] = []
+        self._lanes: dict[Connection, _Lane] = {}
         self._deaths = 0
-        for number in range(len(groups)):
-            self._start(number)
 
-    def _start(self, number: int) -> None:
-        besides = [name for other, group in enumerate(self._groups) if other != number for name in group]
+    @property
+    def _busy(self) -> int:
+        return sum(lane.job is not None for lane in self._lanes.values())
+
+    def submit(self, tag: Tag, trial: bytes) -> None:
+        """See :class:`bench.sweep.pools.Pool`. Trials start in :meth:`collect`."""
+        decoded = msgspec.json.decode(trial, type=Trial)
+        self._waiting.append(_Job(tag, decoded, () if self._trials is None else self._trials.session.demand(decoded)))
+
+    def _hand_out(self) -> None:
+        following = self._waiting[: self._most - self._busy]
+        if self._trials is None:
+            for job in following:
+                self._start(job)
+            return
+        reservations = self._trials.session.reservations
+        reservations.request([job.demand for job in following])
+        for job in following:
+            if (granted := reservations.take(job.demand)) is not None:
+                self._start(job, *granted)
+        if following and not self._busy:  # no trial of ours will free any CPU
+            self._start(following[0], *reservations.wait(following[0].demand))
+        self.workers = self._busy or self.workers
+
+    def _start(self, job: _Job, reservation: Reservation | None = None, machines: tuple[str, ...] = ()) -> None:
+        idle = [pipe for pipe, lane in self._lanes.items() if lane.job is None]
+        # A lane that last ran on these machines has its actors there.
+        pipe = min(idle, key=lambda each: self._lanes[each].machines != machines) if idle else self._new_lane()
+        self._waiting.remove(job)
+        job.reservation = reservation
+        self._lanes[pipe].job, self._lanes[pipe].machines = job, machines
+        floor = None if self._trials is None else self._trials.floor(job.trial)
+        with suppress(OSError):  # collect notices that it has died
+            pipe.send_bytes(msgspec.json.encode(Order(job.trial, machines, floor)))
+
+    def _new_lane(self) -> Connection:
         context = multiprocessing.get_context("spawn")
         ours, theirs = context.Pipe()
         with _no_main():
-            process = context.Process(target=_lane, args=(theirs, self._address, besides, self._entry, self._bundle))
+            process = context.Process(target=_lane, args=(theirs, *self._arguments))
             process.start()
         theirs.close()
-        self._lanes[ours] = (process, number, time.monotonic())
-
-    def submit(self, tag: Tag, trial: bytes) -> None:
-        """See :class:`bench.sweep.pools.Pool`."""
-        self._waiting.append((tag, trial, 0))
-        self._hand_out()
-
-    def _hand_out(self) -> None:
-        while self._ready and self._waiting:
-            lane, item = self._ready.pop(0), self._waiting.popleft()
-            lane.send_bytes(item[1])
-            self._busy[lane] = item
+        self._lanes[ours] = _Lane(process)
+        return ours
 
     def collect(self, timeout_s: float) -> list[Done]:
         """See :class:`bench.sweep.pools.Pool`.
 
         Raises:
-            HarnessError: no lane starts.
+            HarnessError: lanes die again and again, or Ray has died.
         """
-        done: list[Done] = []
-        for lane in wait(list(self._lanes), timeout_s):
-            assert isinstance(lane, Connection)
-            try:
-                answer = lane.recv_bytes()
-            except (EOFError, OSError):
-                done += self._dead(lane)
-                continue
-            if lane in self._busy:
-                done.append((self._busy.pop(lane)[0], answer))
-            self._ready.append(lane)
-        if not self._ready and not self._busy and not done:
-            latest = max((began for _, _, began in self._lanes.values()), default=0.0)
-            if time.monotonic() - latest > START_S:
-                raise HarnessError(f"no lane for live trials started within {START_S:g} s")
         self._hand_out()
+        done: list[Done] = []
+        for pipe in wait(list(self._lanes), timeout_s):
+            assert isinstance(pipe, Connection)
+            lane = self._lanes[pipe]
+            job, lane.job = lane.job, None
+            answer, again = self._answer(pipe)
+            if job is None:
+                continue
+            if self._trials is not None and job.reservation is not None:
+                self._trials.session.reservations.give_back(job.reservation)
+            if again and self.reruns[job.tag] < RETRIES:
+                self.reruns[job.tag] += 1
+                self._waiting.insert(0, job)
+            else:
+                done.append((job.tag, answer))
         return done
 
-    def _dead(self, lane: Connection) -> list[Done]:
-        """A lane's process died: another takes its place, and its trial; a trial that killed several is given up."""
-        process, number, _ = self._lanes.pop(lane)
-        process.join(5)
-        lane.close()
-        self._deaths += 1
-        lost = self._busy.pop(lane, None)
-        if self._deaths > RETRIES * self.workers:
-            raise HarnessError(f"the processes that drive live trials died {self._deaths} times")
-        self._start(number)
-        if lost is None:
-            return []
-        tag, trial, tries = lost
-        if tries >= RETRIES:
-            return [(tag, "the process that drove it died")]
-        self._waiting.appendleft((tag, trial, tries + 1))
-        return []
+    def _answer(self, pipe: Connection) -> tuple[bytes | str, bool]:
+        """What a lane has to say, and whether its trial failed because it lost a machine or the lane itself."""
+        try:
+            answer, has_failed, lost = pipe.recv()
+        except (EOFError, OSError):
+            self._lanes.pop(pipe).process.join(5)
+            pipe.close()
+            self._deaths += 1
+            if self._deaths > RETRIES * max(self.workers, 2):
+                raise HarnessError(f"the processes that drive live trials died {self._deaths} times") from None
+            return "the process that drove it died", True
+        if self._trials is None or not has_failed:
+            return answer, False
+        if not run.session_alive(self._trials.session):
+            raise HarnessError("Ray has died")
+        self._trials.session.reservations.lost.update(lost)
+        return answer, not lost.isdisjoint(self._lanes[pipe].machines)
 
     def remarks(self) -> list[str]:
         """See :class:`bench.sweep.pools.Pool`."""
@@ -182,13 +219,15 @@ class Lanes:
 
     def close(self) -> None:
         """See :class:`bench.sweep.pools.Pool`: lanes end their sessions; one that is amid a trial is ended."""
-        for lane, (process, _, _) in self._lanes.items():
-            if lane in self._busy:
-                process.terminate()
-            lane.close()
-        for process, _, _ in self._lanes.values():
-            process.join(15)
-            if process.is_alive():
-                process.kill()
-                process.join(5)
+        for pipe, lane in self._lanes.items():
+            if lane.job is not None:
+                lane.process.terminate()
+                if lane.job.reservation is not None:
+                    lane.job.reservation.release()
+            pipe.close()
+        for lane in self._lanes.values():
+            lane.process.join(15)
+            if lane.process.is_alive():
+                lane.process.kill()
+                lane.process.join(5)
         self._lanes.clear()

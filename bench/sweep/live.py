@@ -2,16 +2,24 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from contextlib import closing, contextmanager
+from functools import partial
+from typing import TYPE_CHECKING
+
+import msgspec
 
 from .. import run
 from ..errors import HarnessError
 from ..runtime.calibration import keep
 from ..stats.assess import failed, with_floor
-from ..trial import Result, Trial
+from ..trial import Floor, Result, Trial
 from .hosts import has_cluster
+from .pools import RETRIES
 from .worker import ENTRY, run_one
+
+if TYPE_CHECKING:
+    from ..runtime.ray.driver.session import RaySession
 
 RunLive = Callable[[Trial], Result]
 
@@ -31,50 +39,120 @@ def no_session(entry: str = ENTRY) -> Iterator[RunLive]:
     yield lambda trial: run_one(trial, entry)
 
 
-@contextmanager
-def live_session(address: str | None, besides: Collection[str] = (), entry: str = ENTRY) -> Iterator[RunLive]:
-    """A function that runs live trials on one set of actors, and the floor of the cluster in each result.
+def run_granted(session: RaySession, trial: Trial, entry: str, granted: Sequence[str], floor: Floor | None) -> Result:
+    """Run a trial on CPUs that another process has reserved, and beside the floor that it has measured."""
+    with session.holding(session.demand(trial), granted):
+        if floor is not None:
+            session.use_floor(floor)
+        result = run_one(trial, entry, session=session)
+        if result.error is not None:
+            session.pool.lose(granted)
+    return with_floor(result, floor) if floor and result.error is None and result.floor is None else result
 
-    A trial under which Ray dies runs again on another Ray: it is none of the trial's doing, and no figure was kept.
+
+class LiveTrials:
+    """Runs a live trial when it is called, always on one set of actors, and puts the cluster's floor in the result.
+
+    A trial whose host is lost, or under which Ray dies, runs again: that is none of its doing, and nothing was stored.
+    """
+
+    def __init__(self, address: str | None, entry: str, open_session: Callable[[], RaySession]) -> None:
+        self.address = address
+        self.entry = entry
+        self._open_session = open_session
+        self._deaths = 0
+        self._borrowed = address is None and has_cluster(None)
+        self.session = open_session()
+
+    def __call__(self, trial: Trial) -> Result:
+        """Run it.
+
+        Raises:
+            UsageError: the cluster has no worker.
+            HarnessError: the cluster, not the trial, has failed.
+        """
+        reruns = 0
+        while True:
+            lost = len(self.session.pool.lost)
+            result = self._attempt(trial)
+            if result.error is None:
+                break
+            if run.session_alive(self.session):
+                if len(self.session.pool.lost) == lost or reruns >= RETRIES:
+                    break
+            elif self._deaths >= MOST_DEATHS:
+                break
+            elif self._borrowed:  # a new session would measure this machine in place of the user's cluster
+                raise HarnessError(f"the connection that ray.init made was lost: {result.error}")
+            else:
+                self._deaths += 1
+                self.session.close()
+                self.session = self._open_session()
+            reruns += 1
+        return msgspec.structs.replace(result, reruns=reruns)
+
+    def _attempt(self, trial: Trial) -> Result:
+        session = self.session
+        with session.holding(session.demand(trial)):
+            try:
+                result = self._measured(trial)
+            except HarnessError as error:
+                if run.session_alive(session) and not self._lost_a_machine():
+                    raise
+                return failed(trial, str(error), {})
+            if result.error is not None and run.session_alive(session):
+                self._lost_a_machine()
+            return result
+
+    def _lost_a_machine(self) -> bool:
+        pool = self.session.pool
+        used = set(pool.reserved or pool.places)
+        pool.lose(used - pool.lost)
+        return not used.isdisjoint(pool.lost)
+
+    def _measured(self, trial: Trial) -> Result:
+        floor = self.floor(trial)
+        result = run_one(trial, self.entry, session=self.session)
+        if floor is not None and result.error is None and result.floor is None:
+            result = with_floor(result, floor)
+        if floor is not None and result.harness_bound:  # held against a floor of now, not of earlier today
+            result = with_floor(result, run.floor_of(self.session, trial, anew=True))
+        return result
+
+    def floor(self, trial: Trial) -> Floor | None:
+        """The floor for a trial's clients and links; None for a real system, which has links of its own."""
+        if run.real_system(trial.protocol) is not None:
+            return None
+        if self.session.pool.reserved:  # the trial takes over the floor's actors, so they get its names
+            self.session.prepare_for(trial)
+        floor = run.floor_of(self.session, trial)
+        if self.address is None:
+            keep(floor)
+        return floor
+
+    def close(self) -> None:
+        """End the session."""
+        self.session.close()
+
+
+@contextmanager
+def live_session(
+    address: str | None,
+    besides: Collection[str] = (),
+    entry: str = ENTRY,
+    *,
+    name: str = "sweep",
+    wait_s: float | None = None,
+) -> Iterator[LiveTrials]:
+    """A context with a function that runs live trials.
 
     Args:
         address: of a running cluster; None starts an embedded local one.
         besides: Ray nodes of that cluster that are left to others.
         entry: as of :func:`.worker.run_one`.
+        name: begins the names of the actors and of the placement groups.
+        wait_s: see :mod:`bench.waiting`.
     """
-    deaths = 0
-    borrowed = address is None and has_cluster(None)
-    with ExitStack() as stack:
-        session = stack.enter_context(run.open_session(address, besides))
-
-        def run_live(trial: Trial) -> Result:
-            nonlocal session, deaths
-            while True:
-                result = attempt(trial)
-                if result.error is None or run.session_alive(session) or deaths >= MOST_DEATHS:
-                    return result
-                if borrowed:  # a new session would measure this machine in place of the user's cluster
-                    raise HarnessError(f"the connection that ray.init made was lost: {result.error}")
-                deaths += 1
-                stack.close()
-                session = stack.enter_context(run.open_session(address, besides))
-
-        def attempt(trial: Trial) -> Result:
-            if run.real_system(trial.protocol) is not None:  # the floor is of our links, not of its
-                return run_one(trial, entry, session=session)
-            try:
-                floor = run.floor_of(session, trial)
-            except HarnessError as error:
-                if run.session_alive(session):
-                    raise
-                return failed(trial, str(error), {})
-            if address is None:
-                keep(floor)
-            result = run_one(trial, entry, session=session)
-            if result.error is None and result.floor is None:
-                result = with_floor(result, floor)
-            if result.harness_bound:  # held against a floor of now, not of earlier today
-                result = with_floor(result, run.floor_of(session, trial, anew=True))
-            return result
-
-        yield run_live
+    open_session = partial(run.open_session, address, besides, wait=wait_s, name=name)
+    with closing(LiveTrials(address, entry, open_session)) as trials:
+        yield trials

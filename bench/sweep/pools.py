@@ -7,7 +7,7 @@ import multiprocessing
 import os
 import sys
 import time
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable, Hashable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
@@ -21,7 +21,8 @@ from ..errors import HarnessError, UsageError
 from ..runtime import ownray, receiving
 from ..runtime.embedded import start_forkserver
 from ..runtime.sending import Sender
-from .hosts import check_simulation, has_cluster
+from ..waiting import limits, no_worker
+from .hosts import all_reserved, check_simulation, has_cluster
 from .hosts import connect as connect
 from .worker import ENTRY, bundle_of, run_encoded, start_worker
 
@@ -48,10 +49,16 @@ Done = tuple[Tag, bytes | str]
 
 
 class Pool(Protocol):
-    """Runs encoded trials."""
+    """Runs encoded trials.
+
+    Attributes:
+        workers: trials that can run at once now.
+        reruns: how often each trial was started again because its host or its worker process was lost.
+    """
 
     name: str
     workers: int
+    reruns: Counter[Tag]
 
     def submit(self, tag: Tag, trial: bytes) -> None:
         """Take a trial; ``tag`` comes back with its result."""
@@ -79,6 +86,7 @@ class Here:
     def __init__(self, entry: str = ENTRY, work: Work = run_encoded) -> None:
         self.entry = entry
         self.work = work
+        self.reruns: Counter[Tag] = Counter()
         self.waiting: deque[tuple[Tag, bytes]] = deque()
 
     def submit(self, tag: Tag, trial: bytes) -> None:
@@ -131,7 +139,8 @@ class Processes:
         self.name = f"{workers} processes"
         self.workers = workers
         self.entry = entry
-        self.running: dict[Future[bytes], tuple[Tag, bytes, int]] = {}
+        self.reruns: Counter[Tag] = Counter()
+        self.running: dict[Future[bytes], tuple[Tag, bytes]] = {}
         self.executor = self._start()
 
     def _start(self) -> ProcessPoolExecutor:
@@ -142,9 +151,6 @@ class Processes:
 
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Pool`."""
-        self._submit(tag, trial, 0)
-
-    def _submit(self, tag: Tag, trial: bytes, tries: int) -> None:
         with _no_main():  # it is then that processes are started
             try:
                 future = self.executor.submit(self.work, trial, self.entry)
@@ -152,15 +158,15 @@ class Processes:
                 self.executor.shutdown(wait=False, cancel_futures=True)
                 self.executor = self._start()
                 future = self.executor.submit(self.work, trial, self.entry)
-        self.running[future] = (tag, trial, tries)
+        self.running[future] = (tag, trial)
 
     def collect(self, timeout_s: float) -> list[Done]:
         """See :class:`Pool`."""
         ready, _ = wait(self.running, timeout=timeout_s, return_when=FIRST_COMPLETED)
         done: list[Done] = []
-        again: list[tuple[Tag, bytes, int]] = []
+        again: list[tuple[Tag, bytes]] = []
         for future in ready:
-            tag, trial, tries = self.running.pop(future)
+            tag, trial = self.running.pop(future)
             try:
                 done.append((tag, future.result()))
             except HarnessError as error:
@@ -168,12 +174,13 @@ class Processes:
             except Exception as error:
                 # A dead worker breaks the whole pool: its innocent neighbours are tried again, and so, up to a limit,
                 # is the trial that may have killed it.
-                if isinstance(error, BrokenProcessPool) and tries < RETRIES:
-                    again.append((tag, trial, tries + 1))
+                if isinstance(error, BrokenProcessPool) and self.reruns[tag] < RETRIES:
+                    self.reruns[tag] += 1
+                    again.append((tag, trial))
                 else:
                     done.append((tag, f"its worker process died ({error})"))
-        for tag, trial, tries in again:
-            self._submit(tag, trial, tries)
+        for tag, trial in again:
+            self.submit(tag, trial)
         return done
 
     def remarks(self) -> list[str]:
@@ -210,6 +217,7 @@ class RayTasks:
         entry: str = ENTRY,
         work: Work = run_encoded,
         bundle: Bundle | None = None,
+        wait_s: float | None = None,
     ) -> None:
         import ray
 
@@ -224,7 +232,11 @@ class RayTasks:
         self.running: dict[Any, tuple[Tag, bytes]] = {}
         self._fallen_back: Processes | None = None
         self._remarks: list[str] = []
-        self._checked = 0.0
+        self.reruns: Counter[Tag] = Counter()
+        self._limits = limits(wait_s)
+        self._checked = self._counted = 0.0
+        self._had_cores = time.monotonic()
+        self._told = False
         try:
             self._start()
         except BaseException:
@@ -239,15 +251,41 @@ class RayTasks:
         """
         if self.owned:
             connect(self.address)
-        cores = int(self.ray.cluster_resources().get("CPU", 0))
-        if cores < 1:
-            raise HarnessError("the Ray cluster has no CPU to run tasks on")
-        self.workers = min(self.jobs, cores) if self.jobs else cores
-        self.name = f"Ray tasks on {self.workers} cores"
+        cores = self._count_cores()
+        self.name = f"Ray tasks on {self.workers} cores" if cores else "Ray tasks"
         embedded = self.owned and self.address is None
-        self.sender = Sender(self.bundle, embedded=embedded, retries=RETRIES)
+        self.sender = Sender(self.bundle, embedded=embedded)
         if not embedded:
             check_simulation(self.sender)
+
+    def _count_cores(self) -> int:
+        """Follow the size of the cluster. Tasks are submitted even without any worker: they make it grow.
+
+        Raises:
+            HarnessError: it has had no worker for too long.
+        """
+        self._counted = time.monotonic()
+        cores = int(self.ray.cluster_resources().get("CPU", 0))
+        self.workers = max(1, min(self.jobs or cores, cores))
+        if cores:
+            self._had_cores = self._counted
+        elif self._counted - self._had_cores >= self._limits.empty_s:
+            raise HarnessError(no_worker(self._limits.empty_s))
+        return cores
+
+    def _watch_cluster(self) -> None:
+        """Say once why no task can start."""
+        cores = self._count_cores()
+        if self._told:
+            return
+        if not cores:
+            why = f"up to {self._limits.empty_s:g} s (--wait) for CPUs: the cluster has no worker yet"
+        elif all_reserved():
+            why = "for CPUs: other work has reserved all of them"
+        else:
+            return
+        self._told = True
+        print(f"Waiting {why}.", file=sys.stderr, flush=True)
 
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Pool`."""
@@ -280,15 +318,22 @@ class RayTasks:
         if not ready and not self._alive():
             self._revive(None, [])
             return []
+        if time.monotonic() - self._counted >= CHECK_S:
+            self._watch_cluster()
         done: list[Done] = []
         for reference in ready:
-            tag = self.running[reference][0]
+            tag, trial = self.running[reference]
             try:
                 answer = self.ray.get(reference, timeout=FETCH_S)
             except Exception as error:
                 if not self._alive():
                     self._revive(error, [])  # this one too is handed out again
                     break
+                if self.reruns[tag] < RETRIES:  # here and not by Ray, which does not say how often it did
+                    self.reruns[tag] += 1
+                    del self.running[reference]
+                    self.submit(tag, trial)
+                    continue
                 cause = str(getattr(error, "cause", None) or error)  # Ray's wrapper begins with a coloured header
                 answer = f"its Ray task died ({''.join(cause.strip().splitlines()[:1])})"
             if isinstance(answer, tuple):  # a machine that joined later, and would fail every trial at once
@@ -375,6 +420,7 @@ def choose(
     entry: str = ENTRY,
     work: Work = run_encoded,
     bundle: Bundle | None = None,
+    wait_s: float | None = None,
 ) -> Pool:
     """The pool for ``trials`` simulated trials (None: as many as time allows).
 
@@ -382,7 +428,7 @@ def choose(
     else, for one job or hardly any trials, this process.
     """
     if on_cluster(address, jobs):
-        return RayTasks(address, jobs, entry, work, bundle)
+        return RayTasks(address, jobs, entry, work, bundle, wait_s)
     if jobs == 1 or (trials is not None and trials <= 2):
         return Here(entry, work)
     if jobs is None and (trials is None or trials >= WORTH_RAY):

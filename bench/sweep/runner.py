@@ -1,4 +1,4 @@
-"""Runs the cells of a sweep: a first look, then live trials one by one, then simulation on every core."""
+"""Runs the cells of a sweep: a first look, then live trials, then simulation on every core."""
 
 from __future__ import annotations
 
@@ -83,7 +83,7 @@ class Runner:
         self.progress: Progress
         self.done: set[str] = set()
         self.known: dict[str, Result] = {}
-        self.workers = self.live_workers = 1
+        self.workers_of = {"sim": 1, "ray": 1}
         self._pool: Pool | None = None
 
     # --- the whole ---------------------------------------------------------------------------------------------------
@@ -112,8 +112,9 @@ class Runner:
 
     def _open_pool(self, trials: int | None) -> Pool:
         address, jobs = self.options.address, self.options.jobs
-        self._pool = choose(trials, address=address, jobs=jobs, entry=self.entry, bundle=self.bundle)
-        self.workers = self._pool.workers
+        self._pool = choose(
+            trials, address=address, jobs=jobs, entry=self.entry, bundle=self.bundle, wait_s=self.options.wait_s
+        )
         stop_on_sigterm()
         return self._pool
 
@@ -270,7 +271,7 @@ class Runner:
             )
             if left and not self.took[runtime].count and runtime == "sim":
                 return None
-            seconds += left * self._each(runtime) / (self.workers if runtime == "sim" else self.live_workers)
+            seconds += left * self._each(runtime) / self.workers_of[runtime]
         return seconds
 
     def _late(self, each_s: float, share: float = 1.0, runtime: str = "sim") -> bool:
@@ -307,34 +308,30 @@ class Runner:
         """Trials of real systems that mostly wait, several at once on this machine."""
         if (following := self._following(plan, "ray")) is None:
             return
-        pool = lanes.Lanes(None, [()] * (self.options.jobs or lanes.WAITING), self._live_entry, self.bundle)
+        self._in_lanes(self.options.jobs or lanes.WAITING, plan, following)
+
+    def _in_lanes(
+        self, most: int, plan: Plan, following: tuple[Cell, str, Trial, int], trials: live.LiveTrials | None = None
+    ) -> None:
+        pool = lanes.Lanes(most, self._live_entry, self.bundle, trials)
         try:
             stop_on_sigterm()
             self.progress.phase(pool.name)
-            self.live_workers = pool.workers
             self._drain(pool, plan, following, "ray")
         finally:
-            self.live_workers = 1
+            self.workers_of["ray"] = 1
             pool.close()
 
     def _live(self, plan: Plan) -> None:
         following = self._following(plan, "ray")
         if following is None:
             return
-        address, entry = self.options.address, self._live_entry
+        address, entry, wait_s = self.options.address, self._live_entry, self.options.wait_s
         if needed := live.needs_ray(address, [cell.template for cell in self.cells if cell.lives]):
             self.progress.phase("starting Ray and its actors")
         try:
-            groups = lanes.survey(address, [cell.template for cell in self.cells])
-            if groups and address is not None:
-                side_by_side = lanes.Lanes(address, groups, entry, self.bundle)
-                try:
-                    self.progress.phase(side_by_side.name)
-                    self._drain(side_by_side, plan, following, "ray")
-                finally:
-                    side_by_side.close()
-                return
-            with live.live_session(address, entry=entry) if needed else live.no_session(entry) as run_live:
+            session = live.live_session(address, entry=entry, name=self.description.name, wait_s=wait_s)
+            with session if needed else live.no_session(entry) as run_live:
                 stop_on_sigterm()
                 number = 0
                 while following is not None:
@@ -347,6 +344,8 @@ class Runner:
                         total = number - 1 + left
                         self._remark(f"The budget left no time for {left} of {plural(total, 'live trial')}.")
                         return
+                    if isinstance(run_live, live.LiveTrials) and self._side_by_side(run_live, plan, following):
+                        return
                     self.progress.phase(f"live trial {number} of {number - 1 + left}: {cell.label}")
                     started = time.monotonic()
                     result = run_live(trial)
@@ -358,6 +357,22 @@ class Runner:
             raise
         except Exception as error:  # the cluster, not a trial: those never raise
             self._remark(f"{ENDED_EARLY}: {type(error).__name__}: {error}")
+
+    def _side_by_side(self, trials: live.LiveTrials, plan: Plan, following: tuple[Cell, str, Trial, int]) -> bool:
+        """Run the rest of the plan in lanes, if Ray has room for more than one trial now; returns whether it had."""
+        most = self.options.jobs or lanes.MOST
+        asked = min(most, 1 + (plan.wanted() or 0))
+        if asked < 2 or lanes.way_to(trials) is None:
+            return False
+        if not trials.session.reservations.room_for_several(trials.session.demand(following[2]), asked):
+            return False
+        for cell in self.cells:  # now, since measuring a floor takes every core of its machines
+            if cell.lives:
+                trials.floor(cell.trial("ray", 1))
+        self._in_lanes(most, plan, following, trials)
+        if self.deadline is not None and (left := plan.wanted()):
+            self._remark(f"The budget left no time for at least {plural(left, 'live trial')}.")
+        return True
 
     def _remark(self, text: str) -> None:
         self.notes.append(text)
@@ -426,6 +441,7 @@ class Runner:
         running: dict[str, tuple[Cell, Trial, int]] = {}
         over = False
         while True:
+            self.workers_of[runtime] = pool.workers
             while not over and len(running) < AHEAD * pool.workers:
                 if self._late(self._each(runtime) * (1 + len(running) / pool.workers), share, runtime):
                     over = True
@@ -448,6 +464,8 @@ class Runner:
                     self.took[runtime].add(result.took_s)
                 else:
                     result = failed(trial, answer, {})
+                if reruns := pool.reruns.pop(tag, 0):
+                    result = msgspec.structs.replace(result, reruns=reruns)
                 batch.append((str(tag), cell, result))
                 told.append((cell, seed, result))
             self._finished(batch)

@@ -19,7 +19,7 @@ from ..network.spec import Network
 from ..workload.spec import Workload
 from .existing import Existing
 from .figures import ClientOutage, Detection, FaultRecovery, Latency, Messages, Operations, Recovery, Timeline
-from .harness import Bias, ClockReport, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
+from .harness import Bias, ClockReport, Cpus, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
 
 __all__ = [
     "SCHEMA_VERSION",
@@ -263,6 +263,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         time_series: (second, ok operations, p99 s) from the start of the load.
         timeline: (ray) the load in at most 200 steps of at least 100 ms.
         member_hosts: the address of each member of a real system that ran on a cluster. For actors, see ``bias``.
+        cpus: what Ray reserved for it; None if it was simulated, or ran without Ray.
+        reruns: how often a sweep started it again because its host or its worker process was lost.
         history: path of the Parquet file, relative to the run's folder; empty if not stored.
     """
 
@@ -320,6 +322,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     time_series: tuple[tuple[float, int, float | None], ...] = ()
     timeline: Timeline | None = None
     member_hosts: dict[str, str] = {}
+    cpus: Cpus | None = None
+    reruns: int = 0
     took_s: float = 0.0
     history: str = ""
     error: str | None = None

@@ -162,6 +162,20 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
     stale: int = 0
 
 
+class Cpus(msgspec.Struct, frozen=True, kw_only=True):
+    """The CPUs that Ray reserved for a live trial.
+
+    Attributes:
+        processes: of its nodes and its load; it asked for one CPU each.
+        reserved: fewer if the cluster was too small, so that processes shared cores; 0 if other work held the CPUs.
+        side_by_side: whether other trials of its sweep could run at the same time, on other CPUs.
+    """
+
+    processes: int
+    reserved: int
+    side_by_side: bool = False
+
+
 class Projection(msgspec.Struct, frozen=True, kw_only=True):
     """Where separate machines, one core per node, would saturate: extrapolated from the cost of an operation.
 

@@ -76,6 +76,7 @@ class Tuning:
             log,
             jobs=self.options.jobs,
             address=self.options.address,
+            wait_s=self.options.wait_s,
             finished=self.progress.finished,
             keep=self._keep,
             sitting=len(self.header.sittings),
@@ -339,7 +340,9 @@ def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions)
     progress = make_progress(study, plain=options.plain)
     try:
         with alone(folder):
-            return again_live(study, result, folder, options.live, progress, address=options.address)
+            return again_live(
+                study, result, folder, options.live, progress, address=options.address, wait_s=options.wait_s
+            )
     finally:
         progress.close()
 

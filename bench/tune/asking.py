@@ -49,6 +49,7 @@ class TuneOptions:
         publish: write the result to ``results/``: empty for the script's own name, or a label to append to that name.
         runtime: ``ray`` to search on actors, or ``sim``.
         notes: sentences for the first screen and the published answer.
+        wait_s: seconds to wait for a cluster's CPUs before processes share cores.
     """
 
     settings: Sequence[str] = ()
@@ -68,6 +69,7 @@ class TuneOptions:
     publish: str | None = None
     runtime: str | None = None
     notes: Sequence[str] = ()
+    wait_s: float | None = None
 
 
 def resolve(study: Study, options: TuneOptions) -> Study:

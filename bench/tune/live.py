@@ -103,6 +103,7 @@ def again_live(
     progress: Progress,
     *,
     address: str | None = None,
+    wait_s: float | None = None,
 ) -> LiveResult:
     """Run the front and the defaults of a finished study live, so many trials each, and say what agrees.
 
@@ -113,6 +114,7 @@ def again_live(
         trials: a finalist, on the first fresh seeds, the same for all.
         progress: told of each trial.
         address: of a running Ray cluster.
+        wait_s: seconds to wait for its CPUs.
 
     Raises:
         UsageError: the study has no trials.
@@ -124,7 +126,7 @@ def again_live(
     (folder / FOLDER).mkdir(exist_ok=True)
     log = Log(folder / FOLDER)
     log.forget_failed()
-    found = _measure(study, chosen, folder, log, trials, progress, address)
+    found = _measure(study, chosen, folder, log, trials, progress, address, wait_s)
     live = compared(study, result, chosen, Log(folder), found)
     beside = folder / (FILE + ".tmp")
     beside.write_bytes(msgspec.json.format(msgspec.json.encode(live), indent=2) + b"\n")
@@ -140,6 +142,7 @@ def _measure(
     trials: int,
     progress: Progress,
     address: str | None,
+    wait_s: float | None,
 ) -> dict[str, list[Measurement]]:
     """Finalist -> its live measurements. A round takes each once: what drifts on a machine hits all of them alike."""
     from ..sweep.hosts import check_live
@@ -157,7 +160,8 @@ def _measure(
     if todo:
         check_live(address, (trial for _, trial, _ in todo))
         ray = needs_ray(address, (trial for _, trial, _ in todo))
-        with live_session(address, entry=study.runs) if ray else no_session(study.runs) as run_live:
+        session = live_session(address, entry=study.runs, name=study.name, wait_s=wait_s)
+        with session if ray else no_session(study.runs) as run_live:
             for each, trial, key in todo:
                 ended = run_live(trial)
                 measured = measurement(key, each.point, trial.seed, ended, study)

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -55,10 +56,11 @@ class Measuring:
         finished: Callable[[Measurement], None] = lambda _: None,
         keep: Callable[[Result], None] = lambda _: None,
         sitting: int = 1,
+        wait_s: float | None = None,
     ) -> None:
         self.study = study
         self.log = log
-        self.jobs, self.address = jobs, address
+        self.jobs, self.address, self.wait_s = jobs, address, wait_s
         self.finished, self.keep = finished, keep
         self.bundle = bundle_for(study)
         loading.hold(self.bundle.texts)
@@ -121,20 +123,19 @@ class Measuring:
     def _start(self, trials: int, first: Trial | Call) -> Pool:
         """The pool, started when it is first needed: resuming a finished study starts none."""
         if self.pool is None:
+            pool = partial(choose, address=self.address, entry=self.entry, bundle=self.bundle, wait_s=self.wait_s)
             if self.study.function is not None:
                 # Local calls are too short to start a Ray for, which a given number of jobs prevents.
                 jobs = self.jobs if on_cluster(self.address, self.jobs) else self.jobs or _cores()
                 expected = trials if trials <= 2 else None
-                self.pool = choose(
-                    expected, address=self.address, jobs=jobs, entry=self.entry, work=call_encoded, bundle=self.bundle
-                )
+                self.pool = pool(expected, jobs=jobs, work=call_encoded)
             elif isinstance(first, Trial) and first.runtime == "ray":
                 check_live(self.address, samples(self.study))
                 self.pool = Here(self.entry, self._live)  # one at a time: each has the machine to itself
             else:
                 # More generations follow than this first batch: it is the study that is worth starting Ray for.
                 expected = max(trials, self.study.candidates * self.study.looks[0])
-                self.pool = choose(expected, address=self.address, jobs=self.jobs, entry=self.entry, bundle=self.bundle)
+                self.pool = pool(expected, jobs=self.jobs)
             stop_on_sigterm()
         return self.pool
 
@@ -144,7 +145,8 @@ class Measuring:
         if not needs_ray(self.address, [decoded]):
             return msgspec.json.encode(run_one(decoded, entry))
         if self._run_live is None:
-            self._run_live = self._session.enter_context(live_session(self.address, entry=entry))
+            session = live_session(self.address, entry=entry, name=self.study.name, wait_s=self.wait_s)
+            self._run_live = self._session.enter_context(session)
             stop_on_sigterm()  # Ray installs its own handler
         return msgspec.json.encode(self._run_live(decoded))
 

@@ -108,7 +108,6 @@ def _swept(sweep: Sweep, pool: Any, seeds: int) -> float:
         options = Options(seeds=seeds, live=0, out=Path(folder) / "run", plain=True)
         runner = Runner(description, sweep.cells(), options, entry=pool.entry)
         runner._pool = pool
-        runner.workers = pool.workers
         runner._first_look = runner._check_hosts = lambda: None  # type: ignore[method-assign]
         closing, pool.close = pool.close, lambda: None
         began = time.perf_counter()

@@ -40,7 +40,7 @@ def test_the_workers_have_the_dependencies_but_none_of_our_code(hosts: Hosts, tm
 
 def test_a_users_sweep_runs_live_with_a_crash_on_another_host_and_simulated(hosts: Hosts, tmp_path: Path) -> None:
     shutil.copytree(Path(__file__).with_name("project"), tmp_path / "project")
-    command = "python -m bench sweep project/script.py --seeds 8 --live 1 --address auto --plain --out run"
+    command = "python -m bench sweep project/script.py --seeds 8 --live 1 --address auto --wait 0 --plain --out run"
     hosts.head.output(*command.split(), cwd=tmp_path)
     frame = SweepResult.load(tmp_path / "run").frame()
     assert list(frame["verdict"]) == ["valid"] * 9

@@ -32,7 +32,7 @@ def main(folder: Path) -> None:
     trials, addresses = pickle.loads((folder / "trials").read_bytes())
     with RaySession("auto") as whole:
         others = [place.node for place in whole.pool.places.values() if place.ip not in addresses]
-        with RaySession("auto", quiet=False, besides=others) as session:
+        with RaySession("auto", quiet=False, besides=others, wait_s=0) as session:
             results = [run_trial(trial, session=session) for trial in trials]
     (folder / "results").write_bytes(pickle.dumps(results))
 

@@ -23,6 +23,7 @@ CAUSES = {
     "generator_cpu": "a saturated load generator",
     "harness_bound": "the message rate of the harness",
     "cpu": "saturated cores",
+    "unreserved": "other work that held the cluster's CPUs",
     "steal": "CPU steal",
     "throttled": "a CPU quota",
     "gc_pause_max_s": "garbage collection",
@@ -44,6 +45,8 @@ def disturbances(trial: Result) -> list[str]:
 def cautions(result: SweepResult, groups: Sequence[Group]) -> list[str]:
     """What disturbed the live trials, and why trials of these groups are overloaded, void or failed."""
     said = _disturbed(live.live(result.rows))
+    if repeated := sum(row.result.reruns > 0 for row in result.rows):
+        said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
     trials = [(group, each) for group in groups for each in group.trials if each.trial == "void" or overloaded(each)]
     kinds: dict[str, list[str]] = {}
     for group, each in trials:
@@ -119,8 +122,15 @@ def _where(result: SweepResult) -> str:
     size = next(iter(sizes.values())) * alike
     size += " each" * bool(size and len(cores) > 1)
     text = f"ran as {listed(kinds)} on {plural(len(cores), 'host')}{size} ({', '.join(names)})."
-    if crowded := [name for name, count in cores.items() if 0 < count < nodes[name]]:
+    reservations = [trial.cpus for trial in trials if trial.cpus is not None]
+    if short := [each for each in reservations if each.reserved < each.processes]:
+        worst = min(short, key=lambda each: each.reserved / each.processes)
+        some = f" in {plural(len(short), 'trial')}" * (len(short) < len(trials))
+        text += f" Processes shared cores{some}: Ray had {plural(worst.reserved, 'CPU')} for {worst.processes}."
+    elif crowded := [name for name, count in cores.items() if 0 < count < nodes[name]]:
         text += " Processes shared cores" + f" on {len(crowded)} of them" * (len(cores) > 1) + "."
+    if any(each.side_by_side for each in reservations):
+        text += " Trials ran side by side, each on its own CPUs. With --jobs 1 they share no disk or network either."
     return text
 
 

@@ -310,7 +310,7 @@ class Options:
         seeds, live: simulated and live trials a cell.
         budget_s: seconds of wall time in total.
         runtime: ``sim`` or ``ray``: only that world.
-        jobs: simulated trials at once.
+        jobs: trials at once, at most.
         service: ``default`` or ``calibrated``; see :mod:`bench.runtime.calibration`.
         address: of a running Ray cluster.
         out: folder of the run; one that holds trials is resumed.
@@ -330,6 +330,7 @@ class Options:
         faults: faults to add to every trial, written as for ``bench run --fault``.
         show: further metrics for the report's first table.
         notes: sentences for the report's first screen.
+        wait_s: seconds to wait for a cluster's CPUs before processes share cores.
     """
 
     seeds: int | None = None
@@ -357,3 +358,4 @@ class Options:
     faults: Sequence[str] = ()
     show: Sequence[str] = ()
     notes: Sequence[str] = ()
+    wait_s: float | None = None

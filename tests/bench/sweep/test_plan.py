@@ -310,7 +310,7 @@ def test_the_order_of_live_trials_is_tested(tmp_path: Path, monkeypatch: pytest.
     runs = iter(range(1000))
 
     @contextmanager
-    def session(address: str | None, entry: str) -> Any:
+    def session(address: str | None, **_: object) -> Any:
         yield lambda trial: fake.result(trial, trial.nodes / 10 * (1 + next(runs) / 10))
 
     monkeypatch.setattr(live_module, "live_session", session)

@@ -6,10 +6,9 @@
 from __future__ import annotations
 
 import sys
-from contextlib import nullcontext
 from types import SimpleNamespace
 from typing import Any
-from unittest.mock import Mock
+from unittest.mock import MagicMock, Mock
 
 import pytest
 
@@ -92,7 +91,7 @@ def test_processes_take_over_from_a_ray_that_dies_again_and_again(ray: Ray) -> N
 
 def test_live_trials_do_not_leave_a_lost_cluster_for_this_machine(ray: Ray, monkeypatch: pytest.MonkeyPatch) -> None:
     ray.up = True
-    monkeypatch.setattr("bench.run.open_session", lambda *_: nullcontext())
+    monkeypatch.setattr("bench.run.open_session", lambda *_, **__: MagicMock())
     monkeypatch.setattr("bench.run.session_alive", lambda session: False)
     monkeypatch.setattr("bench.run.floor_of", Mock(side_effect=HarnessError("disconnected")))
     with live_session(None) as run_live, pytest.raises(HarnessError, match="was lost: disconnected"):
@@ -101,5 +100,5 @@ def test_live_trials_do_not_leave_a_lost_cluster_for_this_machine(ray: Ray, monk
 
 def test_a_trial_whose_task_died_has_that_for_a_reason(ray: Ray) -> None:
     answers, remarks = run(b"first", b"die", b"last")
-    assert answers == [(0, b"first"), (1, "its Ray task died (The worker died unexpectedly)"), (2, b"last")]
+    assert answers == [(0, b"first"), (2, b"last"), (1, "its Ray task died (The worker died unexpectedly)")]
     assert remarks == []

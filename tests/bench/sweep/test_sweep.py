@@ -55,7 +55,7 @@ def fixture_log(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[],
 @pytest.fixture(name="fake_live")
 def fixture_fake_live(monkeypatch: pytest.MonkeyPatch) -> None:
     @contextmanager
-    def session(address: str | None, entry: str) -> Iterator[Callable[[Trial], Result]]:
+    def session(address: str | None, **_: object) -> Iterator[Callable[[Trial], Result]]:
         yield lambda trial: run_one(trial, FAKE)
 
     monkeypatch.setattr(live_module, "live_session", session)
@@ -205,7 +205,7 @@ def test_a_live_cluster_that_does_not_start_leaves_the_simulation(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     @contextmanager
-    def session(address: str | None, entry: str) -> Iterator[Callable[[Trial], Result]]:
+    def session(address: str | None, **_: object) -> Iterator[Callable[[Trial], Result]]:
         raise RuntimeError("no room")
         yield
 

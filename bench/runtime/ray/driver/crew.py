@@ -14,20 +14,15 @@ import msgspec
 from protocols.family import Family
 
 from ....errors import HarnessError
-from ....trial import NODES_PER_ACTOR, Trial
-from ....workload.generator import split
+from ....trial import Trial
 from ..machine.hostclock import monotonic_ns
 from ..orders import Event, NodeStatus
 from ..workers.calls import answers
-from .placements import Placement, enumeration
+from .placements import Placement, enumeration, placements_of
 from .pool import Pool
 
 LOOK_S = 0.25
 """Seconds to wait for nodes to show who leads."""
-ALONE_UP_TO = 10
-"""Servers up to which each has a process of its own, if the trial does not say."""
-PER_HOST = NODES_PER_ACTOR
-"""Nodes a process above that."""
 
 
 class Crew:
@@ -48,15 +43,7 @@ class Crew:
         self.pool = pool
         self.servers = tuple(f"n{number + 1}" for number in range(trial.nodes))
         self.clients = tuple(f"c{number + 1}" for number in range(trial.workload.clients))
-        self.placements: dict[str, Placement] = {}
-        per_host = trial.actor_nodes or (1 if trial.nodes <= ALONE_UP_TO else PER_HOST)
-        for first in range(0, trial.nodes, per_host):
-            name = f"h{len(self.placements) + 1}"
-            self.placements[name] = Placement(name, self.servers[first : first + per_host], generator=False)
-        for part in split(len(self.clients), trial.generators or 1):
-            name = f"g{part.number + 1}"
-            clients = self.clients[part.first : part.first + part.clients]
-            self.placements[name] = Placement(name, clients, generator=True, part=part)
+        self.placements = placements_of(trial)
         self.generators = [placement for placement in self.placements.values() if placement.generator]
         self.generator = self.generators[0]
         self.where = {node: placement for placement in self.placements.values() for node in placement.nodes}
@@ -172,8 +159,10 @@ class Crew:
     # --- events ------------------------------------------------------------------------------------------------------
 
     def _watch(self, placement: Placement) -> None:
+        # An actor's name is fixed, and it serves many trials. So Ray's dashboard shows the trial as this call's name.
+        name = f"{self.trial.protocol} seed {self.trial.seed}: {placement.role}"
         placement.watch = (
-            placement.worker.actor.next_event.remote()
+            placement.worker.actor.next_event.options(name=name).remote()
             if placement.worker is not None and placement.worker.alive
             else None
         )

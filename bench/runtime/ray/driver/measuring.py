@@ -95,7 +95,11 @@ def measure(
     Raises:
         HarnessError: a process does not answer.
     """
-    say = progress or (lambda text: None)
+    with session.holding((None,) * PROCESSES):
+        return _measure(session, clients, whole, known, progress or (lambda text: None))
+
+
+def _measure(session: RaySession, clients: int, whole: bool, known: Floor | None, say: Say) -> Floor:
     lengths = WHOLE if whole else Lengths()
     gauge = Gauge(session.pool)
     peak = 0.0 if known is None else known.null_peak_messages_s

@@ -6,9 +6,14 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
-from ....workload.generator import Part
+from ....faults.targets import zones_of
+from ....trial import NODES_PER_ACTOR, Trial
+from ....workload.generator import Part, split
 from ..orders import Conditions
 from ..workers.worker import Worker
+
+ALONE_UP_TO = 10
+"""Servers up to which each has a process of its own, if the trial does not say."""
 
 
 class Placement:
@@ -46,6 +51,13 @@ class Placement:
         self.prepared: Any = None
         self.watch: Any = None
 
+    @property
+    def role(self) -> str:
+        """Its nodes in a word: ``n2``, ``n1-n10``, or ``load1`` for the first generator."""
+        if self.generator:
+            return f"load{self.name[1:]}"
+        return "-".join(dict.fromkeys((self.nodes[0], self.nodes[-1])))
+
     def vacate(self, heir: Worker | None) -> None:
         """Note that its process was killed, and which one Ray starts in its place, if any."""
         self.worker, self.heir = None, heir
@@ -61,6 +73,30 @@ class Placement:
     def within(self, nodes: Collection[str]) -> bool:
         """Whether a fault that hits these nodes hits the whole process. The load's process is never hit."""
         return not self.generator and set(nodes).issuperset(self.nodes)
+
+
+def placements_of(trial: Trial) -> dict[str, Placement]:
+    """The processes of a trial by name: those of its servers, then those of its load."""
+    servers = [f"n{number + 1}" for number in range(trial.nodes)]
+    clients = [f"c{number + 1}" for number in range(trial.workload.clients)]
+    found: dict[str, Placement] = {}
+    per_host = trial.actor_nodes or (1 if trial.nodes <= ALONE_UP_TO else NODES_PER_ACTOR)
+    for first in range(0, trial.nodes, per_host):
+        name = f"h{len(found) + 1}"
+        found[name] = Placement(name, tuple(servers[first : first + per_host]), generator=False)
+    for part in split(len(clients), trial.generators or 1):
+        name = f"g{part.number + 1}"
+        found[name] = Placement(name, tuple(clients[part.first : part.first + part.clients]), generator=True, part=part)
+    return found
+
+
+def demand_of(trial: Trial) -> tuple[str | None, ...]:
+    """The zone of each of these processes, or None."""
+    placements = placements_of(trial).values()
+    servers = [node for each in placements if not each.generator for node in each.nodes]
+    clients = [node for each in placements if each.generator for node in each.nodes]
+    zones = zones_of(trial.network, servers, clients)
+    return tuple(zone_of(each, zones) for each in placements)
 
 
 class Hit(NamedTuple):

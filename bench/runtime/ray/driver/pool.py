@@ -4,15 +4,16 @@ from __future__ import annotations
 
 import contextlib
 import os
+import secrets
 import time
 from collections import Counter
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Iterable, Sequence
+from itertools import zip_longest
 from pathlib import Path
-from typing import Any
 
 import msgspec
 
-from ....errors import HarnessError
+from ....errors import HarnessError, UsageError
 from ....provenance import code_version
 from ...address import answers_http2
 from ...embedded import namesake
@@ -22,7 +23,7 @@ from ..workers import shipping
 from ..workers.calls import first_line
 from ..workers.cluster import Cluster
 from ..workers.shipping import Place
-from ..workers.worker import Worker
+from ..workers.worker import SPARE, Worker
 from .actors import create_host
 from .signals import Signals
 
@@ -30,22 +31,27 @@ CREATE_S = 60.0
 """Seconds that creating hosts may take."""
 LOST_S = 2.0
 """Seconds in which a live machine accepts a connection, and its Ray answers."""
-_BUNDLE = {"CPU": 0.001}
 
 
 class Pool:
-    """All host processes of one connection to Ray."""
+    """All host processes of one connection to Ray.
 
-    def __init__(self, cluster: Cluster, besides: Collection[str] = ()) -> None:
-        """``besides``: Ray nodes of the cluster that are not to be used."""
+    Attributes:
+        reserved: the Ray node of each CPU that the present trial holds; empty if it may use any machine.
+        lost: Ray nodes that are not to be used.
+    """
+
+    def __init__(self, cluster: Cluster, lost: set[str] | None = None, name: str = "session") -> None:
+        """The names of the actors begin with ``name``."""
         self.cluster = cluster
         self.signals = Signals()
+        self.reserved: Sequence[str] = ()
+        self.lost = set() if lost is None else lost
+        self._name = name
         self._machine = machine_id()
         self._free: list[Worker] = []
         self._taken: list[Worker] = []
         self._reborn: list[Worker] = []  # restarted by Ray; each belongs to the trial that killed its process
-        self._groups: list[Any] = []
-        self._lost: set[str] = set(besides)
         here = Place(disk=str(cluster.folder.parent), machine=self._machine)
         self._places: dict[str, Place] = {"": here} if cluster.embedded else {}
 
@@ -56,18 +62,23 @@ class Pool:
 
     @property
     def places(self) -> dict[str, Place]:
-        """Machines on which processes can run, by Ray node: all that the cluster has now, with our code on them.
+        """Machines on which processes can run, by Ray node, with our code on them: those reserved, or else all.
 
         Raises:
-            UsageError, HarnessError: see :func:`..workers.shipping.survey`.
+            UsageError, HarnessError: there is none, or see :func:`..workers.shipping.survey`.
         """
-        if not self.cluster.embedded:
-            self._places = shipping.survey(self._places, self._lost)
-        return self._places
+        if self.cluster.embedded:
+            return self._places
+        usable = shipping.machines(self.lost)
+        if not usable:
+            raise UsageError("no machine of the cluster has a CPU: start one with 'ray start --address=HOST:PORT'")
+        usable = [place for place in usable if place.node in self.reserved] or usable
+        self._places |= shipping.survey([place for place in usable if place.node not in self._places])
+        return {place.node: self._places[place.node] for place in usable}
 
     def plan(self, zones: Sequence[str | None]) -> list[str]:
         """A Ray node for each of a trial's processes; see :func:`..workers.shipping.spread`."""
-        return shipping.spread(self.places.values(), zones)
+        return shipping.spread(self.places.values(), zones, self.reserved)
 
     def begin(self, count: int) -> None:
         """Start to create ``count`` more, where there are fewest; :meth:`take` waits for them.
@@ -78,57 +89,48 @@ class Pool:
             return
         load = Counter(dict.fromkeys(self.places, 0))
         load.update(worker.place.node for worker in (*self._free, *self._taken) if worker.place.node in load)
-        chosen = []
         for _ in range(count):
-            chosen.append(min(load, key=lambda node: load[node]))
-            load[chosen[-1]] += 1
-        self._create(chosen)
+            node = min(load, key=lambda node: load[node])
+            load[node] += 1
+            self._create(node)
 
-    def _create(self, nodes: Sequence[str], restarts: bool = False) -> None:
-        from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
-
-        if self.cluster.embedded:
-            self._create_here(len(nodes), restarts)
-            return
-        for node in nodes:
-            place = self._places[node]
-            where = NodeAffinitySchedulingStrategy(node, soft=False)
-            actor = create_host(
-                "", code=place.code, restarts=restarts, num_cpus=_BUNDLE["CPU"], scheduling_strategy=where
-            )
-            self._free.append(Worker(actor, place, restarts=restarts))
-
-    def _create_here(self, count: int, restarts: bool) -> None:
-        from ray.util.placement_group import placement_group
-        from ray.util.scheduling_strategies import PlacementGroupSchedulingStrategy
-
-        if not count:
-            return
-        group = placement_group([_BUNDLE] * count, strategy="PACK")
-        self._groups.append(group)
-        for index in range(count):
-            where = PlacementGroupSchedulingStrategy(group, placement_group_bundle_index=index)
-            actor = create_host(
-                self.cluster.ip or "", restarts=restarts, num_cpus=_BUNDLE["CPU"], scheduling_strategy=where
-            )
-            self._free.append(Worker(actor, self._places[""], restarts=restarts))
+    def _create(self, node: str, role: str = SPARE, restarts: bool = False) -> None:
+        place = self._places[node]
+        name = f"{self._name}/{role}/{secrets.token_hex(4)}"  # a name stays taken for a while after its actor's death
+        actor = create_host(
+            self.cluster.ip or "", code=place.code, restarts=restarts, name=name, **shipping.pinned(place)
+        )
+        self._free.append(Worker(actor, place, restarts=restarts, role=role))
 
     def _idle(self, restarts: bool) -> list[Worker]:
         """Idle processes of one kind."""
         return [worker for worker in self._free if worker.restarts is restarts]
 
-    def ensure(self, nodes: Sequence[str], *, restarts: bool = False) -> None:
+    def ensure(self, nodes: Sequence[str], *, restarts: bool = False, roles: Sequence[str] = ()) -> None:
         """Start to create what is missing to have an idle one for each of these Ray nodes, without waiting."""
-        lacking = Counter(nodes) - Counter(worker.place.node for worker in self._idle(restarts))
-        self._create([node for node in lacking.elements() if node in self._places], restarts)
+        idle = self._idle(restarts)
+        lacking = Counter(nodes) - Counter(worker.place.node for worker in idle)
+        there = {(worker.place.node, worker.role) for worker in idle}
+        for node, role in sorted(zip_longest(nodes, roles, fillvalue=SPARE), key=lambda wanted: wanted in there):
+            if lacking[node] > 0 and node in self._places:
+                lacking[node] -= 1
+                self._create(node, role, restarts)
 
-    def take(self, where: int | Sequence[str], timeout_s: float = CREATE_S, *, restarts: bool = False) -> list[Worker]:
+    def take(
+        self,
+        where: int | Sequence[str],
+        timeout_s: float = CREATE_S,
+        *,
+        restarts: bool = False,
+        roles: Sequence[str] = (),
+    ) -> list[Worker]:
         """Take an idle process on each of these Ray nodes, in their order; or so many, anywhere.
 
         Args:
             where: Ray nodes (see :meth:`plan`), or a number of processes.
             timeout_s: how long to wait for them.
             restarts: take processes that Ray restarts whenever they die; else ones that it never restarts.
+            roles: the node that each is for. A process that was started for it is preferred, then a spare.
 
         Raises:
             HarnessError: they are not there in time, or a machine is lost.
@@ -137,7 +139,7 @@ class Pool:
         for node in nodes:
             if node not in self._places:
                 raise HarnessError(f"Ray node {node[:8]} is no longer part of the cluster")
-        self.ensure(nodes, restarts=restarts)
+        self.ensure(nodes, restarts=restarts, roles=roles)
         wanted = Counter(nodes)
         deadline = time.monotonic() + timeout_s
         while lacking := wanted - Counter(
@@ -149,9 +151,9 @@ class Pool:
                 raise HarnessError(f"only {ready} of {len(nodes)} host processes started within {timeout_s:g} s")
             self.poll(min(left, 0.5))
         chosen = []
-        for node in nodes:
-            idle = self._idle(restarts)
-            worker = next(each for each in idle if each.greeting is not None and each.place.node == node)
+        for node, role in zip_longest(nodes, roles, fillvalue=SPARE):
+            idle = [each for each in self._idle(restarts) if each.greeting is not None and each.place.node == node]
+            worker = min(idle, key=lambda each: (each.role != role, each.role in roles, each.role != SPARE))
             self._free.remove(worker)
             chosen.append(worker)
         self._taken += chosen
@@ -179,18 +181,17 @@ class Pool:
 
         Their disks are out of reach, so nothing that ran there can be started elsewhere.
         """
-        import ray
-
         if self.cluster.embedded:
             return []
-        alive = {node["NodeID"] for node in ray.nodes() if node["Alive"]}  # type: ignore[no-untyped-call]
+        alive = {place.node: place for place in shipping.machines()}
+        known = alive | self._places
         gone = [
             place
-            for place in (self._places[node] for node in dict.fromkeys(machines) if node in self._places)
+            for place in (known[node] for node in dict.fromkeys(machines) if node in known)
             if place.node not in alive or not answers_http2(place.ip, place.port, LOST_S)
         ]
         for place in gone:
-            self._lost.add(place.node)
+            self.lost.add(place.node)
             self._places.pop(place.node, None)
             for worker in [each for each in (*self._free, *self._taken, *self._reborn) if each.place == place]:
                 self.kill(worker)
@@ -258,7 +259,7 @@ class Pool:
         self._forget(worker)
         if not worker.restarts:
             return None
-        heir = Worker(worker.actor, worker.place, restarts=True, last=worker.pid)
+        heir = Worker(worker.actor, worker.place, restarts=True, last=worker.pid, role=worker.role)
         self._reborn.append(heir)
         return heir
 
@@ -280,7 +281,6 @@ class Pool:
     def close(self) -> None:
         """Continue stopped processes, and kill all."""
         import ray
-        from ray.util.placement_group import remove_placement_group
 
         for worker in [*self._free, *self._taken, *self._reborn]:
             if worker.greeting is not None:
@@ -292,10 +292,6 @@ class Pool:
         self._free.clear()
         self._taken.clear()
         self._reborn.clear()
-        for group in self._groups:
-            with contextlib.suppress(Exception):
-                remove_placement_group(group)
-        self._groups.clear()
         session = self.cluster.folder
         away = {
             place.node: str(Path(place.disk) / session.name)

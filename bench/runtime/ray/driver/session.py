@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator, Sequence
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from types import TracebackType
 
 from ....errors import HarnessError
 from ....history import History
 from ....trial import Floor, Trial
-from ....trial.harness import DISTURBING_LOAD
+from ....trial.harness import DISTURBING_LOAD, Cpus
 from ....trial.mutation import load_family
 from ....trial.params import build_configs
 from ....trial.record import RunRecord
@@ -21,7 +22,9 @@ from . import keptfloor
 from .following import Follower
 from .gauge import present_load
 from .liverun import LiveRun, rescue
+from .placements import demand_of, placements_of
 from .pool import Pool
+from .reserving import Demand, Reservations
 from .supervisor import Supervisor
 from .watch import ray_processes
 
@@ -38,22 +41,38 @@ class RaySession:
         turnaround_s: time between the last two trials: leaving the one, and booting the nodes of the other.
     """
 
-    def __init__(self, address: str | None = None, *, quiet: bool = True, besides: Collection[str] = ()) -> None:
+    demand = staticmethod(demand_of)
+
+    def __init__(
+        self,
+        address: str | None = None,
+        *,
+        quiet: bool = True,
+        besides: Collection[str] = (),
+        wait_s: float | None = None,
+        name: str = "session",
+        embedded: bool = False,
+    ) -> None:
         """Connect to the cluster at ``address``, or start an embedded local Ray.
 
         Args:
             address: ``HOST:PORT``, ``auto``, or None.
             quiet: keep Ray's own messages from the terminal.
-            besides: Ray nodes of that cluster that this session must not use, because other sessions do.
+            besides: Ray nodes of that cluster that this session must not use.
+            wait_s: see :mod:`bench.waiting`.
+            name: begins the names of its actors and placement groups.
+            embedded: see :class:`..workers.cluster.Cluster`.
 
         Raises:
             UsageError: no cluster answers at the address.
             HarnessError: Ray does not start.
         """
-        self.cluster = Cluster(address, quiet=quiet)
+        self.reservations = Reservations(name, wait_s, besides)
+        self.cluster = Cluster(address, quiet=quiet, embedded=embedded)
         if self.cluster.embedded:
             self.cluster.started_ray(ray_processes())
-        self.pool = Pool(self.cluster, besides)
+        self.pool = Pool(self.cluster, self.reservations.lost, name)
+        self._holding = False
         self.pids: dict[str, list[int]] = {}
         self.recovered: dict[str, int] = {}
         self.turnaround_s: float | None = None
@@ -73,6 +92,10 @@ class RaySession:
     def close(self) -> None:
         """End all processes and remove all folders. Can be called again."""
         try:
+            if self.cluster.alive():
+                self.reservations.close()
+            else:
+                self.reservations.forget()
             self.pool.close()
         finally:
             self.cluster.close()
@@ -80,6 +103,35 @@ class RaySession:
     def prepare(self, nodes: int) -> None:
         """Start to create the processes for trials of ``nodes`` servers and one crash, without waiting for them."""
         self.pool.begin(nodes + 2 - self.pool.count)
+
+    def prepare_for(self, trial: Trial) -> None:
+        """As :meth:`prepare`, on the machines of this trial and under the names of its nodes."""
+        if trial.restart != "ray":
+            roles = [placement.role for placement in placements_of(trial).values()]
+            self.pool.ensure(self.pool.plan(demand_of(trial)), roles=roles)
+
+    @contextmanager
+    def holding(self, demand: Demand, granted: Sequence[str] | None = None) -> Iterator[Cpus]:
+        """A context in which processes run on CPUs that are reserved for them. Inside another, it changes nothing.
+
+        Args:
+            demand: the zone of each process; see :meth:`demand`.
+            granted: the Ray node of each CPU, if another process has reserved them for this one.
+
+        Raises:
+            UsageError: see :meth:`.reserving.Reservations.wait`.
+        """
+        with ExitStack() as stack:
+            if not self._holding:
+                if granted is None:
+                    reservation, granted = self.reservations.wait(demand)
+                    stack.callback(self.reservations.give_back, reservation)
+                self._holding, self.pool.reserved = True, granted
+                stack.callback(self._let_go)
+            yield Cpus(processes=len(demand), reserved=min(len(demand), len(self.pool.reserved)))
+
+    def _let_go(self) -> None:
+        self._holding, self.pool.reserved = False, ()
 
     def run(
         self,
@@ -106,6 +158,19 @@ class RaySession:
             UsageError: the protocol, mutant or a parameter cannot be.
             HarnessError: the runtime, not the protocol, failed.
         """
+        with self.holding(demand_of(trial)):
+            return self._run(trial, progress, history, early=early, unchecked=unchecked, corrected=corrected)
+
+    def _run(
+        self,
+        trial: Trial,
+        progress: Progress | None,
+        history: Path | None,
+        *,
+        early: bool,
+        unchecked: bool,
+        corrected: bool,
+    ) -> RunRecord:
         began = time.monotonic()
         family = load_family(trial.protocol, trial.mutant)
         server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
@@ -150,6 +215,10 @@ class RaySession:
     def known_floor(self, clients: int) -> Floor | None:
         """The floor for so many clients, if it has been measured."""
         return self._floors.get(clients)
+
+    def use_floor(self, floor: Floor) -> None:
+        """Take over a floor that another session has measured on this cluster."""
+        self._floors[floor.clients] = floor
 
     def floor(self, clients: int, *, anew: bool = False) -> Floor:
         """The floor of this cluster: measured once a day for each number of clients, in about 4 s.

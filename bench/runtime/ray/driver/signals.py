@@ -9,7 +9,7 @@ from typing import Any
 from ..machine.signaller import STOP_S, Signaller
 from ..workers.agent import Agent
 from ..workers.calls import answers
-from ..workers.shipping import Place
+from ..workers.shipping import Place, pinned
 from ..workers.worker import Worker
 from .actors import NO_RESTART, create
 
@@ -27,14 +27,11 @@ class Signals:
         Raises:
             HarnessError: a machine does not answer. The next call starts another actor there.
         """
-        from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
-
         agents = {}
         for place in {worker.place for worker in workers if not worker.here}:
             agent = self._agents.get(place.node)
             if agent is None:
-                there = NodeAffinitySchedulingStrategy(place.node, soft=False)
-                agent = create(Agent, code=place.code, num_cpus=0, scheduling_strategy=there, **NO_RESTART)
+                agent = create(Agent, code=place.code, **pinned(place), **NO_RESTART)
             agents[place] = agent
         for place, agent in agents.items():
             self._agents.pop(place.node, None)

@@ -15,7 +15,6 @@ from protocols.family import Family
 
 from ....bundle.contents import collect
 from ....errors import HarnessError
-from ....faults.targets import zones_of
 from ....trial import Trial
 from ..links.raylink import dump_handle
 from ..machine.hostclock import monotonic_ns
@@ -26,7 +25,7 @@ from ..workers.worker import Worker
 from .clocks import Clocks
 from .crew import Crew
 from .effects import latest, took_effect
-from .placements import Hit, Placement, apart, enumeration, zone_of
+from .placements import Hit, Placement, apart, demand_of, enumeration
 from .pool import CREATE_S, Pool
 from .recorders import Recorders
 
@@ -83,17 +82,19 @@ class Supervisor(Crew):
         self._spares = spares
         # the spares too: creating one during the load would disturb what is measured
         trial = self.trial
-        zones = zones_of(trial.network, self.servers, self.clients)
-        machines = self.pool.plan([zone_of(placement, zones) for placement in self.placements.values()])
-        machines = apart(machines, len(self.generators), self.pool.places)
+        machines = self.pool.plan(demand_of(trial))
+        if len(self.pool.reserved) < len(machines):  # else each process stays on its reserved CPU
+            machines = apart(machines, len(self.generators), self.pool.places)
+        roles = [placement.role for placement in self.placements.values()]
         for placement, machine in zip(self.placements.values(), machines, strict=True):
             placement.machine = machine
         count = len(self.placements) - len(self.generators)
         if self.by_ray:  # only servers: a load's process must not be restarted, so that its death is noticed
-            self.pool.ensure(machines[count:])
-            workers = self.pool.take(machines[:count], restarts=True) + self.pool.take(machines[count:])
+            self.pool.ensure(machines[count:], roles=roles[count:])
+            workers = self.pool.take(machines[:count], restarts=True, roles=roles[:count])
+            workers += self.pool.take(machines[count:], roles=roles[count:])
         else:
-            workers = self.pool.take([*machines, *self._spare_machines()])
+            workers = self.pool.take([*machines, *self._spare_machines()], roles=roles)
         warm = {
             f"process {worker.pid}": worker.actor.warm.remote(trial.protocol, trial.mutant or "", self._bundle)
             for worker in workers
@@ -211,11 +212,12 @@ class Supervisor(Crew):
             # ready by the time the next trial begins, perhaps
             servers = [placement.machine for placement in self.placements.values() if not placement.generator]
             load = [placement.machine for placement in self.generators]
+            roles = [placement.role for placement in self.placements.values()]
             if self.by_ray:
-                self.pool.ensure(servers, restarts=True)
-                self.pool.ensure(load)
+                self.pool.ensure(servers, restarts=True, roles=roles[: len(servers)])
+                self.pool.ensure(load, roles=roles[len(servers) :])
             else:
-                self.pool.ensure([*servers, *load, *self._spare_machines()])
+                self.pool.ensure([*servers, *load, *self._spare_machines()], roles=roles)
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def abandon(self) -> None:

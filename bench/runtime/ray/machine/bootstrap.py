@@ -133,6 +133,7 @@ def look(packages: tuple[str, ...]) -> dict[str, Any]:
         "code": "" if Path(folder).name == code else code,  # a task brought it here: other workers do not have it
         "missing": [name for name in packages if importlib.util.find_spec(name) is None],
         "machine": machine_id(),
+        "niced": os.environ.get("RAY_worker_niceness") != "0" and os.nice(0) > 0,  # noqa: SIM112
         "disk": "",
         "problem": "",
     }

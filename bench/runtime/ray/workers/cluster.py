@@ -103,13 +103,13 @@ class Cluster:
 
     Attributes:
         folder: the folder for the nodes' durable state; on a real disk, removed at the end.
-        embedded: whether we have started this Ray, which then ends with us.
+        embedded: whether quorumbench has started this Ray, which then ends with the process that did.
         ip: the address at which hosts listen: the loopback for an embedded Ray; None: each at its own machine's.
         janitor: cleans up if we are killed.
     """
 
-    def __init__(self, address: str | None, *, quiet: bool = True) -> None:
-        """Connect.
+    def __init__(self, address: str | None, *, quiet: bool = True, embedded: bool = False) -> None:
+        """Connect. With ``embedded``, the address is that of the local Ray that the parent process has started.
 
         Raises:
             UsageError: no cluster answers at the address.
@@ -126,8 +126,8 @@ class Cluster:
         self._unsilenced: Any = None
         self._guards = contextlib.ExitStack()
         self._owned = False
-        self.embedded = False
-        self.ip: str | None = None
+        self.embedded = embedded
+        self.ip: str | None = "127.0.0.1" if embedded else None
         self.pids: set[int] = set()
         self.ray_pids: dict[int, str] = {}
         try:
@@ -162,7 +162,8 @@ class Cluster:
                 if address is None:
                     start_head(str(self._ray_folder), job_config())
                 else:
-                    ray.init(address, log_to_driver=False, logging_level=logging.ERROR)
+                    config: Any = job_config() if self.embedded else None
+                    ray.init(address, job_config=config, log_to_driver=False, logging_level=logging.ERROR)
         except ConnectionError as error:
             raise UsageError(f"no Ray cluster answers at {address}: start one with ray start --head") from error
         except Exception as error:  # a plain Exception if the machine is too busy for Ray to start within half a minute

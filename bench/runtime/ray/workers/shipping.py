@@ -11,6 +11,7 @@ from __future__ import annotations
 import functools
 import importlib
 import inspect
+from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -39,6 +40,8 @@ class Place(NamedTuple):
         code: the folder with the code that was shipped there; empty if it has the same code itself.
         disk: the folder for temporary files there, on a disk.
         machine: see :func:`..machine.bootstrap.machine_id`.
+        cpus: that it offers to Ray.
+        niced: whether Ray lowers the priority of its workers there.
     """
 
     node: str = ""
@@ -48,6 +51,8 @@ class Place(NamedTuple):
     code: str = ""
     disk: str = ""
     machine: str = ""
+    cpus: int = 0
+    niced: bool = False
 
     @property
     def name(self) -> str:
@@ -72,34 +77,38 @@ def product() -> tuple[str, bytes]:
     return pack()
 
 
-def survey(known: Mapping[str, Place], lost: Collection[str] = ()) -> dict[str, Place]:
-    """The machines of the connected cluster that can run hosts, in order of their addresses, with the code there.
+def machines(lost: Collection[str] = ()) -> list[Place]:
+    """The machines of the connected cluster that offer a CPU, in order of their addresses, as far as Ray knows them."""
+    import ray
 
-    Args:
-        known: machines that have been inspected already.
-        lost: Ray nodes that are lost, which Ray itself notices only later.
+    found = [
+        Place(
+            node=node["NodeID"],
+            ip=node["NodeManagerAddress"],
+            port=node["NodeManagerPort"],
+            zones=frozenset(each[len(ZONE) :] for each in node["Resources"] if each.startswith(ZONE)),
+            cpus=int(node["Resources"]["CPU"]),
+        )
+        for node in ray.nodes()  # type: ignore[no-untyped-call]
+        if node["Alive"] and node["NodeID"] not in lost and node["Resources"].get("CPU", 0) > 0
+    ]
+    return sorted(found, key=_order)
+
+
+def survey(places: Collection[Place]) -> dict[str, Place]:
+    """Inspect these :func:`machines` and bring the code there; returns them by Ray node, with all that is known.
 
     Raises:
-        UsageError: no machine has a CPU, or one lacks packages.
+        UsageError: a machine lacks packages.
         HarnessError: a machine does not answer, or the code cannot be unpacked there.
     """
     import ray
 
-    nodes = ray.nodes()  # type: ignore[no-untyped-call]
-    alive = {
-        node["NodeID"]: node
-        for node in nodes
-        if node["Alive"] and node["NodeID"] not in lost and node["Resources"].get("CPU", 0) > 0
-    }
-    if not alive:
-        raise UsageError("no machine of the cluster has a CPU: start one with 'ray start --address=HOST:PORT'")
-    fresh = [node for node in alive if node not in known]
-    names = {node: f"{alive[node]['NodeManagerAddress']} (Ray node {node[:8]})" for node in alive}
-    for node in fresh:
-        if not answers_http2(alive[node]["NodeManagerAddress"], alive[node]["NodeManagerPort"]):
-            port = alive[node]["NodeManagerPort"]
-            raise HarnessError(f"the machine {names[node]} does not answer at port {port}: it is gone, or cut off")
-    looks = everywhere(bootstrap.look, fresh, names, (PACKAGES,), "to describe itself")
+    names = {place.node: place.name for place in places}
+    for place in places:
+        if not answers_http2(place.ip, place.port):
+            raise HarnessError(f"the machine {place.name} does not answer at port {place.port}: it is gone, or cut off")
+    looks = everywhere(bootstrap.look, names, names, (PACKAGES,), "to describe itself")
     for node, seen in looks.items():
         if seen["missing"]:
             lacking = ", ".join(seen["missing"])
@@ -107,24 +116,31 @@ def survey(known: Mapping[str, Place], lost: Collection[str] = ()) -> dict[str, 
         if seen["problem"]:
             raise UsageError(f"the machine {names[node]} cannot keep state: {seen['problem']}")
     brought: dict[str, str] = {}
-    if fresh:
+    if places:
         code, archive = product()
-        strange = [node for node in fresh if looks[node]["code"] != code]
-        if strange:
+        if strange := [node for node in names if looks[node]["code"] != code]:
             brought = everywhere(bootstrap.unpack, strange, names, (ray.put(archive), code), "to unpack the code")
-    places = dict(known)
-    for node in fresh:
-        seen = looks[node]
-        places[node] = Place(
-            node=node,
-            ip=alive[node]["NodeManagerAddress"],
-            port=alive[node]["NodeManagerPort"],
-            zones=frozenset(each[len(ZONE) :] for each in alive[node]["Resources"] if each.startswith(ZONE)),
-            code=brought.get(node, ""),
-            disk=seen["disk"],
-            machine=seen["machine"],
+    return {
+        place.node: place._replace(
+            code=brought.get(place.node, ""),
+            disk=looks[place.node]["disk"],
+            machine=looks[place.node]["machine"],
+            niced=looks[place.node]["niced"],
         )
-    return {place.node: place for place in sorted(places.values(), key=_order) if place.node in alive}
+        for place in places
+    }
+
+
+def pinned(place: Place) -> dict[str, Any]:
+    """Ray's options for an actor on that machine. It asks for no CPU, because its trial has reserved one."""
+    from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
+
+    options: dict[str, Any] = {"num_cpus": 0}
+    if place.node:
+        options["scheduling_strategy"] = NodeAffinitySchedulingStrategy(place.node, soft=False)
+    if place.niced:  # Ray's default of 15 makes timers late. Only there, since such an actor takes longer to start.
+        options["runtime_env"] = {"env_vars": {"RAY_worker_niceness": "0"}}
+    return options
 
 
 def _order(place: Place) -> tuple[Any, ...]:
@@ -161,13 +177,19 @@ def by_value() -> None:
 
 
 def everywhere(
-    function: Callable[..., Any], nodes: Iterable[str], names: Mapping[str, str], arguments: tuple[Any, ...], what: str
+    function: Callable[..., Any],
+    nodes: Iterable[str],
+    names: Mapping[str, str],
+    arguments: tuple[Any, ...],
+    what: str,
+    *,
+    strict: bool = True,
 ) -> dict[str, Any]:
-    """The answer of a function of :mod:`..machine.bootstrap` on each of these Ray nodes."""
+    """The answer of a function of :mod:`..machine.bootstrap` on each of these Ray nodes; see :func:`.calls.answers`."""
     from .calls import answers
 
     refs = {f"the machine {names[node]}": (node, _on(function, node).remote(*arguments)) for node in nodes}
-    found = answers({name: ref for name, (_, ref) in refs.items()}, LOOK_S, what)
+    found = answers({name: ref for name, (_, ref) in refs.items()}, LOOK_S, what, strict=strict)
     return {refs[name][0]: answer for name, answer in found.items()}
 
 
@@ -186,29 +208,39 @@ def shell(module: str, name: str) -> type[Any]:
 # --- who goes where ---------------------------------------------------------------------------------------------------
 
 
-def spread(places: Collection[Place], zones: Iterable[str | None]) -> list[str]:
-    """A Ray node for each process, spread evenly; ``zones``: the zone that each is meant for, or None.
-
-    If the cluster has machines in some of these zones, a process goes to one in its zone. If it has none in any, zones
-    are only simulated, and do not matter here.
+def real_zones(places: Collection[Place], zones: Iterable[str | None]) -> tuple[str | None, ...]:
+    """The zone that each process needs. If the cluster has machines in none of them, zones are only simulated.
 
     Raises:
         UsageError: some of the zones have machines, but one of them has not.
     """
-    wanted = list(zones)
+    wanted = tuple(zones)
     offered = {zone for place in places for zone in place.zones}
-    real = any(zone in offered for zone in wanted)
-    load = dict.fromkeys((place.node for place in places), 0)
-    chosen = []
+    if offered.isdisjoint(wanted):
+        return (None,) * len(wanted)
     for zone in wanted:
-        able = [place.node for place in places if not real or zone is None or zone in place.zones]
-        if not able:
-            listing = ", ".join(sorted(offered))
+        if zone is not None and zone not in offered:
             raise UsageError(
-                f"zone {zone!r} has no machine in this cluster, which has {listing}: "
+                f"zone {zone!r} has no machine in this cluster, which has {', '.join(sorted(offered))}: "
                 f"start one with ray start --resources '{{\"{ZONE}{zone}\": 100}}'"
             )
-        node = min(able, key=lambda node: load[node])
+    return wanted
+
+
+def spread(places: Collection[Place], zones: Iterable[str | None], reserved: Iterable[str] = ()) -> list[str]:
+    """A Ray node for each process, spread evenly; ``zones``: the zone that each is meant for, or None.
+
+    ``reserved`` has the Ray node of each CPU that the trial holds. No machine gets more while another has one left.
+
+    Raises:
+        UsageError: see :func:`real_zones`.
+    """
+    cpus = Counter(reserved)
+    load = dict.fromkeys((place.node for place in places), 0)
+    chosen = []
+    for zone in real_zones(places, zones):
+        able = [place.node for place in places if zone is None or zone in place.zones]
+        node = min(able, key=lambda node: (load[node] >= cpus[node], load[node]))
         load[node] += 1
         chosen.append(node)
     return chosen

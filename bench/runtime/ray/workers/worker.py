@@ -8,6 +8,8 @@ from ..machine.hostclock import monotonic_ns
 from ..orders import Greeting
 from .shipping import Place
 
+SPARE = "spare"
+
 
 class Worker:
     """One host process.
@@ -15,6 +17,7 @@ class Worker:
     Attributes:
         actor: its Ray handle.
         place: where it was created, and nowhere else.
+        role: the node that it was started for, as in its actor's name.
         greeting: its first message; None until that has arrived.
         here: whether it runs on this machine, where it can be sent signals.
         offset: ns that its clock is ahead of ours, by the present estimate; kept by :class:`..driver.clocks.Clocks`.
@@ -23,10 +26,11 @@ class Worker:
         restarts: whether Ray restarts the process when it dies; that is another worker of the same actor.
     """
 
-    def __init__(self, actor: Any, place: Place, *, restarts: bool = False, last: int = 0) -> None:
+    def __init__(self, actor: Any, place: Place, *, restarts: bool = False, last: int = 0, role: str = SPARE) -> None:
         """``last``: the pid of the actor's process that has just been killed; 0: it is new."""
         self.actor = actor
         self.place = place
+        self.role = role
         self.restarts = restarts
         self.last = last
         self.asked_at = monotonic_ns()

@@ -11,7 +11,7 @@ from ....errors import HarnessError
 from ...ray.driver.actors import NO_RESTART, create
 from ...ray.driver.pool import Pool
 from ...ray.workers.calls import first_line
-from ...ray.workers.shipping import Place, spread
+from ...ray.workers.shipping import Place, pinned, spread
 from .keeper import Keeper
 from .servers import Servers
 
@@ -87,16 +87,13 @@ class Scattered(Servers):
 
     def __init__(self, what: str, where: Mapping[str, Place]) -> None:
         """Create the actors and wait for them."""
-        from ray.util.scheduling_strategies import NodeAffinitySchedulingStrategy
-
         self.what = what
         self._where = where
         self._alive: set[str] = set()
         self._actors: dict[str, Any] = {}
         for place in where.values():
             if place.node not in self._actors:
-                there = NodeAffinitySchedulingStrategy(place.node, soft=False)
-                options = {**NO_RESTART, "num_cpus": 0, "scheduling_strategy": there}
+                options = {**NO_RESTART, **pinned(place)}
                 self._actors[place.node] = create(Keeper, what, place.ip, code=place.code, **options)
         self._lives = {node: actor.stay.remote() for node, actor in self._actors.items()}
         try:

@@ -1,0 +1,269 @@
+"""Reserves a CPU for each process of a live trial, in a placement group.
+
+Ray thus decides where and when a trial runs, and its autoscaler sees the demand. The actors themselves ask for no CPU
+and are only pinned to the group's machines. They outlive a group, so a trial of another size need not start them again.
+"""
+
+from __future__ import annotations
+
+import secrets
+import sys
+import threading
+import time
+from collections import Counter
+from collections.abc import Collection, Sequence
+from contextlib import suppress
+from functools import cached_property
+from typing import Any
+
+from ....errors import UsageError
+from ....units import plural
+from ....waiting import Limits, limits, no_worker
+from ..workers.shipping import ZONE, Place, machines, real_zones
+from .watch import raylet_pid
+
+Demand = tuple[str | None, ...]
+"""The zone of each process of a trial; None for one that may run anywhere."""
+
+PLACING_S = 2.5
+"""Seconds in which Ray places a group that fits. It takes one if a group on the same CPUs was just removed."""
+LOOK_S, POLL_S = 0.25, 0.01
+IDLE_S = 1.0
+"""Seconds without a trial after which CPUs are given back. A notebook's open session would else block everyone."""
+
+
+class Reservation:
+    """One placement group, which is pending until Ray has found all of its CPUs."""
+
+    def __init__(self, name: str, demand: Demand, besides: Collection[str]) -> None:
+        from ray.util.placement_group import placement_group
+
+        self.demand = demand
+        self.asked_at = time.monotonic()
+        bundles = [{"CPU": 1.0} | ({} if zone is None else {ZONE + zone: 0.001}) for zone in demand]
+        elsewhere = [{"ray.io/node-id": f"!in({','.join(sorted(besides))})"}] * len(demand) if besides else None
+        self._group = placement_group(
+            bundles, strategy="SPREAD", name=f"{name}-{secrets.token_hex(4)}", bundle_label_selector=elsewhere
+        )
+
+    def machines(self, timeout_s: float = 0.0) -> tuple[str, ...]:
+        """The Ray node of each CPU; empty if the group is still pending after the timeout, or has lost a machine."""
+        from ray.util.placement_group import placement_group_table
+
+        deadline = time.monotonic() + timeout_s
+        while (state := placement_group_table(self._group)).get("state") != "CREATED":
+            if time.monotonic() >= deadline:
+                return ()
+            time.sleep(POLL_S)
+        return tuple(state["bundles_to_node_id"].values())
+
+    def covers(self, demand: Demand) -> bool:
+        """Whether it has a CPU for each of these processes."""
+        return not Counter(demand) - Counter(self.demand)
+
+    def release(self) -> None:
+        """Give the CPUs back, or withdraw the request."""
+        from ray.util.placement_group import remove_placement_group
+
+        with suppress(Exception):  # Ray may be gone, and the group with it
+            remove_placement_group(self._group)
+
+
+class Reservations:
+    """The placement groups of one driver. One that a trial gives back serves the next.
+
+    Attributes:
+        lost: Ray nodes to avoid. Ray itself notices a lost machine only after a quarter of a minute.
+    """
+
+    def __init__(self, name: str = "session", wait_s: float | None = None, besides: Collection[str] = ()) -> None:
+        self.name = name
+        self.lost = set(besides)
+        self._wait_s = wait_s
+        limits(wait_s)  # refuses an invalid one before Ray starts
+        self._idle: list[Reservation] = []
+        self._lock = threading.RLock()
+        self._timer: threading.Timer | None = None
+
+    @cached_property
+    def _limits(self) -> Limits:
+        """Worked out at the first wait, when Ray is connected."""
+        return _limits(self._wait_s)
+
+    def wait(self, demand: Demand) -> tuple[Reservation, tuple[str, ...]]:
+        """CPUs for a trial, and the Ray node of each. Pass the reservation to :meth:`give_back` afterwards.
+
+        There are fewer CPUs than processes if the cluster stays too small, and none if other work keeps them. Each of
+        these waits times out only once: later trials take what there is.
+
+        Raises:
+            UsageError: the cluster has no worker, or a zone has no machine.
+        """
+        with self._lock:
+            self._stay()
+            began, size, grown, said = time.monotonic(), -1, False, ""
+            while True:
+                hosts = machines(self.lost)
+                whole = real_zones(hosts, demand)
+                fitting = what_fits(whole, hosts)
+                if len(fitting) > size >= 0:  # the autoscaler is at work
+                    began, grown = time.monotonic(), True
+                size, waited = len(fitting), time.monotonic() - began
+                too_small = fitting != whole
+                to_grow = self._limits.busy_s if grown else self._limits.small_s
+                if too_small and hosts and waited >= to_grow:
+                    if said and self._limits.small_s:
+                        _say(f"The cluster has {plural(size, 'CPU')} for {len(whole)} processes, which share them.")
+                    self._limits = self._limits._replace(small_s=0.0)
+                    whole, too_small = fitting, False
+                reservation = self._covering(whole)
+                placing = time.monotonic() - reservation.asked_at < PLACING_S
+                found = reservation.machines(LOOK_S if placing or said else 0.0)
+                if found:
+                    break
+                if not hosts:
+                    limit, why = self._limits.empty_s, "the cluster has no worker yet"
+                    if waited >= limit:
+                        self.request([])
+                        raise UsageError(no_worker(limit))
+                elif too_small:
+                    limit, why = to_grow, f"the cluster has only {size}"
+                else:
+                    limit, why = self._limits.busy_s, "other work is using them"
+                    if placing:
+                        continue
+                    if waited >= limit:
+                        if said:
+                            _say("The CPUs are still in use, so trials share them with that work.")
+                        self._limits = self._limits._replace(busy_s=0.0)
+                        break
+                if why != said:
+                    said = why
+                    _say(f"Waiting up to {limit:g} s (--wait) for {plural(len(whole), 'CPU')}: {why}.")
+            self._idle.remove(reservation)
+            return reservation, found
+
+    def _covering(self, demand: Demand) -> Reservation:
+        """One that has these CPUs, or else the only request, so that no other of ours takes them first."""
+        self._drop_lost()
+        for each in self._idle:
+            if each.covers(demand) and each.machines():
+                return each
+        self._keep([demand])
+        return self._idle[0]
+
+    def request(self, demands: Sequence[Demand]) -> None:
+        """Ask for the CPUs of these trials without waiting, and for no others."""
+        with self._lock:
+            self._stay()
+            self._drop_lost()
+            hosts = machines(self.lost) if demands else []
+            self._keep([real_zones(hosts, demand) for demand in demands])
+
+    def _keep(self, demands: Sequence[Demand]) -> None:
+        missing, kept = Counter(demands), []
+        for each in sorted(self._idle, key=lambda each: not each.machines()):
+            if missing[each.demand] > 0:
+                missing[each.demand] -= 1
+                kept.append(each)
+            else:
+                each.release()
+        self._idle = kept + [Reservation(self.name, demand, self.lost) for demand in missing.elements()]
+
+    def _drop_lost(self) -> None:
+        for each in [each for each in self._idle if self.lost and self.lost.intersection(each.machines())]:
+            each.release()
+            self._idle.remove(each)
+
+    def take(self, demand: Demand) -> tuple[Reservation, tuple[str, ...]] | None:
+        """As :meth:`wait`, but None unless a request for all of these CPUs has been granted."""
+        with self._lock:
+            whole = real_zones(machines(self.lost), demand)
+            for each in self._idle:
+                if each.demand == whole and (found := each.machines()):
+                    self._idle.remove(each)
+                    return each, found
+            return None
+
+    def granted(self) -> int:
+        """The number of requests that have been granted and are not in use."""
+        with self._lock:
+            return sum(bool(each.machines()) for each in self._idle)
+
+    def room_for_several(self, demand: Demand, count: int) -> bool:
+        """Wait for the CPUs of one trial, and ask for those of ``count``; returns whether two trials can start."""
+        with self._lock:
+            if self.granted() < 2:
+                own, found = self.wait(demand)
+                self._idle.append(own)
+                if len(found) >= len(demand):
+                    self.request([own.demand] * count)
+                    fresh = time.monotonic() - self._idle[1].asked_at < LOOK_S
+                    if fresh and sum(host.cpus for host in machines(self.lost)) >= 2 * len(found):
+                        self._idle[1].machines(LOOK_S)
+            return self.granted() >= 2
+
+    def give_back(self, reservation: Reservation) -> None:
+        """Keep it for the next trial, if that comes soon."""
+        with self._lock:
+            self._stay()
+            self._idle.append(reservation)
+            self._timer = threading.Timer(IDLE_S, self._expire)
+            self._timer.daemon = True
+            self._timer.start()
+
+    def _stay(self) -> None:
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+
+    def _expire(self) -> None:
+        with self._lock:
+            if self._timer is threading.current_thread():  # else a trial came while this waited for the lock
+                self.close()
+
+    def forget(self) -> None:
+        """As :meth:`close`, for a Ray that has died: a call to it would wait for a minute."""
+        self._stay()
+        self._idle = []
+
+    def close(self) -> None:
+        """Release all that are not in use."""
+        with self._lock:
+            self._stay()
+            while self._idle:
+                self._idle.pop().release()
+
+
+def what_fits(demand: Demand, hosts: Collection[Place]) -> Demand:
+    """The processes for which these machines have a CPU."""
+    left: Counter[str | None] = Counter()
+    for host in hosts:
+        left.update(dict.fromkeys((None, *host.zones), host.cpus))
+    # Each zone gets its first CPU before any gets a second, and processes that may run anywhere come last.
+    rank = [(zone is None, demand[:index].count(zone)) for index, zone in enumerate(demand)]
+    chosen = set()
+    for index in sorted(range(len(demand)), key=rank.__getitem__):
+        if left[None] > 0 and left[demand[index]] > 0:
+            left.subtract({None, demand[index]})
+            chosen.add(index)
+    return tuple(zone for index, zone in enumerate(demand) if index in chosen)
+
+
+def _limits(wait_s: float | None) -> Limits:
+    import ray
+
+    if wait_s is not None:
+        return limits(wait_s)
+    if raylet_pid():  # a Ray that this process started has no autoscaler and no other users
+        return limits(0.0)
+    default = limits(None)
+    context: Any = ray.get_runtime_context()
+    with suppress(Exception):  # Ray Client cannot say
+        if context.worker.mode == ray.WORKER_MODE:
+            return default._replace(busy_s=default.small_s)  # the CPUs in use may be those of the calling task
+    return default
+
+
+def _say(text: str) -> None:
+    print(text, file=sys.stderr, flush=True)

@@ -1,0 +1,71 @@
+"""A sweep begins on a head without CPUs, and autoscaled workers finish it."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from bench.sweep import SweepResult
+
+from . import autoscaled, why_not
+
+pytestmark = [pytest.mark.live, pytest.mark.long, pytest.mark.timeout(600)]
+
+SCRIPT = """
+import os
+
+import psutil
+
+import bench
+from bench.sweep import Sweep
+
+
+def measure(result, record):
+    if result.runtime == "sim":
+        return {"raylet": os.getppid()}
+    return {"nice": max(psutil.Process(worker["pid"]).nice() for worker in record.workers) - os.nice(0)}
+
+
+sweep = Sweep(
+    name="scaled",
+    question="?",
+    grid={"nodes": [2]},
+    trial=lambda nodes: bench.make_trial("abd", nodes=nodes, rate=200, duration=3),
+    measure=measure,
+)
+"""
+
+
+def run(folder: Path, *options: str) -> subprocess.CompletedProcess[str]:
+    if reason := why_not():
+        pytest.skip(reason)
+    (folder / "script.py").write_text(SCRIPT)
+    command = ["python", "-m", "bench", "sweep", "script.py", "--address", "auto", "--plain", "--out", "run", *options]
+    words = [sys.executable, autoscaled.__file__, *command]
+    return subprocess.run(words, cwd=folder, capture_output=True, text=True, check=False)
+
+
+def test_live_trials_make_the_cluster_grow_until_two_run_at_once(tmp_path: Path) -> None:
+    done = run(tmp_path, "--runtime", "ray", "--live", "8")
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "for 3 CPUs: the cluster has no worker yet" in done.stderr
+    results = [row.result for row in SweepResult.load(tmp_path / "run").rows]
+    assert [each.cpus and each.cpus.reserved for each in results] == [3] * 8
+    assert any(each.cpus and each.cpus.side_by_side for each in results)
+    assert {each.figures["nice"] for each in results} == {0}, "Ray starts these workers at 15"
+
+
+def test_simulated_trials_use_workers_that_join_later(tmp_path: Path) -> None:
+    done = run(tmp_path, "--no-live", "--seeds", "200")
+    assert done.returncode == 0, done.stdout + done.stderr
+    frame = SweepResult.load(tmp_path / "run").frame()
+    assert len(frame) == 200 and frame["raylet"].nunique() > 1
+
+
+@pytest.mark.parametrize(("runtime", "code"), [("ray", 2), ("sim", 70)])
+def test_without_a_worker_the_wait_ends(tmp_path: Path, runtime: str, code: int) -> None:
+    done = run(tmp_path, "--runtime", runtime, "--wait", "0")
+    assert done.returncode == code and "no machine of the cluster has a CPU after 0 s" in done.stderr

@@ -1,0 +1,116 @@
+"""Ray decides when and where trials run: side by side, after other users' work, and again after a host is lost."""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from bench.report.opening import opening
+from bench.sweep import SweepResult
+
+from . import Hosts, three_hosts, why_not
+
+pytestmark = [pytest.mark.live, pytest.mark.long, pytest.mark.timeout(600)]
+
+LOAD_S = 3
+PIPED = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+
+
+@pytest.fixture(scope="module")
+def roomy(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Hosts]:
+    """Six CPUs. The last test of this file takes a host away."""
+    if reason := why_not():
+        pytest.skip(reason)
+    with three_hosts(tmp_path_factory.getbasetemp(), cpus=2) as hosts:
+        yield hosts
+
+
+def sweep(nodes: int, *more: str, out: str = "run") -> list[str]:
+    words = f"python -m bench sweep abd nodes={nodes} --rate 50 --duration {LOAD_S} --address auto --plain --out {out}"
+    return [*words.split(), *more]
+
+
+def until(process: subprocess.Popen[str], text: str) -> None:
+    assert process.stdout is not None
+    seen = []
+    for line in process.stdout:
+        seen.append(line)
+        if text in line:
+            return
+    pytest.fail(f"{text!r} was never printed:\n{''.join(seen)}")
+
+
+def most_at_once(*results: SweepResult) -> int:
+    ends = [row.finished for result in results for row in result.rows]
+    return max(sum(0 <= end - other < LOAD_S for other in ends) for end in ends)
+
+
+def first_screen(result: SweepResult) -> str:
+    found = opening(result, "", None)
+    return " ".join((*found.facts, *found.cautions))
+
+
+def test_two_trials_of_three_processes_run_side_by_side(roomy: Hosts, tmp_path: Path) -> None:
+    roomy.head.output(*sweep(2, "--live", "6"), cwd=tmp_path)
+    result = SweepResult.load(tmp_path / "run")
+    assert most_at_once(result) == 2
+    for row in result.rows:
+        assert row.result.verdict == "valid" and row.result.floor is not None
+        assert row.result.cpus is not None and row.result.cpus.reserved == 3
+    assert "side by side" in first_screen(result) and "shared cores" not in first_screen(result)
+
+
+def test_a_second_user_waits_for_the_first(roomy: Hosts, tmp_path: Path) -> None:
+    with roomy.head.start(*sweep(3, "--live", "3", out="first"), cwd=tmp_path, **PIPED) as first:
+        until(first, "live trial 1 of")
+        second = roomy.head.run(*sweep(3, "--live", "1", "--wait", "300", out="second"), cwd=tmp_path)
+        first.communicate()
+    assert (first.returncode, second.returncode) == (0, 0), second.stderr
+    assert "Waiting up to 300 s (--wait) for 4 CPUs: other work is using them." in second.stderr
+    assert most_at_once(SweepResult.load(tmp_path / "first"), SweepResult.load(tmp_path / "second")) == 1
+
+
+def test_a_cluster_that_is_too_small_is_waited_for_once(roomy: Hosts, tmp_path: Path) -> None:
+    done = roomy.head.run(*sweep(7, "--live", "2", "--wait", "1"), cwd=tmp_path)
+    assert done.returncode == 0, done.stderr
+    assert done.stderr.count("Waiting up to 1 s (--wait) for 8 CPUs: the cluster has only 6.") == 1
+    assert "Processes shared cores: Ray had 6 CPUs for 8." in first_screen(SweepResult.load(tmp_path / "run"))
+
+
+HOLDS = """
+import ray, bench
+from bench.stats.bias import doubts
+ray.init("auto")
+group = ray.util.placement_group([{"CPU": 1}] * 6)
+ray.get(group.ready())
+result = bench.run_trial("abd", runtime="ray", duration=0.5, wait=3).result
+print(result.verdict, result.cpus.reserved, "unreserved" in [doubt.subject for doubt in doubts(result)])
+ray.util.remove_placement_group(group)
+
+@ray.remote(num_cpus=2, resources={"node:203.0.113.1": 0.01})
+def task():
+    return bench.run_trial("abd", runtime="ray", nodes=5, duration=0.5).result.verdict
+print(ray.get(task.remote(), timeout=200))
+"""
+
+
+def test_a_program_that_holds_cpus_itself_does_not_hang(roomy: Hosts, tmp_path: Path) -> None:
+    assert "valid 0 True" in (said := roomy.head.output("python", "-c", HOLDS, cwd=tmp_path))
+    assert said.splitlines()[-1] == "valid"
+
+
+def test_trials_of_a_lost_host_run_again_and_are_counted(roomy: Hosts, tmp_path: Path) -> None:
+    with roomy.head.start(*sweep(2, "--live", "8"), cwd=tmp_path, **PIPED) as driver:
+        until(driver, "ops/s")
+        os.kill(roomy.workers[1].pid, signal.SIGKILL)
+        said, _ = driver.communicate()
+    assert driver.returncode == 0, said
+    result = SweepResult.load(tmp_path / "run")
+    assert sorted(row.result.seed for row in result.rows) == list(range(1, 9))
+    assert 1 <= sum(row.result.reruns for row in result.rows) <= 2
+    assert "ran again after the loss of a host" in first_screen(result)
