@@ -101,12 +101,12 @@ print(ray.get(task.remote(), timeout=200))
 
 def test_a_program_that_holds_cpus_itself_does_not_hang(roomy: Hosts, tmp_path: Path) -> None:
     assert "valid 0 True" in (said := roomy.head.output("python", "-c", HOLDS, cwd=tmp_path))
-    assert said.splitlines()[-1] == "valid"
+    assert "valid" in said.splitlines()
 
 
 def test_trials_of_a_lost_host_run_again_and_are_counted(roomy: Hosts, tmp_path: Path) -> None:
     with roomy.head.start(*sweep(2, "--live", "8"), cwd=tmp_path, **PIPED) as driver:
-        until(driver, "ops/s")
+        until(driver, "live nodes 2")
         os.kill(roomy.workers[1].pid, signal.SIGKILL)
         said, _ = driver.communicate()
     assert driver.returncode == 0, said

@@ -188,6 +188,8 @@ def everywhere(
     """The answer of a function of :mod:`..machine.bootstrap` on each of these Ray nodes; see :func:`.calls.answers`."""
     from .calls import answers
 
+    if len(set(names.values())) < len(names):  # several raylets at one address
+        names = {node: f"{name} [{node}]" for node, name in names.items()}
     refs = {f"the machine {names[node]}": (node, _on(function, node).remote(*arguments)) for node in nodes}
     found = answers({name: ref for name, (_, ref) in refs.items()}, LOOK_S, what, strict=strict)
     return {refs[name][0]: answer for name, answer in found.items()}
