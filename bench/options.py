@@ -9,6 +9,9 @@ from typing import Any, TypeVar
 
 import click
 
+from .errors import UsageError
+from .uris import local_path
+
 F = TypeVar("F", bound=Callable[..., Any])
 
 
@@ -53,6 +56,21 @@ class Finite(click.ParamType[float]):
 
 
 NUMBER = Finite()
+
+
+class LocalPath(click.Path):
+    """A path on this machine. A URI is refused, so that it does not become a folder named ``s3:``."""
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
+        """Read it, or say that it is a URI."""
+        try:
+            local_path(value)
+        except UsageError as error:
+            self.fail(str(error), param, ctx)
+        return super().convert(value, param, ctx)
+
+
+LOCAL_PATH = LocalPath(path_type=Path)
 
 
 def option(section: str, *names: str, **attributes: Any) -> Callable[[F], F]:
@@ -113,7 +131,7 @@ _TUNING = (
     option(
         "Where",
         "--out",
-        type=click.Path(path_type=Path),
+        type=LOCAL_PATH,
         help="Output folder. If it holds a study, that is resumed.  [default: a new one in runs/]",
     ),
     option("Output", "--publish", is_flag=True, help="Write the table and the plots to results/SECTION/STUDY/."),

@@ -16,6 +16,7 @@ from typing import Any
 
 import xxhash
 
+from .uris import redacted
 from .version import __version__
 
 ROOT = Path(__file__).resolve().parent.parent
@@ -126,7 +127,7 @@ def versions() -> dict[str, str]:
 
 
 def _shown(argv: Sequence[str]) -> list[str]:
-    """The command with its program as a path inside the project, or by its name alone."""
+    """The command with its program as a path inside the project, or by its name alone, and without credentials."""
     if not argv:
         return []
     program = Path(argv[0])
@@ -136,7 +137,7 @@ def _shown(argv: Sequence[str]) -> list[str]:
         first = program.name
     if first.startswith((".venv/", "bench/__main__")) or program.name == "bench":
         first = "bench"
-    return [first, *argv[1:]]
+    return [first, *map(redacted, argv[1:])]
 
 
 def provenance(argv: Sequence[str] | None = None) -> dict[str, Any]:

@@ -17,6 +17,7 @@ from .errors import UsageError, unknown_name
 from .history import History
 from .history.readers.text import json_text
 from .units import format_duration, plural
+from .uris import local_path
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -218,7 +219,7 @@ def run_sweep(
         grid: axis -> values, instead of the sweep's own.
         seeds, live: simulated and live trials per cell; None: as the sweep says.
         jobs: simulated trials at once; None: one per core.
-        out: folder of the run; one that holds trials is resumed.
+        out: folder of the run, or a URI that ``pyarrow.fs`` accepts; one that holds trials is resumed.
         address: address of a running Ray cluster.
         precision: instead of seeds: add them until each cell's interval is within +- this share of its median.
         runtime: ``sim`` or ``ray``, to use only that one. With ``ray``, ``seeds`` counts live trials.
@@ -231,6 +232,7 @@ def run_sweep(
 
     from .cli.scriptless import protocol_sweep, script_faults, script_of
     from .cli.trial_options import OPTIONS, converted
+    from .report.results.mirror import folder_for
     from .sweep import Options, Sweep, load
 
     for name in options:
@@ -238,7 +240,7 @@ def run_sweep(
             raise unknown_name("option", name, [*OPTIONS, "seeds"])
     written = {name: converted(name, _written(name, value)) for name, value in options.items() if value is not None}
     axes = {name: _axis(name, values) for name, values in (grid or {}).items()}
-    folder = None if out is None else Path(out)
+    folder = None if out is None else folder_for(out)
     how = Options(seeds, live, runtime=runtime, jobs=jobs, address=address, out=folder, precision=precision, plain=True)
     script = ""
     if isinstance(sweep, (str, Path)) and (path := script_of(sweep)) is not None:
@@ -292,7 +294,7 @@ def ask(
     """
     from .questions.asking import answer
 
-    folder = None if out is None else Path(out)
+    folder = None if out is None else local_path(out)
     return answer(question, list(inputs.items()), budget_s=budget, live=live, jobs=jobs, out=folder, quiet=True)
 
 
@@ -325,6 +327,7 @@ def find_knee(
     Raises:
         UsageError: the trial or the search is invalid.
     """
+    from .report.results.mirror import folder_for, shown
     from .sweep import Options, Saturation, Sweep, knees
 
     if "rate" in options:
@@ -344,11 +347,11 @@ def find_knee(
         metric="p99_s",
         saturation=Saturation(at_most=p99_s, seeds=seeds, resolution=resolution),
     )
-    folder = None if out is None else Path(out)
+    folder = None if out is None else folder_for(out)
     result = sweep.run(Options(jobs=jobs, address=address, out=folder, plain=True))
     found = knees(result)
     if not found:
-        raise UsageError(f"no rate has all its trials yet: go on with out={str(result.folder)!r}")
+        raise UsageError(f"no rate has all its trials yet: go on with out={shown(result.folder)!r}")
     return found[0][1], result
 
 
@@ -356,7 +359,7 @@ def load(path: str | Path = "runs") -> pd.DataFrame:
     """Results as a data frame, one row per trial, times in seconds.
 
     Args:
-        path: a sweep's folder, a run's folder or its ``result.json``, or a folder that holds runs.
+        path: a sweep's folder or URI, a run's folder or its ``result.json``, or a folder that holds runs.
 
     Raises:
         UsageError: nothing of that kind is there.
@@ -364,11 +367,12 @@ def load(path: str | Path = "runs") -> pd.DataFrame:
     import msgspec
     import pandas as pd
 
+    from .report.results.mirror import fetched
     from .report.results.store import flat
     from .sweep import SweepResult
     from .trial import Result
 
-    folder = Path(path)
+    folder = fetched(path)
     if (folder / "sweep.json").is_file():
         return SweepResult.load(folder).frame()
     if not folder.exists():

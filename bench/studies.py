@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 from . import limits
 from .errors import UsageError, unknown_name
 from .python import _param, _written
+from .uris import local_path
 
 if TYPE_CHECKING:
     from protocols.family import Family
@@ -58,7 +59,8 @@ def run_study(
     for name in options:
         if name not in (*OPTIONS, *_SEARCH):
             raise unknown_name("option", name, [*OPTIONS, *_SEARCH])
-    how = TuneOptions(want=want, runtime=runtime, address=address, out=None if out is None else Path(out), plain=True)
+    folder = None if out is None else local_path(out)
+    how = TuneOptions(want=want, runtime=runtime, address=address, out=folder, plain=True)
     how = replace(how, settings=[f"{name}={_typed(name, value)}" for name, value in (values or {}).items()])
     how = replace(how, **{name: options.pop(name) for name in _SEARCH if name in options})
     written = {name: converted(name, _written(name, value)) for name, value in options.items() if value is not None}

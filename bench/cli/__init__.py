@@ -17,6 +17,7 @@ import click
 
 from ..errors import EXIT_HARNESS, EXIT_USAGE, HarnessError, UsageError, storage_failure, unknown_name
 from ..literal import escaped_output, one_line
+from ..uris import redacted
 from ..version import __version__
 
 EXIT_INTERRUPTED = 130
@@ -139,7 +140,7 @@ class Bench(click.Group):
 
 
 def _say(sentence: str, code: int) -> int:
-    print(f"bench: {sentence}", file=sys.stderr)
+    print(f"bench: {redacted(sentence)}", file=sys.stderr)
     return code
 
 

@@ -24,8 +24,9 @@ from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, NoReturn, TypeVar
 
-from ..errors import EXIT_USAGE, unknown_name
+from ..errors import EXIT_USAGE, UsageError, unknown_name
 from ..literal import one_line
+from ..uris import local_path
 
 T = TypeVar("T")
 
@@ -57,7 +58,9 @@ class _Script(ArgumentParser):
         out = getattr(found, "out", None)
         if isinstance(out, Path):
             try:
-                _check_folder(out)
+                _check_folder(local_path(out))
+            except UsageError as error:
+                self.error(f"argument --out: {error}")
             except OSError as error:
                 self.error(f"argument --out: the folder {out} cannot be written to: {error.strerror}")
         return found

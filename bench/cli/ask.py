@@ -8,7 +8,7 @@ from pathlib import Path
 import click
 
 from ..errors import EXIT_UNKNOWN, EXIT_VIOLATION, UsageError
-from ..options import NUMBER, option, verb
+from ..options import LOCAL_PATH, NUMBER, option, verb
 
 HELP = """Answer a question about your own system: which setting to choose, and what the present one costs.
 
@@ -46,7 +46,7 @@ UNITS = ("us", "ms", "s", "sec", "seconds", "min", "minutes", "h", "hours", "d",
 @option(
     "Options",
     "--out",
-    type=click.Path(path_type=Path),
+    type=LOCAL_PATH,
     help="Output folder. If it holds trials, they are resumed.  [default: a new one in runs/]",
 )
 @option("Options", "--quiet", is_flag=True, help="Do not show progress.")

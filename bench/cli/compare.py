@@ -14,7 +14,7 @@ from ..options import NUMBER, option, verb
 if TYPE_CHECKING:
     from ..compare import Comparison, Side
 
-HELP = """Compare RUN_B with RUN_A, its baseline: folders of sweeps or of runs, or parts of their names in runs/.
+HELP = """Compare RUN_B with RUN_A, its baseline: folders of sweeps or runs, parts of their names in runs/, or URIs.
 
 Verdicts come first. Then every cell and metric is tested between the trials of both sides (Mann-Whitney, with Cliff's
 delta), corrected for their number (Holm): equal runs are reported as different in at most 1% of comparisons.
@@ -78,16 +78,17 @@ def command(
 
 
 def find(name: str) -> Path:
-    """The folder or file that a path, or part of a name in ``runs/``, means.
+    """The folder or file that a path, a URI, or part of a name in ``runs/``, means.
 
     Raises:
         UsageError: none, or several.
     """
     from ..errors import UsageError, unknown_name
+    from ..report.results.mirror import fetched
     from .store import RUNS, spelled
 
     name = spelled(name)
-    path = Path(name)
+    path = fetched(name)
     if path.exists():
         return path
     known = sorted(each.name for each in RUNS.glob("*") if each.is_dir())

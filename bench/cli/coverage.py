@@ -14,6 +14,7 @@ import click
 
 from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
 from ..options import option, verb
+from ..uris import local_path
 from . import Interrupted
 
 HELP = """Measure how well the torture (bench run --torture) tests each PROTOCOL, including one from a plug-in.
@@ -134,7 +135,7 @@ def _loadable() -> list[str]:
 
 
 def _folder(out: str) -> Path:
-    folder = Path(out)
+    folder = local_path(out)
     try:
         folder.mkdir(parents=True, exist_ok=True)
         tempfile.TemporaryFile(dir=folder).close()

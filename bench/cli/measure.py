@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from ..options import NUMBER, option, verb
+from ..options import LOCAL_PATH, NUMBER, option, verb
 
 if TYPE_CHECKING:
     from ..runtime.measure.station import Found
@@ -48,9 +48,7 @@ _PEER = re.compile(r"(?P<name>[^=\s]+)=(?P<host>\[[0-9a-fA-F:.]+\]|[^\s:=\[\]]+)
     metavar="HOST:PORT",
     help="Measure all machines of this Ray cluster, or auto.  [default: none]",
 )
-@option(
-    "Options", "--out", type=click.Path(path_type=Path), help="Folder for the tables.  [default: a new one in runs/]"
-)
+@option("Options", "--out", type=LOCAL_PATH, help="Folder for the tables.  [default: a new one in runs/]")
 def command(
     machines: Sequence[str],
     me: str | None,

@@ -45,6 +45,7 @@ def command(
 ) -> int:
     """Load, run, compare, show."""
     from ..errors import EXIT_HARNESS, UsageError
+    from ..report.results.mirror import shown
     from ..run import run_trial
     from . import Interrupted, store
     from .command import command_of
@@ -56,13 +57,13 @@ def command(
     recorded = store.load(run) if key is None else trial_of_sweep(run, key)
     if recorded.trial.existing is not None:
         raise UsageError(
-            f"{recorded.path} is a run of a server that it did not start, which is not contacted unasked; "
+            f"{shown(recorded.path)} is a run of a server that it did not start, which is not contacted unasked; "
             f"this loads it again: {command_of(recorded.trial)}"
         )
     live = recorded.trial.runtime != "sim"
     if live and (page is not None or not rerun):
         hint = "" if rerun else " (--rerun runs it again with the same settings)"
-        raise UsageError(f"{recorded.path} is a live run: only simulated ones can be replayed{hint}")
+        raise UsageError(f"{shown(recorded.path)} is a live run: only simulated ones can be replayed{hint}")
     recorded.load_protocol()
     try:
         with progress(quiet) as say:
@@ -122,12 +123,12 @@ def trial_of_sweep(run: str, key: str) -> Recorded:
     rows = [row for row in files.rows() if row.key.startswith(key)]
     if len(rows) != 1:
         raise UsageError(
-            f"--trial {key!r} matches {len(rows) or 'no'} trials of {folder}: give a key from the sweep's report, "
+            f"--trial {key!r} matches {len(rows) or 'no'} trials of {files}: give a key from the sweep's report, "
             f"or from the column key of trials/*.parquet"
         )
     (row,) = rows
     if not row.result.protocol:
-        raise UsageError(f"{folder} holds values of a function, not trials: there is nothing to replay")
+        raise UsageError(f"{files} holds values of a function, not trials: there is nothing to replay")
     result = msgspec.structs.replace(row.result, provenance=row.result.provenance | {"code_version": row.code_version})
     return Recorded(result.spec, result, folder)
 

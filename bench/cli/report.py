@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING
 
 import click
 
-from ..options import option, verb
+from ..options import LOCAL_PATH, option, verb
 
 if TYPE_CHECKING:
     from ..sweep import SweepResult
 
 HELP = """Write the report of RUN: the folder of a sweep, study, run or answer, the JSON of a run, part of a name in
-runs/, or latest.
+runs/, latest, or the URI of a sweep.
 
 The report is one HTML file that needs no network. With --markdown there is report.md beside it, with its plots as PNG
 files in figures/, to be put into a README.
@@ -29,12 +29,13 @@ Examples:
 
 @verb("report", HELP)
 @click.argument("run", required=False)
-@option("Options", "--out", type=click.Path(path_type=Path), help="File to write.  [default: report.html in the run]")
+@option("Options", "--out", type=LOCAL_PATH, help="File to write.  [default: report.html in the run]")
 @option("Options", "--markdown", is_flag=True, help="Write report.md and figures/*.png too, beside the HTML.")
 @option("Options", "--index", is_flag=True, help="Write an index over all runs instead.")
 def command(run: str | None, out: Path | None, markdown: bool, index: bool) -> int:
     """Find the run, render it, say where."""
     from ..errors import UsageError
+    from ..report.results import mirror
     from . import store
 
     if index:
@@ -50,6 +51,7 @@ def command(run: str | None, out: Path | None, markdown: bool, index: bool) -> i
     folder = source if source.is_dir() else source.parent
     target = folder / "report.html" if out is None else out
     store.check_writable(target)
+    mirror.check_writable(target)
 
     if (folder / "study.json").is_file():
         if markdown:
@@ -71,11 +73,14 @@ def command(run: str | None, out: Path | None, markdown: bool, index: bool) -> i
     from .command import command_of
 
     result = load(source)
-    click.echo(str(render(result, target, again=command_of)))
+    written = [render(result, target, again=command_of)]
     if markdown:
         from ..report.markdown import write_markdown
 
-        click.echo(str(write_markdown(result, target.parent / f"{target.stem}.md")))
+        written.append(write_markdown(result, target.parent / f"{target.stem}.md"))
+    mirror.push(target)
+    for file in written:
+        click.echo(mirror.shown(file))
     return 0
 
 
@@ -95,10 +100,11 @@ def find(run: str) -> Path:
     """
     from ..errors import UsageError
     from ..report.index import is_run
+    from ..report.results.mirror import fetched
     from . import store
 
     run = store.spelled(run)
-    path = Path(run)
+    path = fetched(run)
     if path.is_dir() and run.strip():
         if not is_run(path):
             raise UsageError(

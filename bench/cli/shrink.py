@@ -6,7 +6,7 @@ from pathlib import Path
 
 import click
 
-from ..options import NUMBER, option, verb
+from ..options import LOCAL_PATH, NUMBER, option, verb
 
 HELP = """Reduce a run that ended in a violation to a minimal script that anyone can run.
 
@@ -33,7 +33,7 @@ SCRIPT = "scenario.py"
 
 @verb("shrink", HELP)
 @click.argument("run")
-@option("Options", "--out", type=click.Path(path_type=Path), help="Script to write.  [default: scenario.py in RUN]")
+@option("Options", "--out", type=LOCAL_PATH, help="Script to write.  [default: scenario.py in RUN]")
 @option("Options", "--check", metavar="NAME", help="The failed check to preserve.  [default: the first]")
 @option("Options", "--budget", type=NUMBER, default=60.0, help="Time limit in seconds.  [default: 60]")
 @option("Options", "--quiet", is_flag=True, help="Print the name of the script only.")

@@ -26,7 +26,7 @@ options of 'bench run' apply to every trial. By default each cell gets 3 trials 
 SCRIPT is a file, or a name from the list. KEY=V1,V2 replaces the values of an axis of its grid. Of the options of
 'bench run' it takes --fault.
 
-A sweep that was interrupted resumes when --out names its folder.
+A sweep that was interrupted resumes when --out names its folder. --out also takes a URI, such as s3://BUCKET/NAME.
 
 \b
 Examples:
@@ -91,8 +91,8 @@ Examples:
 @option(
     "Where",
     "--out",
-    type=click.Path(path_type=Path),
-    help="Output folder. If it holds trials, they are resumed.  [default: a new one in runs/]",
+    metavar="FOLDER|URI",
+    help="Output folder or URI. If it holds trials, they are resumed.  [default: a new one in runs/]",
 )
 @option("Output", "--show", multiple=True, metavar="METRIC,...", help="More columns for the table.  [default: none]")
 @option("Output", "--note", multiple=True, metavar="TEXT", help="A sentence for the report's first screen; repeatable.")
@@ -158,6 +158,7 @@ def _options(given: dict[str, Any]) -> Options:
 
         probe(given["address"])
 
+    from ..report.results.mirror import folder_for
     from ..sweep import Options
     from .compare import find
 
@@ -169,7 +170,7 @@ def _options(given: dict[str, Any]) -> Options:
         jobs=given["jobs"],
         service=given["service"],
         address=given["address"],
-        out=given["out"],
+        out=None if given["out"] is None else folder_for(given["out"]),
         baseline=None if given["baseline"] is None else find(given["baseline"]),
         force=given["force"],
         dry_run=given["dry_run"],

@@ -12,6 +12,7 @@ import msgspec
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..report.results.grid import describe
+from ..report.results.mirror import fetched
 from ..report.results.result import SweepResult, Threshold
 from ..trial import Result
 from ..units import plural
@@ -46,14 +47,14 @@ class Side:
 
 
 def load(path: Path | str, *, by_setting: bool = False) -> Side:
-    """The folder of a sweep or of a run, a run's JSON, or a folder that holds runs.
+    """The folder of a sweep or of a run, a sweep's URI, a run's JSON, or a folder that holds runs.
 
     ``by_setting``: cells are what was run, also where a sweep names them by its axes.
 
     Raises:
         UsageError: it is none of these, or a file cannot be read.
     """
-    path = Path(path)
+    path = fetched(path)
     if (path / "sweep.json").is_file():
         sweep = SweepResult.load(path)
         if not by_setting:

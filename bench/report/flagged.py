@@ -11,6 +11,7 @@ from ..checkers import harm as harms
 from ..trial import Result
 from .model import seconds_text, world
 from .results.grid import describe
+from .results.mirror import shown
 from .results.result import UNRECOVERED, SweepResult
 from .results.store import Row
 
@@ -90,4 +91,4 @@ def _command(result: SweepResult, row: Row) -> str:
     if not row.result.protocol:
         return ""  # the value of a function
     rerun = ["--rerun"] * (row.result.runtime != "sim")
-    return shlex.join(["bench", "replay", str(result.folder), "--trial", row.key[:KEY], *rerun])
+    return shlex.join(["bench", "replay", shown(result.folder), "--trial", row.key[:KEY], *rerun])

@@ -19,6 +19,7 @@ from ..trial import Result, Trial
 from .downloads import Download, trial_json
 from .model import Cell, Column, Table, figure_cell, world
 from .one import fault_table, only, stored_events, stored_history
+from .results import mirror
 from .results.grid import describe
 from .results.result import SweepResult
 from .results.store import Row
@@ -172,6 +173,8 @@ def _replay(row: Row, folder: Path, write: bool) -> str:
     """The command, with a file that holds the result: of a single run its own, else one written for it."""
     if (folder / "result.json").is_file():
         return f"bench replay {shlex.quote(str(folder))}"
+    if mirror.is_mirrored(folder):
+        return shlex.join(["bench", "replay", mirror.shown(folder), "--trial", row.key])
     file = folder / "violations" / f"{row.key}.json"
     if write and not file.is_file():
         try:

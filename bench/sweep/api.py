@@ -30,6 +30,7 @@ from ..errors import (
     worst_exit,
 )
 from ..literal import escaped_output
+from ..report.results import mirror
 from ..report.results.conclusions import concluded
 from ..report.results.grid import (
     Build,
@@ -261,12 +262,13 @@ class Sweep:
         """
         asked = self.service if options.service is None else options.service
         check_service(asked)
-        before = None if options.out is None else RunFolder(options.out).description()
+        folder = None if options.out is None else RunFolder(options.out)
+        before = None if folder is None else folder.description()
         if before is None or not before.sittings:
             return kept() if asked == "calibrated" else None
         began = "default" if before.calibration is None else "calibrated"
         if options.service is not None and asked != began:
-            raise UsageError(f"{options.out} began with {began} service times: give another folder with --out")
+            raise UsageError(f"{folder} began with {began} service times: give another folder with --out")
         return before.calibration
 
     def resolve(self, options: Options) -> Options:
@@ -346,6 +348,8 @@ class Sweep:
             command=self.command,
             fixed=fixed,
         )
+        if options.out is not None:
+            mirror.check_writable(options.out)  # before any wait for a cluster
         if options.address is not None:
             from ..run import find_cluster
 
@@ -416,12 +420,12 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
         options = replace(options, budget_s=budget - min(REPORT_S, 0.1 * budget))
     result = done or sweep.run(options, script)
     if result.interrupted:
-        print(
-            f"stopped: {len(result.rows)} trials are kept; to resume, run the same command with --out {result.folder}"
-        )
+        folder = mirror.shown(result.folder)
+        print(f"stopped: {len(result.rows)} trials are kept; to resume, run the same command with --out {folder}")
         return EXIT_INTERRUPTED
     conclusion, problem = concluded(result, sweep.conclude)
     report = render(result, result.folder / "report.html", conclusion=conclusion)
+    mirror.push(report)
     broken = [sentence for threshold in sweep.thresholds for sentence in threshold.broken_by(result)]
     for sentence in broken:
         print(f"threshold: {sentence}")
@@ -429,7 +433,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
         print(f"trials: {sentence}")
     print()
     print(opening(result, conclusion.answer, conclusion.table).text())
-    print(f"report: {report}")
+    print(f"report: {mirror.shown(report)}")
     if conclusion.invitation:
         print(conclusion.invitation)
     if problem:

@@ -11,6 +11,7 @@ import click
 
 from ..errors import UsageError
 from ..literal import escaped_output
+from ..report.results.mirror import fetched, folder_for
 from ..report.results.result import Options
 from .explain import axes_help
 from .lanes import WAITING
@@ -77,12 +78,12 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     @click.option("--address", help="HOST:PORT of a running Ray cluster, or auto. [default: this machine alone]")
     @click.option(
         "--out",
-        type=click.Path(path_type=Path),
-        help="Output folder. If it holds trials, they are resumed. [default: a new one in runs/]",
+        metavar="FOLDER|URI",
+        help="Output folder or URI. If it holds trials, they are resumed. [default: a new one in runs/]",
     )
     @click.option(
         "--baseline",
-        type=click.Path(path_type=Path),
+        metavar="RUN",
         help="Earlier run to compare with; exit code 4 for a regression. [default: none]",
     )
     @click.option("--fail-on-harm", is_flag=True, help="Exit with code 4 if a trial did harm, such as a lost write.")
@@ -108,8 +109,8 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         jobs: int | None,
         service: str | None,
         address: str | None,
-        out: Path | None,
-        baseline: Path | None,
+        out: str | None,
+        baseline: str | None,
         fail_on_harm: bool,
         force: bool,
         dry_run: bool,
@@ -131,8 +132,8 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
                 jobs=jobs,
                 service=service,
                 address=address,
-                out=out,
-                baseline=baseline,
+                out=None if out is None else folder_for(out),
+                baseline=None if baseline is None else fetched(baseline),
                 force=force,
                 dry_run=dry_run,
                 plain=True if plain else None,
@@ -151,6 +152,9 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         command.main(as_overrides(sweep, argv), standalone_mode=False)
     except click.ClickException as error:
         print(f"bench: {error.format_message()[:1].lower()}{error.format_message()[1:].rstrip('.')}", file=sys.stderr)
+        raise SystemExit(2) from None
+    except UsageError as error:
+        print(f"bench: {error}", file=sys.stderr)
         raise SystemExit(2) from None
     if not found:
         raise SystemExit(0)  # --help

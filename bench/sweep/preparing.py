@@ -11,6 +11,7 @@ from ..errors import HarnessError, UsageError
 from ..faults.notation import tag_of
 from ..provenance import ROOT
 from ..report.results.grid import Cell
+from ..report.results.mirror import shown
 from ..report.results.store import RunFolder
 from ..trial import Trial
 from ..trial.claims import stated
@@ -73,10 +74,12 @@ def check_cells(cells: Sequence[Cell], entry: str) -> None:
 
 def check_resumed(folder: Path | None, name: str, fixed: str) -> None:
     """Raise :class:`UsageError` if the folder holds this sweep with other options, whose trials would share cells."""
-    before = None if folder is None else RunFolder(folder).description()
+    if folder is None:
+        return
+    before = RunFolder(folder).description()
     if before is not None and before.name == name and before.fixed != fixed:
         raise UsageError(
-            f"{folder} holds trials with {before.fixed or 'no options'}, not with {fixed or 'no options'}: "
+            f"{shown(folder)} holds trials with {before.fixed or 'no options'}, not with {fixed or 'no options'}: "
             "give the same to resume it, or another folder with --out"
         )
 

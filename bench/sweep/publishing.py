@@ -138,7 +138,8 @@ def _cells(sweep: Sweep, options: Options, ran: Description) -> tuple[list[Cell]
     cells = [replace(cell, index=at) for at, cell in enumerate(each for each in grid if ran.seeds or each.lives)]
     points = ran.points[: len(cells)] if sweep.saturation is not None else ran.points
     if msgspec.json.encode([cell.point for cell in cells]) != msgspec.json.encode(points):
-        raise UsageError(f"the run in {options.out} has another grid: give the AXIS=VALUE and --cells that it ran with")
+        where = options.out and RunFolder(options.out)
+        raise UsageError(f"the run in {where} has another grid: give the AXIS=VALUE and --cells that it ran with")
     cells += [cell_at(sweep, ran.points[at], at) for at in range(len(cells), len(ran.points))]
     return grid, calibrated(cells, ran.calibration)
 

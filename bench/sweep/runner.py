@@ -15,6 +15,7 @@ from ..bundle import families, loading
 from ..errors import UsageError
 from ..provenance import provenance
 from ..report.results.grid import Build, Cell, Point, same
+from ..report.results.mirror import shown
 from ..report.results.result import ENDED_EARLY, Options, SweepResult
 from ..report.results.store import Description, Row, RunFolder, alone
 from ..stats.assess import failed
@@ -161,7 +162,7 @@ class Runner:
     def _open(self) -> None:
         before = self.folder.description()
         if before is not None and before.name != self.description.name:
-            raise UsageError(f"{self.folder.path} holds the sweep {before.name}: give another folder with --out")
+            raise UsageError(f"{self.folder} holds the sweep {before.name}: give another folder with --out")
         self.folder.create()
         sittings = () if before is None else before.sittings
         self.description = msgspec.structs.replace(
@@ -200,7 +201,7 @@ class Runner:
         """Take note of what earlier sittings finished. A trial that failed runs again, and its row is replaced."""
         self.done = self.folder.keys()
         for part in self.folder.damaged():
-            self.progress.note(f"{part} cannot be read (a loss of power does that): its trials run again")
+            self.progress.note(f"{shown(part)} cannot be read (a loss of power does that): its trials run again")
         if not self.done:
             return
         points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
@@ -228,7 +229,7 @@ class Runner:
         again = f"; repeating {plural(lost, 'failed trial')}" if lost else ""
         left = len(self.done) - kept
         ignored = f"; {left} of other code or other cells are left out" if left else ""
-        self.progress.note(f"resuming {self.folder.path}: {kept} trials are done{again}{ignored}")
+        self.progress.note(f"resuming {self.folder}: {kept} trials are done{again}{ignored}")
 
     # --- bookkeeping -------------------------------------------------------------------------------------------------
 

@@ -18,6 +18,7 @@ from ...stats.separation import FEWEST, below
 from ...units import plural
 from .grid import axis_title, describe, same
 from .harmed import Harmed
+from .mirror import shown
 from .result import Conclusion, SweepResult, more_is_better, observed, observed_value
 from .saturation import knees, setting_text
 from .store import Row, extra, metrics
@@ -51,8 +52,8 @@ def concluded(
         try:
             found = conclude(result)
         except Exception as error:
-            name = type(error).__name__
-            problem = f"the script's conclude function failed: {name}: {error}; the trials are kept in {result.folder}"
+            name, folder = type(error).__name__, shown(result.folder)
+            problem = f"the script's conclude function failed: {name}: {error}; the trials are kept in {folder}"
     if found is None:
         found = Conclusion(answer=answer(result))
     elif not found.answer:

@@ -15,6 +15,7 @@ from ...trial import Result
 from . import harmed, hosts
 from .answer import Comparison
 from .grid import listed
+from .mirror import fetched
 from .store import CENSORED, Description, Row, RunFolder, extra, flat, metrics
 
 if TYPE_CHECKING:
@@ -33,7 +34,7 @@ class SweepResult:
     """What a sweep found.
 
     Attributes:
-        folder: where it is kept.
+        folder: where it is kept. For a URI this is a local copy, which is removed when the process ends.
         description: of the sweep and its sittings.
         rows: finished trials of the latest code version, in the order they finished; failed ones among them.
         other_code: trials in the folder that an earlier code version ran; they enter nothing.
@@ -47,12 +48,13 @@ class SweepResult:
     interrupted: bool = False
 
     @classmethod
-    def load(cls, folder: Path) -> SweepResult:
-        """Read a run folder, also while the sweep still runs.
+    def load(cls, folder: Path | str) -> SweepResult:
+        """Read a run folder or a URI, also while the sweep still runs.
 
         Raises:
             UsageError: it is not one.
         """
+        folder = fetched(folder)
         files = RunFolder(folder)
         description = files.description()
         if description is None:

@@ -2,6 +2,7 @@
 
 Each part is written beside its place and renamed into it, so a reader never sees half of one and a kill at any moment
 loses only what was still running. A row holds the flat figures for people and pandas, and the whole result as JSON.
+If the folder is the local copy of a URI (:mod:`.mirror`), every change is there before the call that makes it returns.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 import fcntl
 import functools
 import os
+import secrets
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from pathlib import Path
@@ -25,7 +27,8 @@ from ...stats.assess import failed
 from ...stats.knee import Saturation
 from ...stats.looks import Precision
 from ...trial import Detection, Result, Trial
-from . import harmed
+from ...uris import local_path
+from . import harmed, mirror
 from .grid import Point, frozen
 
 COMPACT_AT = 256
@@ -223,7 +226,7 @@ def alone(folder: Path) -> Iterator[None]:
         UsageError: another process holds the lock, or the folder cannot be written to.
     """
     try:
-        folder.mkdir(parents=True, exist_ok=True)
+        local_path(folder).mkdir(parents=True, exist_ok=True)
         held = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     except OSError as error:
         raise UsageError(f"the folder {folder} cannot be written to: {error.strerror}") from None
@@ -247,6 +250,11 @@ class RunFolder:
         files = self._files()
         self._next = 1 + max((int(p.stem.split("-")[1]) for p in files), default=0)
         self._unmerged = files
+        # A URI has no lock. A driver that was taken for dead must not overwrite the parts of its successor.
+        self._writer = f"-{secrets.token_hex(4)}" if mirror.is_mirrored(path) else ""
+
+    def __str__(self) -> str:
+        return mirror.shown(self.path)
 
     def _files(self) -> list[Path]:
         return sorted(self.parts.glob("part-*.parquet"))
@@ -269,6 +277,7 @@ class RunFolder:
     def describe(self, description: Description) -> None:
         """Write ``sweep.json``, at once or not at all."""
         self._replace(self.path / "sweep.json", msgspec.json.format(msgspec.json.encode(description), indent=2))
+        mirror.push(self.path)
 
     def description(self) -> Description | None:
         """What ``sweep.json`` says; None without one.
@@ -282,7 +291,7 @@ class RunFolder:
         try:
             found = msgspec.json.decode(json_text(file), type=Description)
         except (msgspec.MsgspecError, OSError):
-            raise UsageError(f"{file} is not the description of a sweep") from None
+            raise UsageError(f"{mirror.shown(file)} is not the description of a sweep") from None
         points = tuple({name: frozen(value) for name, value in point.items()} for point in found.points)
         return msgspec.structs.replace(found, points=points)
 
@@ -314,6 +323,7 @@ class RunFolder:
         ]
         schema = _schema(tuple(listed[0]))
         self._unmerged.append(self._write(pa.Table.from_pylist(listed, schema=schema), small=True))
+        mirror.push(self.path)
         if len(self._unmerged) >= COMPACT_AT:  # only these: rewriting all would take ever longer as the sweep goes on
             self._compact(self._unmerged)
 
@@ -321,7 +331,7 @@ class RunFolder:
         """Write a new part. A small one, written between two trials, omits what makes large files fast to search."""
         import pyarrow.parquet as pq
 
-        file = self.parts / f"part-{self._next:06d}.parquet"
+        file = self.parts / f"part-{self._next:06d}{self._writer}.parquet"
         self._next += 1
         beside = file.with_suffix(".tmp")
         kind = {"use_dictionary": False, "write_statistics": False} if small else {"compression": "zstd"}
@@ -343,6 +353,7 @@ class RunFolder:
         self._write(merged if len(latest) == len(merged) else merged.take(sorted(latest.values())))
         for file in whole:
             file.unlink()
+        mirror.push(self.path)
 
     def compact(self) -> None:
         """Merge all parts into one."""
@@ -390,7 +401,9 @@ class RunFolder:
                 try:
                     result = msgspec.json.decode(raw["result"], type=Result)
                 except msgspec.MsgspecError as error:
-                    raise UsageError(f"{file} holds results of another version of quorumbench: {error}") from None
+                    raise UsageError(
+                        f"{mirror.shown(file)} holds results of another version of quorumbench: {error}"
+                    ) from None
                 found[raw["key"]] = Row(
                     key=raw["key"],
                     point={name: frozen(value) for name, value in point.items()},

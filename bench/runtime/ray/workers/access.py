@@ -12,6 +12,7 @@ from typing import Any
 
 from ....errors import UsageError
 from ....provenance import versions
+from ....uris import redacted
 from ...address import probe
 
 MODE = "RAY_AUTH_MODE"
@@ -69,7 +70,7 @@ def check(address: str) -> None:
     try:
         client(address=address)
     except AuthenticationError:
-        raise UsageError(refusal(address, sys.argv)) from None
+        raise UsageError(refusal(address, [redacted(word) for word in sys.argv])) from None
     except Exception:
         return  # Ray reports all other errors when it connects
 

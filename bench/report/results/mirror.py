@@ -1,0 +1,200 @@
+"""A sweep at a URI. All code works in a temporary local copy, whose changes :func:`push` sends through ``pyarrow.fs``.
+
+A push adds files before it deletes any, and no file is ever visible in part. A kill at any moment therefore leaves a
+folder at the URI that the local one could have been, too. The functions here do nothing for an ordinary folder.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import secrets
+import tempfile
+from collections.abc import Callable, Iterable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from pathlib import Path, PurePosixPath
+
+from ...errors import HarnessError, UsageError
+from ...uris import is_uri, login_of, redacted
+
+DESCRIPTION = "sweep.json"
+TRANSFERS = 8
+"""Files that are copied or deleted at once. Each takes several round trips to an object store."""
+LISTINGS = 5
+"""How often a download starts again because a running sweep has merged the files that were listed."""
+_RENAMING = ("local", "hdfs")
+"""File systems on which a file is visible while it is written. An object store shows it only when it is complete."""
+
+
+class Mirror:
+    """A folder at a URI, and its local copy, which is removed when the process ends.
+
+    Raises:
+        UsageError: ``pyarrow.fs`` does not accept the URI.
+    """
+
+    def __init__(self, uri: str) -> None:
+        import pyarrow as pa
+        import pyarrow.fs
+
+        self.uri = redacted(uri)
+        self._typed = uri
+        if set(login_of(uri)) & set("/?#@"):  # pyarrow would take a part of the password for the bucket, and quote it
+            raise UsageError(f"the credentials in the URI {self.uri} must be percent-encoded, as in %2F for /")
+        try:
+            self._remote, root = pyarrow.fs.FileSystem.from_uri(uri)
+        except (pa.ArrowException, OSError, ImportError, ValueError) as error:
+            raise UsageError(
+                f"the URI {self.uri} cannot be opened ({self._reason(error)}): "
+                "give a local folder, or a URI that pyarrow.fs accepts, such as s3://BUCKET/NAME"
+            ) from None
+        self._root = root.rstrip("/")
+        self._temporary = tempfile.TemporaryDirectory(prefix="quorumbench-", ignore_cleanup_errors=True)
+        self.folder = Path(self._temporary.name, PurePosixPath(self._root).name.strip(".") or "run")
+        self.folder.mkdir()
+        self._sent: dict[str, tuple[int, int, int]] = {}
+
+    def _reason(self, error: Exception) -> str:
+        return redacted(" ".join(str(error).replace(self._typed, self.uri).split())).rstrip(".")
+
+    def _state(self) -> dict[str, tuple[int, int, int]]:
+        """The local files, each with what changes when it is written or replaced."""
+        files = {file.relative_to(self.folder).as_posix(): file for file in self.folder.rglob("*")}
+        found = {name: file.stat() for name, file in files.items() if file.is_file() and file.suffix != ".tmp"}
+        return {name: (each.st_ino, each.st_size, each.st_mtime_ns) for name, each in found.items()}
+
+    def pull(self) -> None:
+        """Download the sweep. If the URI holds none, nothing is downloaded: it may be a whole bucket of other things.
+
+        Raises:
+            UsageError: the URI cannot be read.
+        """
+        from pyarrow.fs import FileSelector
+
+        for left in reversed(range(LISTINGS)):
+            try:
+                if self._remote.get_file_info(f"{self._root}/{DESCRIPTION}").is_file:
+                    listed = self._remote.get_file_info(FileSelector(self._root, recursive=True))
+                    names = [posixpath.relpath(each.path, self._root) for each in listed if each.is_file]
+                    _each(self._download, (name for name in names if not name.startswith("../")))
+                break
+            except OSError as error:
+                if not (left and isinstance(error, FileNotFoundError)):
+                    raise UsageError(f"{self.uri} cannot be read: {self._reason(error)}") from None
+        self._sent = self._state()
+
+    def check_writable(self) -> None:
+        """Raise :class:`UsageError` unless a file can be written at the URI, and deleted again."""
+        probe = self.folder / f"writable-{secrets.token_hex(4)}.tmp"
+        probe.touch()
+        try:
+            self._upload(probe.name)
+            self._delete(probe.name)
+        except OSError as error:
+            raise UsageError(f"{self.uri} cannot be written to: {self._reason(error)}") from None
+        finally:
+            probe.unlink()
+
+    def push(self) -> None:
+        """Send what has changed since the last push.
+
+        Raises:
+            HarnessError: the URI cannot be written to any more.
+        """
+        now = self._state()
+        try:
+            _each(self._upload, (name for name in now if now[name] != self._sent.get(name)))
+            _each(self._delete, self._sent.keys() - now.keys())
+        except OSError as error:
+            raise HarnessError(f"{self.uri} could not be written to: {self._reason(error)}") from None
+        self._sent = now
+
+    def _download(self, name: str) -> None:
+        with self._remote.open_input_stream(f"{self._root}/{name}", compression=None) as source:
+            (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.folder / name).write_bytes(source.read())
+
+    def _upload(self, name: str) -> None:
+        content = (self.folder / name).read_bytes()
+        target = written = f"{self._root}/{name}"
+        if self._remote.type_name in _RENAMING:
+            self._remote.create_dir(posixpath.dirname(target))
+            written = f"{target}.{secrets.token_hex(4)}.tmp"
+        with self._remote.open_output_stream(written, compression=None) as stream:
+            stream.write(content)
+        if written != target:
+            self._remote.move(written, target)
+
+    def _delete(self, name: str) -> None:
+        with suppress(FileNotFoundError):  # another driver has merged the same part
+            self._remote.delete_file(f"{self._root}/{name}")
+
+
+def _each(transfer: Callable[[str], None], names: Iterable[str]) -> None:
+    """Do all transfers in threads, where Ctrl-C cannot close a stream that is half written."""
+    with ThreadPoolExecutor(TRANSFERS) as threads:
+        list(threads.map(transfer, names))
+
+
+_MIRRORS: list[Mirror] = []
+
+
+def _of(path: Path) -> Mirror | None:
+    return next((mirror for mirror in _MIRRORS if path.is_relative_to(mirror.folder)), None)
+
+
+def folder_for(place: str | Path) -> Path:
+    """The folder in which a sweep runs: the path itself, or a new local copy of what is at the URI.
+
+    Raises:
+        UsageError: the URI is invalid or cannot be read.
+    """
+    if not is_uri(place):
+        return Path(place)
+    if isinstance(place, Path):
+        raise UsageError(f"{redacted(str(place))} is a URI in a Path, which drops one of its slashes: give a string")
+    mirror = Mirror(place)
+    mirror.pull()
+    _MIRRORS.append(mirror)
+    return mirror.folder
+
+
+def fetched(place: str | Path) -> Path:
+    """As :func:`folder_for`, for reading.
+
+    Raises:
+        UsageError: a URI is invalid, cannot be read, or holds no sweep.
+    """
+    folder = folder_for(place)
+    if is_uri(place) and not (folder / DESCRIPTION).is_file():
+        raise UsageError(f"there is no sweep at {shown(folder)}: it has no {DESCRIPTION}")
+    return folder
+
+
+def is_mirrored(path: Path) -> bool:
+    """Whether the path is in the local copy of a URI."""
+    return _of(path) is not None
+
+
+def check_writable(path: Path) -> None:
+    """Raise :class:`UsageError` if the path is in the local copy of a URI that cannot be written to."""
+    if mirror := _of(path):
+        mirror.check_writable()
+
+
+def push(path: Path) -> None:
+    """Send all changes of the local copy that the path is in.
+
+    Raises:
+        HarnessError: its URI cannot be written to any more.
+    """
+    if mirror := _of(path):
+        mirror.push()
+
+
+def shown(path: Path) -> str:
+    """The name of a path for people: its URI, without credentials, if it is in a local copy."""
+    if (mirror := _of(path)) is None:
+        return str(path)
+    base, mark, query = mirror.uri.partition("?")
+    return "/".join([base.rstrip("/"), *path.relative_to(mirror.folder).parts]) + mark + query
