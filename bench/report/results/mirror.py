@@ -20,8 +20,6 @@ from ...uris import is_uri, login_of, redacted
 DESCRIPTION = "sweep.json"
 TRANSFERS = 8
 """Files that are copied or deleted at once. Each takes several round trips to an object store."""
-LISTINGS = 5
-"""How often a download starts again because a running sweep has merged the files that were listed."""
 _RENAMING = ("local", "hdfs")
 """File systems on which a file is visible while it is written. An object store shows it only when it is complete."""
 
@@ -69,19 +67,30 @@ class Mirror:
         Raises:
             UsageError: the URI cannot be read.
         """
+        try:
+            names = self._listed()
+            while True:
+                try:
+                    _each(self._download, names)
+                    break
+                except OSError:
+                    # A running sweep may have merged the parts that were listed. The next list has their merger.
+                    before, names = names, self._listed()
+                    if before <= names:
+                        raise
+        except OSError as error:
+            raise UsageError(f"{self.uri} cannot be read: {self._reason(error)}") from None
+        self._sent = self._state()
+
+    def _listed(self) -> set[str]:
         from pyarrow.fs import FileSelector
 
-        for left in reversed(range(LISTINGS)):
-            try:
-                if self._remote.get_file_info(f"{self._root}/{DESCRIPTION}").is_file:
-                    listed = self._remote.get_file_info(FileSelector(self._root, recursive=True))
-                    names = [posixpath.relpath(each.path, self._root) for each in listed if each.is_file]
-                    _each(self._download, (name for name in names if not name.startswith("../")))
-                break
-            except OSError as error:
-                if not (left and isinstance(error, FileNotFoundError)):
-                    raise UsageError(f"{self.uri} cannot be read: {self._reason(error)}") from None
-        self._sent = self._state()
+        if not self._remote.get_file_info(f"{self._root}/{DESCRIPTION}").is_file:
+            return set()
+        found = self._remote.get_file_info(FileSelector(self._root, recursive=True))
+        names = (posixpath.relpath(each.path, self._root) for each in found if each.is_file)
+        # The key of an object may contain "..", which must not lead out of the local copy.
+        return {name for name in names if not name.startswith("../") and not name.endswith(".tmp")}
 
     def check_writable(self) -> None:
         """Raise :class:`UsageError` unless a file can be written at the URI, and deleted again."""
