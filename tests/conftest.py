@@ -40,16 +40,23 @@ def ray_session() -> Iterator[Any]:
 
 
 @pytest.fixture(scope="module")
-def hosts(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
+def hosts(namespaces: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Any]:
     """A cluster of three hosts (:class:`tests.hosts.Hosts`). Only its head sees ``tmp_path`` and this checkout."""
-    from tests.hosts import three_hosts, why_not
+    from tests.hosts import three_hosts
+
+    with three_hosts(tmp_path_factory.getbasetemp()) as cluster:
+        yield cluster
+
+
+@pytest.fixture(scope="session")
+def namespaces() -> None:
+    """Skips a test on a machine that cannot run the three hosts."""
+    from tests.hosts import why_not
 
     if reason := why_not():
         if os.environ.get("QUORUMBENCH_REQUIRE_HOSTS"):
             pytest.fail(reason)
         pytest.skip(reason)
-    with three_hosts(tmp_path_factory.getbasetemp()) as cluster:
-        yield cluster
 
 
 @pytest.hookimpl(tryfirst=True)  # xdist has to find the groups

@@ -36,6 +36,9 @@ NAMESPACES = ("--net", "--mount", "--uts", "--ipc", "--pid", "--time")
 UNSHARE = ("unshare", *NAMESPACES, "--kill-child", "--mount-proc")
 TOOLS = {"ip": "iproute2", "unshare": "util-linux", "nsenter": "util-linux", "mount": "mount"}
 VARIABLES = {
+    "AWS_ACCESS_KEY_ID": "testing",  # For the server of s3.py.
+    "AWS_SECRET_ACCESS_KEY": "testing",
+    "AWS_EC2_METADATA_DISABLED": "true",
     "HOME": str(HOME),
     "RAY_AUTH_MODE": "token",
     "RAY_USAGE_STATS_ENABLED": "0",
@@ -88,6 +91,16 @@ class Host:
         assert done.returncode == 0, f"{self.name}: exit code {done.returncode}\n{done.stdout}\n{done.stderr}"
         return done.stdout
 
+    def receive(self, *sources: Path) -> Path:
+        """Copy files and folders of this machine into a new folder of this host, and return that folder."""
+        folder = Path(self.output("mktemp", "--directory").strip())
+        names = [word for source in sources for word in ("-C", source.parent, source.name)]
+        packed = subprocess.run(["tar", "-c", "--exclude=__pycache__", *names], stdout=subprocess.PIPE, check=True)
+        with self.start("tar", "-x", cwd=folder, stdin=subprocess.PIPE) as unpacking:
+            unpacking.communicate(packed.stdout)
+        assert unpacking.returncode == 0
+        return folder
+
 
 @dataclass(frozen=True)
 class Hosts:
@@ -98,24 +111,30 @@ class Hosts:
 
 
 @contextmanager
-def three_hosts(folder: Path, *, cpus: int = 1) -> Iterator[Hosts]:
-    """A running cluster whose head works in ``folder``. Each host offers ``cpus`` to Ray."""
+def three_hosts(folder: Path, *, cpus: int = 1, extras: Path | None = None) -> Iterator[Hosts]:
+    """A running cluster whose head works in ``folder``. Each host offers ``cpus`` to Ray.
+
+    With the packages of :mod:`tests.hosts.extras`, the head also takes jobs and ``ray://`` clients.
+    """
     with ExitStack() as stack:
         state = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="hosts-"))).resolve()
         token = secrets.token_hex(32)
-        head, *workers = (stack.enter_context(_booted(name, state, folder.resolve(), token)) for name in ADDRESSES)
+        head, *workers = (
+            stack.enter_context(_booted(name, state, folder.resolve(), token, extras)) for name in ADDRESSES
+        )
         _connect(head, workers)
-        _start_ray(head, cpus, "--head", f"--port={PORT}", "--include-dashboard=false")
+        dashboard = "--include-dashboard=false" if extras is None else f"--dashboard-host={head.ip}"
+        _start_ray(head, cpus, "--head", f"--port={PORT}", dashboard)
         with ThreadPoolExecutor() as threads:
             list(threads.map(lambda worker: _start_ray(worker, cpus, f"--address={head.ip}:{PORT}"), workers))
         yield Hosts(head, tuple(workers))
 
 
 @contextmanager
-def _booted(name: str, state: Path, folder: Path, token: str) -> Iterator[Host]:
+def _booted(name: str, state: Path, folder: Path, token: str, extras: Path | None) -> Iterator[Host]:
     disk = state / name
     disk.mkdir()
-    ignored = ("RAY_", "PYTHON", "TMPDIR", "XDG_", "QUORUMBENCH_DISK")
+    ignored = ("RAY_", "PYTHON", "TMPDIR", "XDG_", "AWS_", "QUORUMBENCH_DISK")
     environment = {key: value for key, value in os.environ.items() if not key.startswith(ignored)}
     environment |= VARIABLES | {"RAY_AUTH_TOKEN": token}
     private = {"/tmp", "/var/tmp"}
@@ -130,6 +149,9 @@ def _booted(name: str, state: Path, folder: Path, token: str) -> Iterator[Host]:
         python = bare_environment(disk / "python")
         visible.add(str(disk / "python"))
         private |= {str(ROOT), str(folder)}
+    if extras is not None:
+        visible.add(str(extras))
+        environment["PYTHONPATH"] = os.pathsep.join(filter(None, [environment.get("PYTHONPATH"), str(extras)]))
     environment["PATH"] = f"{python.parent}{os.pathsep}{os.environ['PATH']}"
 
     plan = {"name": name, "disk": str(disk), "addresses": ADDRESSES, "private": [*private], "visible": [*visible]}
