@@ -1,0 +1,54 @@
+# A sweep on Kubernetes with KubeRay. Not run: checked against KubeRay's schema and samples only.
+#
+# Replace the image and the bucket. The image needs Ray with its extra "default", and quorumbench:
+#     FROM rayproject/ray:2.61.0-py311
+#     COPY --chown=ray . /home/ray/quorumbench
+#     RUN pip install /home/ray/quorumbench
+# The secret holds AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Only the head needs it.
+#     kubectl create secret generic quorumbench-s3 --from-env-file=s3.env
+#     kubectl apply -f rayjob.yaml
+apiVersion: ray.io/v1
+kind: RayJob
+metadata:
+  name: quorumbench
+spec:
+  entrypoint: >-
+    bench sweep raft nodes=3,5 rate=100,400 --address auto --wait 600 --out s3://my-bucket/raft
+  # A retry gets a new cluster and resumes from the bucket. Every exit code but 0 causes one, also that of a violation.
+  backoffLimit: 2
+  shutdownAfterJobFinishes: true
+  rayClusterSpec:
+    rayVersion: "2.61.0"
+    enableInTreeAutoscaling: true
+    headGroupSpec:
+      rayStartParams:
+        num-cpus: "0"  # The head runs the driver, and no trials.
+      template:
+        spec:
+          containers:
+            - name: ray-head
+              image: registry.example.com/quorumbench:latest
+              envFrom:
+                - secretRef:
+                    name: quorumbench-s3
+              resources:
+                requests: {cpu: "2", memory: 6Gi}
+                limits: {cpu: "2", memory: 6Gi}
+    workerGroupSpecs:
+      - groupName: trials
+        replicas: 0
+        minReplicas: 0
+        maxReplicas: 6
+        rayStartParams: {}
+        template:
+          spec:
+            containers:
+              - name: ray-worker
+                image: registry.example.com/quorumbench:latest
+                env:
+                  - name: RAY_worker_niceness
+                    value: "0"
+                # Whole CPUs, with requests equal to limits, get their own cores under the static CPU manager policy.
+                resources:
+                  requests: {cpu: "2", memory: 4Gi}
+                  limits: {cpu: "2", memory: 4Gi}
