@@ -10,9 +10,9 @@ import pytest
 
 from bench.sweep import SweepResult
 
-from . import autoscaled, why_not
+from . import autoscaled
 
-pytestmark = [pytest.mark.live, pytest.mark.long, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.live, pytest.mark.long, pytest.mark.timeout(600), pytest.mark.usefixtures("namespaces")]
 
 SCRIPT = """
 import os
@@ -40,8 +40,6 @@ sweep = Sweep(
 
 
 def run(folder: Path, *options: str) -> subprocess.CompletedProcess[str]:
-    if reason := why_not():
-        pytest.skip(reason)
     (folder / "script.py").write_text(SCRIPT)
     command = ["python", "-m", "bench", "sweep", "script.py", "--address", "auto", "--plain", "--out", "run", *options]
     words = [sys.executable, autoscaled.__file__, *command]

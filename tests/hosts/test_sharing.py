@@ -13,7 +13,7 @@ import pytest
 from bench.report.opening import opening
 from bench.sweep import SweepResult
 
-from . import Hosts, three_hosts, why_not
+from . import Hosts, three_hosts
 
 pytestmark = [pytest.mark.live, pytest.mark.long, pytest.mark.timeout(600)]
 
@@ -22,10 +22,8 @@ PIPED = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
 
 
 @pytest.fixture(scope="module")
-def roomy(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Hosts]:
+def roomy(namespaces: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Hosts]:
     """Six CPUs. The last test of this file takes a host away."""
-    if reason := why_not():
-        pytest.skip(reason)
     with three_hosts(tmp_path_factory.getbasetemp(), cpus=2) as hosts:
         yield hosts
 
