@@ -16,7 +16,7 @@ from bench.provenance import ROOT
 from bench.sweep.scripts import FOLDER, discover, typed
 
 FOLDERS = ("bench", "protocols", "experiments", "docs")
-FILES = ("pyproject.toml", "MANIFEST.in", "LICENSE")
+FILES = ("pyproject.toml", "MANIFEST.in", "LICENSE", "pytest_quorumbench.py")
 
 
 def say(site: Path, folder: Path, *words: str) -> tuple[int, str]:

@@ -29,16 +29,20 @@ EVENTS = (
 """Counts of what should not happen. A bound on one must hold in every trial, not just in the median trial."""
 
 
+def short_names() -> dict[str, str]:
+    """The name of each column without its unit, and the aliases, each with its column."""
+    return {each.removesuffix("_s").removesuffix("_ops"): each for each in (*metrics(), *tradeoffs.NAMES)} | ALIASES
+
+
 def column_of(name: str) -> str:
     """The column that a name stands for. Its unit may be left out, as in ``p99``.
 
     Raises:
         UsageError: there is none; the nearest is named.
     """
-    columns = (*metrics(), *tradeoffs.NAMES)
-    if name in columns or "." in name:  # checks add columns of their own, such as convergence.after_s
+    short = short_names()
+    if name in short.values() or "." in name:  # checks add columns of their own, such as convergence.after_s
         return name
-    short = {each.removesuffix("_s").removesuffix("_ops"): each for each in columns} | ALIASES
     if found := short.get(name) or short.get(f"{name}s"):
         return found
     raise unknown_name("metric in --want", name, short)
