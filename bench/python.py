@@ -12,7 +12,7 @@ from dataclasses import dataclass, fields
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from . import limits
+from . import display, limits
 from .errors import UsageError, unknown_name
 from .history import History
 from .history.readers.text import json_text
@@ -68,6 +68,12 @@ class Run:
             how += caveat(result.harm, result.harm_reason, result.checks)
         who = f"{result.protocol}, {plural(result.nodes, 'node')}"
         return f"{who}: {result.throughput_ops_s:,.0f} operations/s, p99 {p99}, {how}"
+
+    def __repr__(self) -> str:
+        return display.short_repr(self, str(self))
+
+    def _repr_html_(self) -> str:
+        return display.as_html(self.result)
 
 
 def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:

@@ -13,12 +13,14 @@ from typing import Literal
 import msgspec
 import numpy as np
 
+from .. import display
 from ..checkers import harm as harms
 from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VIOLATION, UsageError, unknown_name, worst_exit
 from ..report.results.figure import figure_of
 from ..report.results.harmed import COLUMNS, Harmed
 from ..stats.intervals import difference
 from ..trial import promises
+from ..units import plural
 from .sides import Side
 
 ALPHA = 0.01
@@ -126,6 +128,13 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         judged = [each.word != "untestable" or each.metric in self.tolerated for each in unequal]
         codes += [EXIT_UNKNOWN] * bool(self.missing or (unequal and not any(judged)))
         return worst_exit(codes)
+
+    def __repr__(self) -> str:
+        found = plural(len(self.regressions), "regression"), f"exit code {self.exit_code()}"
+        return display.short_repr(self, f"{self.before} -> {self.after}", *found)
+
+    def _repr_html_(self) -> str:
+        return display.as_html(self)
 
 
 # --- statistics -----------------------------------------------------------------------------------------------------

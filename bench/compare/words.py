@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..report.model import number_text, seconds_text
+from ..report.results import answer
 from ..report.results.grid import axis_title
 from ..report.results.harmed import UNCHECKED, harm_in
 from ..units import plural
@@ -51,6 +52,21 @@ def change_text(each: Change) -> str:
         return f"{text}; by the medians of {each.trials[0]} and {plural(each.trials[1], 'trial')} alone"
     delta = each.delta or 0.0
     return f"{text}; Cliff's delta {delta:.2f}, {size(delta)}; p {each.holm:.2g} after correction"
+
+
+def change_table(found: Comparison) -> answer.Comparison:
+    """A row per cell and metric that either side observed: regressions first, then the other differences."""
+    said = {"none": "no difference", "untestable": "too few trials"}
+    observed = [each for each in found.changes if any(each.trials)]
+    rows = []
+    for each in sorted(observed, key=lambda each: (not each.regression, each.word in said)):
+        sides = zip((each.before, each.after), each.trials, strict=True)
+        medians = [_figure(each.metric, value) if trials else "not measured" for value, trials in sides]
+        change = "-" if each.change is None else _share(each.change)
+        finding = "regression" if each.regression else said.get(each.word, each.word)
+        texts = (name_of(each.metric), *medians, change, finding)
+        rows.append(answer.Choice(each.cell, tuple(map(answer.words, texts))))
+    return answer.Comparison(("metric", "before", "after", "change", "finding"), tuple(rows), "cell")
 
 
 def verdict_text(each: Verdicts) -> str:

@@ -10,7 +10,7 @@ from typing import Any, Literal
 import msgspec
 import xxhash
 
-from .. import limits
+from .. import display, limits
 from ..checkers.harm import Harm
 from ..checkers.verdict import Verdict
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
@@ -341,3 +341,11 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         if (self.protocol and self.verdict != "valid") or self.trial != "complete":
             return EXIT_UNKNOWN
         return EXIT_THRESHOLD if fail_on_harm and self.harmful else EXIT_VALID
+
+    def __repr__(self) -> str:
+        state = self.trial if self.error is None else "failed"
+        verdict = self.verdict + " with harm" * self.harmful
+        return display.short_repr(self, self.protocol, self.runtime, f"seed {self.seed}", state, verdict)
+
+    def _repr_html_(self) -> str:
+        return display.as_html(self)

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from .. import display
 from ..report.results.store import RunFolder, extra, flat
 from .log import Log
 from .outcome import StudyResult, point_of
@@ -55,3 +56,9 @@ class StudyRun:
         from .page import opening
 
         return replace(opening(self.result, self.folder), rest=()).text()
+
+    def __repr__(self) -> str:
+        return display.short_repr(self, self.result.name, f"best {self.best}", f"in {self.folder}")
+
+    def _repr_html_(self) -> str:
+        return display.as_html(self)

@@ -12,11 +12,13 @@ from typing import Any, Literal
 
 import msgspec
 
+from .. import display
 from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..stats.intervals import LEVEL, Interval, difference, interval, median_interval, share
 from ..stats.rare import Lengths
+from ..units import plural
 from .log import Measurement, Number, harm_of, read, same_point, sample, written
 from .measuring import Wanted
 from .redrawn import Stability
@@ -287,6 +289,13 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     def title_of(self, metric: str) -> str:
         """What readers see of an objective or a constraint with this name."""
         return next((note.title for note in self.objectives if note.name == metric), metric)
+
+    def __repr__(self) -> str:
+        counts = plural(len(self.tried), "candidate"), plural(self.trials, "trial")
+        return display.short_repr(self, self.name, *counts)
+
+    def _repr_html_(self) -> str:
+        return display.as_html(self)
 
     @classmethod
     def load(cls, folder: Path) -> StudyResult:

@@ -63,7 +63,7 @@ def page(result: StudyResult, folder: Path) -> str:
         details=result.details,
         live=() if (live := LiveResult.load(folder)) is None else live.answer,
         live_rows=None if live is None else live_table(live, result),
-        badges=_badges(result),
+        badges=badges(result),
         violations=_violations(folder, result),
         violations_total=result.violations,
         comparisons=[each.text for each in result.comparisons],
@@ -118,7 +118,8 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     return found if measured is None else benchmark.with_scores(found, result, measured)
 
 
-def _badges(result: StudyResult) -> list[tuple[str, str]]:
+def badges(result: StudyResult) -> list[tuple[str, str]]:
+    """How many trials ran and how they ended: texts, each with the class that colours it."""
     listed = [(plural(len(result.tried), "candidate"), ""), (plural(result.trials, "trial"), "")]
     amber = Harmed(result.trials, result.harmful, result.unchecked, {}).badges()
     if result.violations:

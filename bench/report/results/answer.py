@@ -9,6 +9,7 @@ from typing import Any, Literal
 
 import msgspec
 
+from ... import display
 from ...durations.measured import length_text
 from .terminal import as_text
 
@@ -312,6 +313,12 @@ class Answer(msgspec.Struct, frozen=True, kw_only=True):
 
     def __str__(self) -> str:
         return as_text(self)
+
+    def __repr__(self) -> str:
+        return display.short_repr(self, self.question, self.recommendation)
+
+    def _repr_html_(self) -> str:
+        return display.as_html(self)
 
 
 def sentences(text: str) -> list[str]:

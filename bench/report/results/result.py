@@ -8,10 +8,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from ... import display
 from ...errors import EXIT_HARNESS, EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
 from ...stats import tradeoffs
 from ...stats.assess import SHORT
 from ...trial import Result
+from ...units import plural
 from . import harmed, hosts
 from .answer import Comparison
 from .grid import listed
@@ -119,6 +121,13 @@ class SweepResult:
     def axes(self) -> tuple[str, ...]:
         """Names of the grid's axes."""
         return tuple(self.description.points[0]) if self.description.points else ()
+
+    def __repr__(self) -> str:
+        counts = plural(len(self.description.points), "cell"), plural(len(self.rows), "trial")
+        return display.short_repr(self, self.description.name, *counts, f"in {self.folder}")
+
+    def _repr_html_(self) -> str:
+        return display.as_html(self)
 
 
 def _frozen_point(point: Mapping[str, Any]) -> tuple[tuple[str, Any], ...]:

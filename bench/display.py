@@ -1,0 +1,19 @@
+"""What results share to show themselves in a notebook or at Python's prompt."""
+
+from __future__ import annotations
+
+import pkgutil
+
+
+def short_repr(value: object, *facts: str) -> str:
+    """``<Class: fact, fact>``, in place of thousands of characters of fields."""
+    return f"<{type(value).__name__}: {', '.join(filter(None, facts))}>"
+
+
+def as_html(value: object) -> str:
+    """The table of a result, from :mod:`bench.notebook`.
+
+    A notebook asks the result itself, but tables are built in packages that import the results. So their module is
+    loaded by name, like a plug-in, and only when a notebook asks.
+    """
+    return str(pkgutil.resolve_name("bench.notebook:html")(value))
