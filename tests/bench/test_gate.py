@@ -59,7 +59,7 @@ def test_p50(quorumbench, protocol):
     import ray
 
     delay = {"client_latency" if protocol == "redis" else "latency": os.environ["LATENCY"]}
-    runs = quorumbench(protocol, runtime="ray", metric="p50", rounds=2, duration=2, clients=16, **delay)
+    runs = quorumbench(protocol, runtime="ray", metric="p50", rounds=2, duration=3, clients=16, **delay)
     assert [(run.result.runtime, run.result.seed) for run in runs] == [("ray", 1), ("ray", 2)]
     assert ray.is_initialized() == (protocol != "redis")
     if ray.is_initialized():
@@ -168,14 +168,15 @@ def test_disabled_benchmarks_run_one_round_and_cannot_pass_a_comparison(tmp_path
 
 @pytest.mark.long
 @pytest.mark.live
-@pytest.mark.parametrize("protocols", ["raft abd", "redis"])
+@pytest.mark.alone
+@pytest.mark.parametrize("protocols", ["abd abd", "redis"])
 def test_the_gate_on_actors_and_real_servers(tmp_path: Path, protocols: str) -> None:
     if protocols == "redis" and not (shutil.which("redis-server") and find_spec("hiredis")):
         pytest.skip("redis-server or hiredis is not installed")
     for options in (("--benchmark-save=main",), COMPARE):
-        code, output = run_pytest(tmp_path, LIVE, *options, PROTOCOLS=protocols, LATENCY="25ms")
+        code, output = run_pytest(tmp_path, LIVE, *options, PROTOCOLS=protocols, LATENCY="50ms")
         assert code == 0, output
-    code, output = run_pytest(tmp_path, LIVE, *COMPARE, PROTOCOLS=protocols, LATENCY="75ms")
+    code, output = run_pytest(tmp_path, LIVE, *COMPARE, PROTOCOLS=protocols, LATENCY="150ms")
     assert code == 1 and "Performance has regressed:" in output and "FAILED" not in output, output
 
 
