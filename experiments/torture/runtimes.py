@@ -145,7 +145,7 @@ def estimate(rows: pd.DataFrame, metric: str) -> Estimate | None:
     trials = [found for row in rows.itertuples() if (found := of_trial(row, metric))]
     if not trials:
         return None
-    trials.sort(key=lambda each: (each.bound == "at least", each.low))
+    trials.sort(key=lambda each: (each.bound == "at least", each.low, each.value))
     middle = trials[len(trials) // 2]
     return Estimate(middle.value, min(each.low for each in trials), max(each.high for each in trials), middle.bound)
 
@@ -176,9 +176,10 @@ def answer(pairs: Sequence[Pair]) -> str:
         mine = [pair for pair in pairs if pair.metric == metric]
         ratios = [pair.ratio for pair in mine if not pair.bounded]
         if ratios:
+            some = f", among the {len(ratios)} with a known length" * (len(ratios) < len(mine))
             sentences.append(
                 f"The live {metric} is typically {np.median(ratios):.2f} times the simulated one "
-                f"({min(ratios):.2f} to {max(ratios):.2f}), and the ranges of the trials do not overlap for "
+                f"({min(ratios):.2f} to {max(ratios):.2f}{some}), and the ranges of the trials do not overlap for "
                 f"{sum(pair.apart for pair in mine)} of {plural(len(mine), 'protocol')}."
             )
     return " ".join(sentences)
