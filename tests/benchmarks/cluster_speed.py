@@ -28,7 +28,8 @@ from tests.hosts import Hosts, three_hosts
 
 Metrics = dict[str, float]
 LIGHT = "python -m bench sweep raft --rate 50 --latency 5ms --address auto --plain"
-SWIM_LOAD_S = 10
+SWIM_LOAD_S = 30
+"""With 1,000 members, SWIM needs some 15 s to declare one dead."""
 SHORT_TRIALS = 400
 
 

@@ -16,6 +16,12 @@ from ....network.spec import Network
 from ..orders import LinkTrouble
 
 
+def is_plain(network: Network) -> bool:
+    """Whether, without faults, all messages pass at once and untouched."""
+    latencies = (network.latency, network.client_latency or network.latency)
+    return network.regions is None and all(Injector(each, network, Random(0)).plain for each in latencies)
+
+
 class Injector:
     """One direction between two nodes.
 

@@ -16,13 +16,12 @@ message into the next frame to that host, and whether the node is a server."""
 
 
 class Route:
-    """The route from one node of this host to another node: a ``local`` one, or one behind the ``link`` to its host."""
+    """The route from this host to a node: a ``local`` one, or one behind the ``link`` to its host."""
 
-    __slots__ = ("cut", "link", "local", "number", "to_server")
+    __slots__ = ("link", "local", "number", "to_server")
 
     def __init__(self, number: int, to_server: bool, local: LocalNode | None) -> None:
         self.number = number
         self.to_server = to_server
-        self.cut = False
         self.link: str | None = None
         self.local = local

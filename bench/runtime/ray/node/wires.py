@@ -28,7 +28,7 @@ from ..links.codec import (
     encode_gone,
     size_received,
 )
-from ..links.inject import Injector
+from ..links.inject import Injector, is_plain
 from ..links.interface import BUFFER_LIMIT, Incoming, Link
 from ..links.link import Outbound
 from ..links.raylink import RayDoor, RayLink
@@ -112,7 +112,13 @@ class Wires:
         self._servers = frozenset(plan.servers)
         self._local = {node.number: node for node in nodes.values()}
         self._scoped = False  # whether a node here has had children
-        self._routes: dict[str, dict[str, Route]] = {}
+        # No table here has an entry per pair of nodes in advance: a cluster of 1,000 has a million, and uses few.
+        serves = not self._servers.isdisjoint(nodes)
+        self._routes = {
+            name: Route(number, name in self._servers, nodes.get(name))
+            for name, number in self._numbers.items()
+            if serves or name in self._servers  # clients do not talk to each other
+        }
         self._injectors: dict[tuple[int, int], Injector] = {}
         self._replays = Replays(plan.trial.network, plan.trial.seed)
         self._inject = False
@@ -124,8 +130,6 @@ class Wires:
         self._out: dict[str, list[Any]] = {}
         self._mourned: set[tuple[str, int]] = set()
         self._closed = False
-        self._add_routes()
-        self._add_injectors()
 
     def close(self) -> None:
         """Stop receiving and sending."""
@@ -136,28 +140,14 @@ class Wires:
             inbound.close()
         self.door.close()
 
-    def _linked(self, source: str, target: str) -> bool:
-        """Whether these two ever talk; clients do not talk to each other."""
-        return source != target and (source in self._servers or target in self._servers)
-
-    def _add_routes(self) -> None:
-        for name in self._nodes:
-            self._routes[name] = {
-                other: Route(self._numbers[other], other in self._servers, self._nodes.get(other))
-                for other in self._names
-                if self._linked(name, other)
-            }
-
-    def _add_injectors(self) -> None:
-        trial = self._plan.trial
-        for target in self._nodes:
-            for source in self._names:
-                if self._linked(source, target):
-                    to_client = not (source in self._servers and target in self._servers)
-                    here, there = self._numbers[source], self._numbers[target]
-                    latency = latency_between(trial.network, here, there, to_client)
-                    rng = Random(f"{trial.seed}/link/{source}/{target}")
-                    self._injectors[here, there] = Injector(latency, trial.network, rng, self._replays.of(latency))
+    def _add_injector(self, here: int, there: int) -> Injector:
+        trial, source, target = self._plan.trial, self._names[here], self._names[there]
+        to_client = not (source in self._servers and target in self._servers)
+        latency = latency_between(trial.network, here, there, to_client)
+        rng = Random(f"{trial.seed}/link/{source}/{target}")
+        injector = self._injectors[here, there] = Injector(latency, trial.network, rng, self._replays.of(latency))
+        injector.settle(self._trouble(source, target))
+        return injector
 
     # --- applying orders ---------------------------------------------------------------------------------------------
 
@@ -175,16 +165,14 @@ class Wires:
             if known is not None and known.address.life < address.life:
                 known.close()
                 known = None
-            if known is None and any(self._linked(here, there) for here in self._nodes for there in address.nodes):
+            if known is None and any(name in self._routes for name in address.nodes):
                 self._connect(address)
 
     def _connect(self, address: Address) -> None:
         self.outbound[address.host] = self._link(self, address)
         self._out[address.host] = []
-        for routes in self._routes.values():
-            for node in address.nodes:
-                if (route := routes.get(node)) is not None:
-                    route.link = address.host
+        for name in address.nodes:
+            self._routes[name].link = address.host
         self._set_ways()
 
     def apply_conditions(self, conditions: Conditions) -> None:
@@ -192,25 +180,26 @@ class Wires:
         self._conditions = conditions
         if conditions.load is not None:
             self._replays.begin(conditions.load, self._plan.trial.duration)
-        for source, routes in self._routes.items():
-            for target, route in routes.items():
-                trouble = self._trouble(source, target)
-                route.cut = trouble is not None and trouble.cut
         self._set_ways()
         for (here, there), injector in self._injectors.items():
             injector.settle(self._trouble(self._names[here], self._names[there]))
-        self._inject = any(not injector.plain for injector in self._injectors.values())
+        troubled = any(not self._nodes.keys().isdisjoint(targets) for targets in conditions.links.values())
+        self._inject = troubled or not is_plain(self._plan.trial.network)
 
     def _set_ways(self) -> None:
-        before: dict[str, Way] = {}
-        for name, routes in self._routes.items():
-            ways = {
-                other: (route.number, self._out[route.link].append, route.to_server)
-                for other, route in routes.items()
-                if route.link is not None and route.local is None and not route.cut
-            }
+        ways: dict[str, Way] = {
+            name: (route.number, self._out[route.link].append, route.to_server)
+            for name, route in self._routes.items()
+            if route.link is not None
+        }
+        for name, node in self._nodes.items():
+            cut = {target for target, trouble in self._conditions.links.get(name, {}).items() if trouble.cut}
             # Clients share one table where they can: each has one turn per tick, and its own would not be in the cache.
-            self._nodes[name].ways = before = before if ways == before else ways
+            node.ways = {other: way for other, way in ways.items() if other not in cut} if cut else ways
+
+    def _cut(self, source: str, target: str) -> bool:
+        trouble = self._trouble(source, target)
+        return trouble is not None and trouble.cut
 
     def _trouble(self, source: str, target: str) -> LinkTrouble | None:
         return self._conditions.links.get(source, {}).get(target)
@@ -257,7 +246,7 @@ class Wires:
 
     def _injected(self, node: LocalNode, source: int, message: Any, sent: int) -> int:
         """How many copies of the message arrive at once; otherwise it arrives later, or never."""
-        injector = self._injectors[source, node.number]
+        injector = self._injectors.get((source, node.number)) or self._add_injector(source, node.number)
         name = self._names[source]
         kind = SEALED if type(message) is Sealed else MESSAGE
         if injector.plain:
@@ -328,10 +317,8 @@ class Wires:
 
     def _disconnected(self, peer: str) -> None:
         for node in self._nodes.values():
-            if peer in self._routes[node.name]:
-                trouble = self._trouble(peer, node.name)
-                if trouble is None or not trouble.cut:
-                    self._arrive(node, DISCONNECT, peer, None)
+            if peer in self._routes and peer != node.name and not self._cut(peer, node.name):
+                self._arrive(node, DISCONNECT, peer, None)
 
     # --- sending -----------------------------------------------------------------------------------------------------
 
@@ -362,13 +349,13 @@ class Wires:
                     self._arrive(node, MESSAGE, to, message)  # to itself: in a turn of its own, not over the network
                     nowhere += 1
                     continue
-                route = self._routes[node.name].get(to)
+                route = self._routes.get(to)
                 if route is None:
                     node.counters[DROPPED] += 1
                     nowhere += 1
                     continue
                 to_servers += route.to_server
-                if route.cut:
+                if self._cut(node.name, to):
                     node.counters[DROPPED] += 1
                 elif route.local is not None:
                     self._injected(route.local, number, message, monotonic_ns())
@@ -414,7 +401,4 @@ class Wires:
         stamp, body = monotonic_ns(), encode_gone([node.number])
         for link in self.outbound.values():
             link.send(GONE, stamp, body)
-        for other in self._nodes.values():
-            route = self._routes[node.name].get(other.name)
-            if route is not None and not route.cut:
-                self._arrive(other, DISCONNECT, node.name, None)
+        self._disconnected(node.name)

@@ -38,10 +38,8 @@ def test_delayed_messages_beyond_the_limit_are_dropped_and_counted(
         both.stage_of("n2").apply_conditions(Conditions(2, {"n1": {"n2": slow}}))
         for number in range(300):
             both.say("n1", "n2", Count(1000 + number))
-        (injector,) = [
-            each for (source, _), each in both.stage_of("n2").wires._injectors.items() if source == 0 and not each.plain
-        ]
         await until(lambda: lost(both, "n2")[1] > 0)
+        (injector,) = both.stage_of("n2").wires._injectors.values()  # of the only link in use
         assert 0 < injector.held < 600
         await until(lambda: len(both.node("n2").heard) + lost(both, "n2")[0] == 300)
         heard = [number for _, number in both.node("n2").heard]
