@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import contextlib
 import os
-import secrets
 import time
 from collections import Counter
 from collections.abc import Iterable, Sequence
 from itertools import zip_longest
 from pathlib import Path
+from uuid import uuid4
 
 import msgspec
 
@@ -31,6 +31,8 @@ CREATE_S = 60.0
 """Seconds that creating hosts may take."""
 LOST_S = 2.0
 """Seconds in which a live machine accepts a connection, and its Ray answers."""
+ANY = ""
+"""The role of a process that runs no node, as in a measurement of the floor."""
 
 
 class Pool:
@@ -96,7 +98,7 @@ class Pool:
 
     def _create(self, node: str, role: str = SPARE, restarts: bool = False) -> None:
         place = self._places[node]
-        name = f"{self._name}/{role}/{secrets.token_hex(4)}"  # a name stays taken for a while after its actor's death
+        name = f"{self._name}/{role}/{uuid4().hex[:8]}"  # a name stays taken for a while after its actor's death
         actor = create_host(
             self.cluster.ip or "", code=place.code, restarts=restarts, name=name, **shipping.pinned(place)
         )
@@ -108,13 +110,10 @@ class Pool:
 
     def ensure(self, nodes: Sequence[str], *, restarts: bool = False, roles: Sequence[str] = ()) -> None:
         """Start to create what is missing to have an idle one for each of these Ray nodes, without waiting."""
-        idle = self._idle(restarts)
-        lacking = Counter(nodes) - Counter(worker.place.node for worker in idle)
-        there = {(worker.place.node, worker.role) for worker in idle}
-        for node, role in sorted(zip_longest(nodes, roles, fillvalue=SPARE), key=lambda wanted: wanted in there):
-            if lacking[node] > 0 and node in self._places:
-                lacking[node] -= 1
-                self._create(node, role, restarts)
+        wanted = list(zip_longest(nodes, roles, fillvalue=SPARE))
+        for (node, role), worker in zip(wanted, _matched(wanted, self._idle(restarts)), strict=True):
+            if worker is None and node in self._places:
+                self._create(node, role or SPARE, restarts)
 
     def take(
         self,
@@ -130,32 +129,28 @@ class Pool:
             where: Ray nodes (see :meth:`plan`), or a number of processes.
             timeout_s: how long to wait for them.
             restarts: take processes that Ray restarts whenever they die; else ones that it never restarts.
-            roles: the node that each is for. A process that was started for it is preferred, then a spare.
+            roles: the node that each is for; those without one are spares.
 
         Raises:
             HarnessError: they are not there in time, or a machine is lost.
         """
-        nodes = self.plan([None] * where) if isinstance(where, int) else where
+        nodes, roles = (self.plan([None] * where), [ANY] * where) if isinstance(where, int) else (where, roles)
         for node in nodes:
             if node not in self._places:
                 raise HarnessError(f"Ray node {node[:8]} is no longer part of the cluster")
         self.ensure(nodes, restarts=restarts, roles=roles)
-        wanted = Counter(nodes)
+        wanted = list(zip_longest(nodes, roles, fillvalue=SPARE))
         deadline = time.monotonic() + timeout_s
-        while lacking := wanted - Counter(
-            worker.place.node for worker in self._idle(restarts) if worker.greeting is not None
-        ):
+        while True:
+            ready = [worker for worker in self._idle(restarts) if worker.greeting is not None]
+            chosen = [worker for worker in _matched(wanted, ready) if worker is not None]
+            if len(chosen) == len(nodes):
+                break
             left = deadline - time.monotonic()
             if left <= 0:
-                ready = len(nodes) - lacking.total()
-                raise HarnessError(f"only {ready} of {len(nodes)} host processes started within {timeout_s:g} s")
+                raise HarnessError(f"only {len(chosen)} of {len(nodes)} host processes started within {timeout_s:g} s")
             self.poll(min(left, 0.5))
-        chosen = []
-        for node, role in zip_longest(nodes, roles, fillvalue=SPARE):
-            idle = [each for each in self._idle(restarts) if each.greeting is not None and each.place.node == node]
-            worker = min(idle, key=lambda each: (each.role != role, each.role in roles, each.role != SPARE))
-            self._free.remove(worker)
-            chosen.append(worker)
+        self._free = [worker for worker in self._free if worker not in chosen]
         self._taken += chosen
         return chosen
 
@@ -167,9 +162,9 @@ class Pool:
         return [worker for worker in self._free if worker.greeting is not None]
 
     def spare(self, node: str) -> Worker | None:
-        """An idle process on that Ray node, if one is ready now, or None."""
+        """A spare on that Ray node, if one is ready now, or None."""
         self.poll(0)
-        ready = any(worker.greeting is not None and worker.place.node == node for worker in self._idle(False))
+        (ready,) = _matched([(node, SPARE)], [worker for worker in self._idle(False) if worker.greeting is not None])
         return self.take([node], 0)[0] if ready else None
 
     def folder(self, worker: Worker, folder: Path) -> Path:
@@ -300,6 +295,20 @@ class Pool:
         }
         with contextlib.suppress(Exception):
             shipping.remove_folders(away)
+
+
+def _matched(wanted: Sequence[tuple[str, str]], workers: Iterable[Worker]) -> list[Worker | None]:
+    """A worker for each (Ray node, role), or None. So that names stay true, only a spare takes another's role."""
+    left = list(workers)
+    found: list[Worker | None] = [None] * len(wanted)
+    for exactly in (True, False):
+        for index, (node, role) in enumerate(wanted):
+            name = role if exactly else SPARE
+            able = (each for each in left if each.place.node == node and (each.role == name or role == ANY))
+            if found[index] is None and (worker := next(able, None)) is not None:
+                found[index] = worker
+                left.remove(worker)
+    return found
 
 
 def _can_signal(pid: int) -> bool:

@@ -6,7 +6,6 @@ and are only pinned to the group's machines. They outlive a group, so a trial of
 
 from __future__ import annotations
 
-import secrets
 import sys
 import threading
 import time
@@ -15,6 +14,7 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from functools import cached_property
 from typing import Any
+from uuid import uuid4
 
 from ....errors import UsageError
 from ....units import plural
@@ -43,7 +43,7 @@ class Reservation:
         bundles = [{"CPU": 1.0} | ({} if zone is None else {ZONE + zone: 0.001}) for zone in demand]
         elsewhere = [{"ray.io/node-id": f"!in({','.join(sorted(besides))})"}] * len(demand) if besides else None
         self._group = placement_group(
-            bundles, strategy="SPREAD", name=f"{name}-{secrets.token_hex(4)}", bundle_label_selector=elsewhere
+            bundles, strategy="SPREAD", name=f"{name}-{uuid4().hex[:8]}", bundle_label_selector=elsewhere
         )
 
     def machines(self, timeout_s: float = 0.0) -> tuple[str, ...]:

@@ -17,7 +17,7 @@ class Worker:
     Attributes:
         actor: its Ray handle.
         place: where it was created, and nowhere else.
-        role: the node that it was started for, as in its actor's name.
+        role: the node that it runs, or ``spare``, as in its actor's name.
         greeting: its first message; None until that has arrived.
         here: whether it runs on this machine, where it can be sent signals.
         offset: ns that its clock is ahead of ours, by the present estimate; kept by :class:`..driver.clocks.Clocks`.

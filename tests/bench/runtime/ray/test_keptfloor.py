@@ -80,6 +80,7 @@ def test_a_disturbed_floor_replaces_none_and_is_set_aside_for_minutes(tmp_path: 
 def fixture_machine(monkeypatch: pytest.MonkeyPatch) -> Any:
     """A machine whose ``load`` a test sets, and the numbers of clients of the floors ``measured`` on it."""
     machine = SimpleNamespace(load=0.0, measured=[], embedded=True, started_ray=lambda pids: None, close=lambda: None)
+    machine.alive = lambda: True
 
     def measure(session: Any, clients: int, **_: Any) -> Floor:
         machine.measured.append(clients)

@@ -57,17 +57,20 @@ def test_a_trial_holds_cpus_and_an_idle_session_gives_them_back(ray_session: Any
     cores = int(ray.cluster_resources()["CPU"])
     held: list[int] = []
     names: list[str] = []
+    roles: list[str] = []
 
     def look(phase: str) -> None:
         if phase.startswith("load, 0"):
             groups = ray.util.placement_group_table().values()
             held.extend(len(group["bundles"]) for group in groups if group["state"] == "CREATED")
             names.extend(ray.util.list_named_actors())
+            roles.extend(worker.role for worker in ray_session.pool._taken)
 
     result, _ = run_trial(make_trial("raft", runtime="ray", duration=0.2), session=ray_session, progress=look)
     assert result.cpus is not None and (result.cpus.processes, result.cpus.reserved) == (4, min(4, cores))
     assert len(held) == 1 and held[0] >= result.cpus.reserved
-    assert len(names) >= 4 and "session/n1" in {name.rpartition("/")[0] for name in names}
+    assert set(roles) <= {"n1", "n2", "n3", "load1", "spare"} and len(roles) == 4
+    assert all(any(name.startswith(f"session/{role}/") for name in names) for role in roles)
     assert ray.get(ray.remote(num_cpus=cores)(lambda: "ran").remote(), timeout=60) == "ran"
 
 
