@@ -20,6 +20,7 @@ from .faults.spec import Action, AnyFault, Membership
 from .faults.targets import aims_at_a_role, zones_of
 from .plugins import protocol_names
 from .provenance import provenance
+from .runtime.conventions import check_family, is_users
 from .stats.assess import all_verdicts, assess, with_floor
 from .trial import Floor, Result, Trial
 from .trial.collecting import collected
@@ -44,6 +45,8 @@ def prepare(trial: Trial) -> tuple[Family, Any, Any]:
     """
     trial.validate()
     family = load_family(trial.protocol, trial.mutant)
+    if trial.protocol in protocol_names() and (is_users(family) or trial.protocol in families.FILES):
+        check_family(family)
     server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
     if trial.link == "packets" and real_system(trial.protocol) is None:
         raise UsageError(f"link 'packets' is for real systems, and {trial.protocol} is a protocol: use tcp or ray")

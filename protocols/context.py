@@ -83,8 +83,11 @@ class Context(Protocol):
         ...
 
     # timers
-    def set_timer(self, name: str, delay: int, key: Any = None) -> None:
-        """Call the handler of ``name`` after ``delay`` ns of the monotonic clock; a pending one is replaced."""
+    def set_timer(self, name: str, delay: float, key: Any = None) -> None:
+        """Call the handler of ``name`` after ``delay`` ns of the monotonic clock; a pending one is replaced.
+
+        Write ``0.15 * SECOND``; a float is rounded.
+        """
         ...
 
     def cancel_timer(self, name: str, key: Any = None) -> None:

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any, Literal, Protocol
 import msgspec
 
 from .node import Node
+from .parameters import Parameters, declared_config
 
 if TYPE_CHECKING:
     from random import Random
@@ -174,7 +175,7 @@ class Opinions:
 
 @dataclass(frozen=True)
 class Family:
-    """A protocol as the bench sees it.
+    """A protocol as the bench sees it. Only ``name``, ``server`` and ``client`` are required.
 
     Attributes:
         name: on the command line.
@@ -182,7 +183,8 @@ class Family:
         paper: the source it follows.
         server, client: node classes. Clients receive the workload's operations.
         server_config, client_config: frozen Structs with a default for every field and a ``validate(nodes)`` method
-            that raises ``ValueError`` with one sentence. Their field names are the protocol's parameters.
+            that raises ``ValueError`` with one sentence. Their field names are the protocol's parameters. The default
+            is the type with which the node class annotates ``config``, or else no parameters.
         invariants: makes a fresh set of checks for one run.
         mutants: classic mistakes.
         model: what every history satisfies: the name of a model of :mod:`bench.checkers.registry` (``register``: read,
@@ -253,16 +255,18 @@ class Family:
         in_run: (server config, client config, servers, kind of workload, what happened) -> the
             :class:`protocols.risks.Promise` of one run, for settings that promise less only because of a fault.
         risky_marks: the marks that ``in_run`` finds among what happened, if a node made them.
+        excludes: faults outside the protocol's failure model, which the torture and ``--nemesis`` leave out:
+            kinds such as ``lose-disk`` or ``clock-jump``, and ``one-way`` for links that work in one direction only.
     """
 
     name: str
-    summary: str
-    paper: str
-    server: type[Node]
-    client: type[Node]
-    server_config: type[msgspec.Struct]
-    client_config: type[msgspec.Struct]
-    invariants: Callable[[], list[Invariant]]
+    summary: str = "a protocol without a summary"
+    paper: str = "none"
+    server: type[Node] = Node
+    client: type[Node] = Node
+    server_config: type[msgspec.Struct] = Parameters
+    client_config: type[msgspec.Struct] = Parameters
+    invariants: Callable[[], list[Invariant]] = list
     mutants: tuple[Mutant, ...] = ()
     model: str | Callable[[Any, Any, int], tuple[str, ...]] = "register"
     functions: tuple[str, ...] = ("read", "write", "cas")
@@ -306,6 +310,13 @@ class Family:
     all_to_all: bool = False
     in_run: Callable[[Any, Any, int, str, Happened], Promise | None] | None = None
     risky_marks: tuple[str, ...] = ()
+    excludes: tuple[str, ...] = ()
+
+    def __post_init__(self) -> None:
+        if self.server_config is Parameters:
+            object.__setattr__(self, "server_config", declared_config(self.server))
+        if self.client_config is Parameters:
+            object.__setattr__(self, "client_config", declared_config(self.client))
 
     def own_audits(self) -> list[Audit]:
         """Fresh audits. A plug-in that replaces a role of a built-in family does not inherit those of that family,

@@ -50,6 +50,7 @@ __all__ = [
     "SECOND",
     "AddServer",
     "Context",
+    "ConventionError",
     "Drain",
     "Durable",
     "Fail",
@@ -57,6 +58,7 @@ __all__ = [
     "Handlers",
     "Info",
     "LogImage",
+    "Message",
     "Node",
     "Ok",
     "Outcome",
@@ -86,6 +88,14 @@ class ProtocolError(TypeError):
     """A node class contradicts itself: raised when the class is defined, before anything runs."""
 
 
+class ConventionError(ProtocolError):
+    """A node uses the API wrongly. That is no finding about the protocol, so it ends the run without a verdict."""
+
+
+class Message(msgspec.Struct, frozen=True, tag=True):
+    """A base for messages and stored values. Subclasses annotate their fields, with immutable types."""
+
+
 # --- administration -------------------------------------------------------------------------------------------------
 
 
@@ -112,7 +122,8 @@ class Node:
     """A role of a protocol. Subclasses declare, store their configuration, and handle; nothing else.
 
     Class attributes:
-        messages: the union of the message types this role receives; each a frozen, tagged ``msgspec.Struct``.
+        messages: the union of the message types this role receives; each a :class:`Message`, or another frozen,
+            tagged ``msgspec.Struct``. By default, those that it has handlers for.
         stored: durable keys and logs, name -> type of the value or entry; a name ending in ``:`` declares a family
             of keys (``"item:"`` allows ``persist("item:17", ...)``).
     """
@@ -134,6 +145,9 @@ class Node:
     def __init_subclass__(cls, **kwargs: Any) -> None:
         super().__init_subclass__(**kwargs)
         cls.handlers = _collect(cls)
+        if "messages" not in vars(cls):
+            for message in cls.handlers.message:
+                cls.messages = message if cls.messages is None else cls.messages | message
         _check_messages(cls)
         _check_stored(cls)
         _check_timers(cls)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import inspect
 from typing import Annotated, NamedTuple, get_args, get_type_hints
 
 import msgspec
@@ -38,6 +39,16 @@ class Parameters(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_field
                     if isinstance(each, int | float) and not low <= each <= high:
                         unit = " seconds" if name.endswith("_s") else ""
                         raise ValueError(f"{name} {each:.12g} is out of range: {low:.12g} to {high:.12g}{unit}")
+
+
+def declared_config(role: type) -> type[msgspec.Struct]:
+    """The type with which a node class annotates ``config``; one without parameters if it does not."""
+    for base in role.__mro__:
+        if (hint := inspect.get_annotations(base).get("config")) is not None:
+            alone = type(base.__name__, (), {"__annotations__": {"config": hint}, "__module__": base.__module__})
+            found = get_type_hints(alone)["config"]  # other annotations of the class may not resolve at run time
+            return found if isinstance(found, type) and issubclass(found, msgspec.Struct) else Parameters
+    return Parameters
 
 
 @functools.cache

@@ -8,6 +8,7 @@ from .family import Family
 
 MODULES: dict[str, str] = {
     "raft": "protocols.consensus.raft",
+    "miniraft": "protocols.consensus.miniraft",
     "paxos": "protocols.consensus.paxos",
     "vr": "protocols.consensus.vr",
     "zab": "protocols.consensus.zab",

@@ -262,7 +262,7 @@ def _faults(options: RunOptions, family: Family, duration: int) -> tuple[AnyFaul
     return tuple(faults)
 
 
-def _nemesis(options: RunOptions, default: Nemesis | None) -> Nemesis | None:
+def _nemesis(options: RunOptions, family: Family, default: Nemesis | None) -> Nemesis | None:
     if options.nemesis is None:
         if options.nemesis_interval is not None or options.nemesis_length is not None:
             raise UsageError("--nemesis-interval and --nemesis-length need --nemesis")
@@ -272,6 +272,9 @@ def _nemesis(options: RunOptions, default: Nemesis | None) -> Nemesis | None:
     named = "" if options.nemesis == GENERAL else options.nemesis
     kinds = tuple(kind.strip() for kind in named.split(",") if kind.strip())
     check_kinds(kinds, options.runtime)
+    for kind in kinds:
+        if kind in family.excludes:
+            raise UsageError(f"--nemesis {kind}: {family.name} excludes it (Family.excludes); schedule it with --fault")
     for name, text in (("interval", options.nemesis_interval), ("length", options.nemesis_length)):
         check_seconds(f"--nemesis-{name}", text or "", getattr(Nemesis(), name) / 1e9)
     nemesis = Nemesis(
@@ -324,7 +327,7 @@ def build_trial(options: RunOptions) -> Trial:
         network=network,
         workload=workload,
         faults=faults,
-        nemesis=_nemesis(options, Nemesis() if bare_mutant else None),
+        nemesis=_nemesis(options, family, Nemesis() if bare_mutant else None),
         invariants=options.invariants,
         codec=options.codec,
         trace=options.spans,

@@ -15,6 +15,7 @@ import msgspec
 
 from protocols.family import Family
 
+from ..faults.excluding import admitted
 from ..faults.nemesis import GENERAL
 from ..faults.spec import AnyFault, Byzantine, ClockJump, Nemesis
 from ..network.latency import Constant, Exponential, Latency, Lognormal, Mixture
@@ -171,7 +172,10 @@ def torture(
         fields["nemesis"] = msgspec.structs.replace(fields["nemesis"], quiet=0)
     fields.update(changes)
     trial = with_extremes(Trial(**fields), drawn(seed) if extremes is None else extremes, fixed=changes.keys())
-    return _within_clock_error(trial, family)
+    trial = _within_clock_error(trial, family)
+    if "faults" in changes:
+        return trial
+    return msgspec.structs.replace(trial, faults=admitted(trial.faults, family.excludes))
 
 
 def _within_clock_error(trial: Trial, family: Family) -> Trial:

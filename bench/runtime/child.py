@@ -117,13 +117,13 @@ class Child:
         else:
             self.engine._ask(self, self.batch_end_handler)
 
-    def set_timer(self, name: str, delay: int, key: Any = None) -> None:
+    def set_timer(self, name: str, delay: float, key: Any = None) -> None:
         """See :class:`Context`."""
         if name not in self.timers:
             check_timer(type(self.node), name)
         timer = (self.path, name, key)
         self.armed.add(timer)
-        self.engine.world.arm(self.engine, timer, delay)
+        self.engine.world.arm(self.engine, timer, delay if type(delay) is int else round(delay))
 
     def cancel_timer(self, name: str, key: Any = None) -> None:
         """See :class:`Context`."""

@@ -182,11 +182,11 @@ class Root:
         if self.attempts.get(operation, 0) > 0:
             self.attempts[operation] -= 1
 
-    def set_timer(self, name: str, delay: int, key: Any = None) -> None:
+    def set_timer(self, name: str, delay: float, key: Any = None) -> None:
         """See :class:`Context`."""
         if name not in self.timers:
             check_timer(type(self.node), name)
-        self.world.arm(self, name if key is None else ("", name, key), delay)
+        self.world.arm(self, name if key is None else ("", name, key), delay if type(delay) is int else round(delay))
 
     def cancel_timer(self, name: str, key: Any = None) -> None:
         """See :class:`Context`."""

@@ -28,7 +28,7 @@ class SimEngine(Engine):
         """See :class:`Context`."""
         return EPOCH + self.monotonic() + self.host.clock.offset
 
-    def set_timer(self, name: str, delay: int, key: Any = None) -> None:
+    def set_timer(self, name: str, delay: float, key: Any = None) -> None:
         """See :class:`Context`, and :meth:`.services.Services.arm`, which does the same for children."""
         if name not in self.timers:
             check_timer(type(self.node), name)
@@ -36,6 +36,8 @@ class SimEngine(Engine):
         machine, deadline = self.host, self.world.now
         if delay > 0:
             rate = machine.clock.rate
+            if type(delay) is not int:
+                delay = round(delay)
             deadline += delay if rate == 1.0 else ceil(delay / rate)
         machine.deadlines[timer] = deadline
         armed = machine.armed.get(timer)

@@ -9,6 +9,7 @@ from typing import Any
 
 import msgspec
 
+from protocols.consensus.logview import shown
 from protocols.family import Family
 
 from ...faults.notation import format_fault
@@ -59,7 +60,7 @@ class Firing:
             if machine.engine is not None:
                 view = machine.engine.node.inspect()
                 if self.family.leader(view):
-                    found = (getattr(view, "term", 0), machine.name)
+                    found = (shown(view, "term", 0), machine.name)
                     best = found if best is None or found[0] > best[0] else best
         return None if best is None else best[1]
 

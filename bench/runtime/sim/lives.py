@@ -7,7 +7,7 @@ from collections import deque
 from collections.abc import Callable, Sequence
 
 from protocols.family import Invariant
-from protocols.node import Node
+from protocols.node import ConventionError, Node
 
 from ...network.spec import Network
 from ..engine import DiskFull, Engine
@@ -36,6 +36,7 @@ class Lives(Wires):
         self._bootstrap: tuple[str, ...] | None = ()
         self.lives: list[tuple[int, str, bool]] = []
         self.handler_crashes: list[str] = []
+        self.engine_type = SimEngine
         self.on_crash: Callable[[Machine], None] | None = None
         self._parents: deque[Engine] = deque(maxlen=256)  # the latest dead engines with children, to be dismantled
 
@@ -70,7 +71,7 @@ class Lives(Wires):
         machine.deadlines.clear()
         machine.armed.clear()
         machine.inbox.clear()
-        engine = machine.engine = SimEngine(
+        engine = machine.engine = self.engine_type(
             self,
             machine.name,
             machine.incarnation,
@@ -142,6 +143,8 @@ class Lives(Wires):
 
     def _failed(self, machine: Machine, error: Exception) -> None:
         """A handler raised: the node crashes; unless its disk was full, that is the protocol's fault."""
+        if isinstance(error, ConventionError):
+            raise error
         if not isinstance(error, DiskFull):
             place = error.__traceback__
             while place is not None and place.tb_next is not None:

@@ -18,6 +18,7 @@ from protocols.family import Family
 from protocols.node import Fail, Info, Node, Ok, Outcome
 
 from ...checkers.verdict import Verdict, inapplicable
+from ...faults.excluding import admitted
 from ...faults.nemesis import generate
 from ...faults.skew import first_clocks
 from ...faults.spec import AnyFault, Idle, LoseDisk, Partition
@@ -27,8 +28,11 @@ from ...trial.record import QUIET, RunRecord
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
+from ..conventions import is_users, naming_the_line
+from ..leadership import ready_mark, server_of
 from ..phases import CALM, PROBES, awaited, end_quietly, liveness, settling
 from ..readback import comes_first, read_back
+from .checked import CheckedEngine
 from .converging import converge, never_catches_up
 from .faults import Injector
 from .machine import Machine
@@ -65,6 +69,8 @@ class Simulation:
             codec=trial.codec,
             on_reply=self._reply,
         )
+        if is_users(family):
+            self.world.engine_type = CheckedEngine
         self.world.add_audits(family.own_audits() if trial.invariants and audits else ())
         clocks = first_clocks(trial.seed, trial.clock_offset, trial.clock_drift_ppm)
 
@@ -72,7 +78,7 @@ class Simulation:
             return lambda: node(config)
 
         for number in range(trial.nodes):
-            self.world.add(f"n{number + 1}", make(family.server, server_config), server=True)
+            self.world.add(f"n{number + 1}", make(server_of(family), server_config), server=True)
         for number in range(trial.workload.clients):
             self.world.add(f"c{number + 1}", make(family.client, client_config), server=False)
         self.world.expect(trial.workload.value_bytes, trial.nodes)
@@ -98,6 +104,10 @@ class Simulation:
 
     def run(self) -> RunRecord:
         """The whole trial."""
+        with naming_the_line(self.family):
+            return self._run()
+
+    def _run(self) -> RunRecord:
         began = time.perf_counter()
         world, trial = self.world, self.trial
         for machine in list(world.machines.values()):
@@ -110,7 +120,8 @@ class Simulation:
             self.injector.schedule(_shifted(fault, start))
         if trial.nemesis is not None:
             names = [machine.name for machine in world.servers]
-            for fault in generate(trial.nemesis, trial.seed, trial.duration, names, "sim"):
+            drawn = generate(trial.nemesis, trial.seed, trial.duration, names, "sim")
+            for fault in admitted(drawn, self.family.excludes):
                 self.injector.schedule(_shifted(fault, start))
         world.weighing = self.family.weighs
         world.run(start + trial.duration)
@@ -163,7 +174,7 @@ class Simulation:
         if self.family.leader is None:
             return
         limit = settling(self.timing)
-        while world.now < limit and not world.stopped and not self.marked(self.family.recovery[2]):
+        while world.now < limit and not world.stopped and not self.marked(ready_mark(self.family)):
             world.advance(step, limit)
 
     def _start_load(self) -> None:

@@ -9,12 +9,13 @@ from typing import Any
 import msgspec
 
 from protocols.family import Invariant
-from protocols.node import Node, message_types
+from protocols.node import Node
 
 from ...network.latency import Constant
 from ...network.replay import Replays
 from ...network.spec import Network, latency_between
 from ..child import Scoped
+from ..decoding import MixedDecoder, message_decoder
 from ..sizes import size_of
 from .frames import Frames, fits, requests_within
 from .link import Link
@@ -49,7 +50,7 @@ class Wires(Services):
         self.dropped = 0
         self.expect(0, 0)
         self.watching = tracing or codec
-        self._codecs: dict[type[Node], msgspec.msgpack.Decoder[Any]] | None = {} if codec else None
+        self._codecs: dict[type[Node], msgspec.msgpack.Decoder[Any] | MixedDecoder] | None = {} if codec else None
         # Where nothing tells one link from another, many servers share one to each target until a fault needs one of
         # them apart: ten thousand servers that talk to everybody would have 10^8.
         self.common: dict[str, Link] = {}
@@ -151,6 +152,5 @@ class Wires(Services):
         kind = type(target.engine.node)
         decoder = self._codecs.get(kind)
         if decoder is None:
-            union = message_types(kind)
-            decoder = self._codecs[kind] = msgspec.msgpack.Decoder(kind.messages if len(union) > 1 else union[0])
+            decoder = self._codecs[kind] = message_decoder(kind)
         return decoder.decode(_encode(message))

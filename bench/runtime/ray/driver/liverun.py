@@ -12,6 +12,7 @@ from protocols.family import Family
 
 from ....errors import HarnessError
 from ....faults import spec
+from ....faults.excluding import admitted
 from ....faults.nemesis import generate
 from ....faults.spec import Partition
 from ....faults.targets import HOST, largest_minority, zones_of
@@ -24,6 +25,7 @@ from ....trial.record import Mark, RunRecord, spans_of
 from ....trial.timing import timing_of
 from ....workload.final import Order, Seen
 from ....workload.loads import kind_of
+from ...leadership import ready_mark
 from ...opinions import agreed
 from ...phases import (
     PROBES,
@@ -90,7 +92,8 @@ class LiveRun:
         self.injector = Injector(supervisor, trial.seed, zones)
         self.faults = trial.faults
         if trial.nemesis is not None:
-            self.faults += generate(trial.nemesis, trial.seed, trial.duration, supervisor.servers, "ray")
+            drawn = generate(trial.nemesis, trial.seed, trial.duration, supervisor.servers, "ray")
+            self.faults += admitted(drawn, self.family.excludes)
         self.watch = Watch(supervisor, lambda placement: placement.worker is not None and placement.worker.slowed)
         self._quiet: list[tuple[int, int, bool]] = []  # (begin, end, whether there was enough time)
         self._start = 0  # of the load, ns of CLOCK_MONOTONIC
@@ -129,7 +132,7 @@ class LiveRun:
             self.progress("waiting for a leader")
             limit_s = settling(self.timing) / 1e9
             self.watch.enter("waiting for a leader", limit_s)
-            self.supervisor.wait_for_mark(self.family.recovery[2], limit_s)
+            self.supervisor.wait_for_mark(ready_mark(self.family), limit_s)
 
     def load(self) -> RunRecord:
         """The load with its faults, the heal, the liveness phase; then the record."""

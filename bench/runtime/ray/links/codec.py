@@ -23,6 +23,8 @@ import msgspec
 from protocols.node import Node, message_types
 
 from ...child import Scoped
+from ...decoding import is_mixed, union_of
+from ...decoding import message_decoder as message_decoder
 from ...sizes import MAX_FRAME as MAX_FRAME  # what a body holds at most
 from ...sizes import size_of
 
@@ -133,25 +135,15 @@ def encode_gone(nodes: Iterable[int]) -> bytes:
     return _encode(list(nodes))
 
 
-def message_decoder(node: type[Node]) -> msgspec.msgpack.Decoder[Any]:
-    """A decoder of the messages that this class declares, and of nothing else."""
-    return msgspec.msgpack.Decoder(_union(node))
-
-
-def _union(node: type[Node]) -> Any:
-    types = message_types(node)
-    if not types:
-        return Any
-    return types[0] if len(types) == 1 else node.messages
-
-
 class Decoder:
     """A decoder of the frames that reach a host, whose nodes are all of one class."""
 
-    __slots__ = ("_gone", "_messages", "_plain", "_scoped")
+    __slots__ = ("_gone", "_messages", "_mixed", "_plain", "_scoped")
 
     def __init__(self, node: type[Node]) -> None:
-        self._plain = msgspec.msgpack.Decoder(list[tuple[int, int, _union(node)]])  # type: ignore[misc]
+        self._mixed = is_mixed(node)
+        message = msgspec.Raw if self._mixed else union_of(message_types(node))
+        self._plain = msgspec.msgpack.Decoder(list[tuple[int, int, message]])  # type: ignore[valid-type]
         self._scoped = msgspec.msgpack.Decoder(list[tuple[int, int, str, msgspec.Raw]])
         self._gone = msgspec.msgpack.Decoder(list[int])
         self._messages = message_decoder(node)
@@ -163,6 +155,8 @@ class Decoder:
             BadFrame: the body is damaged, or holds a message that the class does not declare.
         """
         try:
+            if kind == PLAIN and self._mixed:
+                return [(source, to, self._messages.decode(raw)) for source, to, raw in self._plain.decode(body)]
             if kind == PLAIN:
                 return self._plain.decode(body)  # type: ignore[no-any-return]
             if kind != SCOPED:

@@ -18,6 +18,7 @@ from typing import Any
 
 import msgspec
 
+from protocols.consensus.logview import shown
 from protocols.node import Drain
 
 from ....provenance import code_version
@@ -203,7 +204,7 @@ class Host:
         for node in self.stage.nodes.values():
             view = node.engine.node.inspect() if node.engine is not None else None
             leads = view is not None and leader is not None and leader(view)
-            found.append(NodeStatus(node.name, node.engine is not None, leads, getattr(view, "term", 0)))
+            found.append(NodeStatus(node.name, node.engine is not None, leads, shown(view, "term", 0)))
         return _encode(found)
 
     async def next_event(self) -> bytes:

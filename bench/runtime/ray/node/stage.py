@@ -22,6 +22,7 @@ from ....trial.params import build_configs
 from ....workload.closed import Reply
 from ...child import Scoped
 from ...engine import DiskFull, Engine
+from ...leadership import server_of
 from ...root import EMIT, FENCE, REPLY
 from ..links.codec import Sealed
 from ..machine.alarm import Alarm
@@ -92,7 +93,7 @@ class Stage:
             params = {**find_mutant(load_family(trial.protocol), trial.mutant).params, **params}
         server_config, client_config = build_configs(family, params, trial.nodes)
         is_server = not set(plan.servers).isdisjoint(plan.nodes)
-        kind, config = (family.server, server_config) if is_server else (family.client, client_config)
+        kind, config = (server_of(family), server_config) if is_server else (family.client, client_config)
         numbers = {name: number for number, name in enumerate((*plan.servers, *plan.clients))}
         for name in plan.nodes:
             node = self.nodes[name] = LocalNode(
