@@ -36,6 +36,9 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
             "protocols.sessions",
             "protocols.retrier",
             "protocols.parameters",
+            "protocols.consensus.clients",
+            "protocols.consensus.raftlike",
+            "protocols.consensus.logview",
         ),
     ),
     "trials": (

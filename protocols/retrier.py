@@ -97,6 +97,8 @@ class RetryingClient(Node):
     """A client whose subclass uses :meth:`call` for each operation and :meth:`finish` for each answer.
 
     Every try counts as an attempt, so the runtime turns a ``Fail`` into ``Info``: another copy may still be applied.
+    Many calls may be open at once, whereas a session of :class:`protocols.statemachine.KeyValue` allows one. With that
+    state machine use :class:`protocols.consensus.clients.LogClient`, which also follows the leader.
     """
 
     messages: ClassVar[Any] = Evicted

@@ -16,7 +16,7 @@ from ..errors import EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError, worst
 from ..options import option, verb
 from . import Interrupted
 
-HELP = """Measure how well the torture (bench run --torture) tests each PROTOCOL, including one from a plug-in.
+HELP = """Measure how well the torture (bench run --torture) tests each PROTOCOL, which may be a .py file.
 
 Branch coverage lists the branches of the handlers, and of the code that they call, that no seed reached. Mutation
 testing makes a sample of mechanical mistakes in that code (a dropped persist or append, a dropped guard, a flipped
@@ -79,6 +79,7 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
     """Validate everything, then measure and print one protocol after another."""
     from ..hunt.strength import published
     from ..hunt.strength.measure import Settings, measure, plan
+    from ..plugins import protocol_of
     from . import covered
     from .progress import progress
     from .store import check_writable
@@ -95,7 +96,7 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
         published.read(file)  # a damaged file is refused before the work
     jobs = given.pop("jobs") or len(os.sched_getaffinity(0))
     settings = Settings(**given)
-    plans = plan(protocols or _loadable(), settings)
+    plans = plan([protocol_of(each) for each in protocols] or _loadable(), settings)
     folder = _folder(out)
     results = []
     try:

@@ -18,6 +18,7 @@ from ..network.tables import opened
 from ..network.telling import told
 from ..run import prepare, real_system, run_trial
 from ..runtime.calibration import keep as keep_floor
+from ..runtime.conventions import is_users
 from ..trial import Result, Trial
 from ..trial.claims import caveats, stated
 from ..trial.mutation import load_family
@@ -92,6 +93,8 @@ def _long(options: RunOptions) -> Iterator[str]:
 
 
 LONG_S = 100
+REPEATED_S = 5.0
+"""A simulation of a user's protocol that took no longer is run again, to see whether it is deterministic."""
 
 
 def _of_system(trial: Trial) -> Sequence[str]:
@@ -141,6 +144,8 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
         _deliver(result, found, output, stored, options)
     if output.store and address is None and record.floor is not None:
         keep_floor(record.floor)
+    if not output.quiet and (doubt := _not_repeatable(trial, result, record.took_s)):
+        console(to_stderr=True).print(f"warning: {doubt}", soft_wrap=True, highlight=False)
     if output.shrink and result.violations and stored is not None:
         from .shrinking import shrink_and_write
 
@@ -151,6 +156,15 @@ def execute(options: RunOptions, trial: Trial, output: Output, address: str | No
         if codes[-1] == EXIT_USAGE:
             return EXIT_USAGE
     return worst_exit(codes)
+
+
+def _not_repeatable(trial: Trial, result: Result, took_s: float) -> str:
+    """Why a short simulation of a user's protocol cannot be replayed; empty if it can."""
+    if trial.runtime != "sim" or took_s > REPEATED_S or not is_users(load_family(trial.protocol)):
+        return ""
+    from ..hunt.determinism import difference
+
+    return difference(trial, result.trace_hash)
 
 
 def _deliver(result: Result, found: Found | None, output: Output, folder: Path | None, options: RunOptions) -> None:

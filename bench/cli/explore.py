@@ -72,6 +72,7 @@ SCOPE, BUDGET, OUTPUT = "Scope", "Budget", "Output"
 def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **given: Any) -> int:
     """Validate everything, explore, show."""
     from ..errors import UsageError
+    from ..plugins import protocol_of
     from .exploring import explore
     from .store import check_runs, check_writable
 
@@ -89,4 +90,4 @@ def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **g
         check_writable(Path(json_to))
     if not no_store:
         check_runs()
-    return explore(protocol, given, json_to=json_to, store=not no_store, quiet=quiet)
+    return explore(protocol_of(protocol), given, json_to=json_to, store=not no_store, quiet=quiet)

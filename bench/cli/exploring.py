@@ -20,6 +20,7 @@ from ..hunt.explore.steps import KINDS, Step
 from ..hunt.scenario import of_schedule, write_script
 from ..hunt.shrink.untimed import Schedule, bare, play
 from ..literal import print_json
+from ..runtime.conventions import naming_the_line
 from ..trial import Trial
 from ..trial.mutation import find_mutant, load_family
 from ..trial.params import build_configs, parse_params
@@ -104,7 +105,8 @@ def explore(protocol: str, given: dict[str, Any], *, json_to: str | None, store:
             family, server_config, client_config, scope, states=given["states"], budget_s=given["budget"], say=say
         )
         try:
-            found = explorer.run()
+            with naming_the_line(family):
+                found = explorer.run()
         except (NotComparable, NotImplementedError) as error:
             raise UsageError(f"{protocol} cannot be explored: {error}") from None
     trial = Trial(

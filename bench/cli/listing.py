@@ -216,8 +216,9 @@ TOPICS: dict[str, tuple[str, Callable[[], None]]] = {
 def command(what: str | None) -> int:
     """Print one topic, one protocol, or the overview."""
     from ..errors import unknown_name
-    from ..plugins import protocol_names
+    from ..plugins import protocol_names, protocol_of
 
+    what = what and protocol_of(what)
     if what is None:
         _protocols()
         others = [(topic, about) for topic, (about, _) in TOPICS.items() if topic != "protocols"]

@@ -15,7 +15,8 @@ if TYPE_CHECKING:
 HELP = """Run the recorded simulated trial RUN again and compare the trace hashes.
 
 RUN is the folder of a run, its result.json, or part of its name in runs/. Says "identical" and ends with the exit code
-of the run itself (so 1 for a violation), or with 70 if the two runs differ.
+of the run itself (so 1 for a violation), or with 70 if the two runs differ. If that is because your protocol is not
+deterministic, it names the first step that differs and ends with 2.
 
 With --trial, RUN is a sweep and KEY names one of its trials. The sweep's report has this command for every trial that
 is invalid, void or harmful, or had not recovered when the load ended.
@@ -46,6 +47,8 @@ def command(
     """Load, run, compare, show."""
     from ..errors import EXIT_HARNESS, UsageError
     from ..run import run_trial
+    from ..runtime.conventions import is_users
+    from ..trial.mutation import load_family
     from . import Interrupted, store
     from .command import command_of
     from .progress import progress
@@ -99,6 +102,11 @@ def command(
     before = recorded.result.provenance.get("code_version") if recorded.result is not None else None
     if before != (now := result.provenance.get("code_version")):
         out.print(f"the code has changed since: it was version {before}, this is {now}")
+    elif is_users(load_family(recorded.trial.protocol)):
+        from ..hunt.determinism import difference
+
+        if sentence := difference(recorded.trial, result.trace_hash, processes=4):
+            raise UsageError(sentence)
     return EXIT_HARNESS
 
 

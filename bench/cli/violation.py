@@ -9,6 +9,7 @@ import msgspec
 from rich.text import Text
 
 from ..console import Console
+from ..hunt.blame import needed_faults
 from ..run import run_trial
 from ..trial import Result
 from ..trial.record import RunRecord, moment
@@ -34,6 +35,9 @@ def print_violation(
     """
     for violation in result.violations:
         out.print(Text.assemble((f"{violation.name}: ", "bold red"), violation.reason or "violated"))
+    if result.runtime == "sim" and result.spec.mutant is None:
+        for sentence in needed_faults(result):
+            out.print(Text(sentence))
     diagram = draw(result) if result.runtime == "sim" else ""
     if diagram:
         out.print()

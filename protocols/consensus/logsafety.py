@@ -152,7 +152,10 @@ class StateMachineSafety(_Property):
                 committed[index] = entry
                 self.past.reached[seen.term] = max(index, self.past.reached.get(seen.term, index))
             elif committed[index] != entry:
-                return f"{node} committed {entry} at index {index}, where {committed[index]} was committed before"
+                return (
+                    f"{node} committed an entry of term {term_of(entry)} at index {index}, "
+                    f"where one of term {term_of(committed[index])} was committed before"
+                )
             self.last[node] = index
         return None
 

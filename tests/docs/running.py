@@ -58,15 +58,16 @@ def install(folder: Path, into: Path) -> None:
     (info / "entry_points.txt").write_text("\n".join(lines) + "\n")
 
 
-def run_page(page: Path, folder: Path, *, in_process: bool = False) -> str:
+def run_page(page: Path, folder: Path, *, in_process: bool = False, until: str = "") -> str:
     """Run everything in a folder, in order; what was printed. Fails at the first thing that is not as the page says.
 
     ``in_process`` saves the second that ``bench`` takes to start, on a page that starts no processes.
+    ``until`` is a line of the page at which to stop.
     """
     with ExitStack() as stack:
         if in_process:
             stack.enter_context(_at_home(folder))
-        return _run(page, Shell(folder, stack, in_process))
+        return _run(page, Shell(folder, stack, in_process), until)
 
 
 @contextmanager
@@ -167,13 +168,15 @@ def _shown(block: Block) -> list[str]:
     return [line for line in block.text.splitlines() if not line.startswith("$ ") and line.strip() != "..."]
 
 
-def _run(page: Path, shell: Shell) -> str:
+def _run(page: Path, shell: Shell, until: str) -> str:
     folder = shell.folder
     for name, text in FILES.items():
         (folder / name).write_text(text)
     printed = recent = ""
     missing = []
     for block in blocks(page):
+        if until and block.line > page.read_text().splitlines().index(until):
+            break
         where = f"{page.relative_to(ROOT)}:{block.line}"
         if block.note.startswith("not run"):
             continue

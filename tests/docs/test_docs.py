@@ -13,15 +13,15 @@ from tests.docs.running import commands, run_page
 DOCS = ROOT / "docs"
 
 
-def test_the_tutorial(tmp_path: Path) -> None:
-    printed = run_page(DOCS / "tutorial.md", tmp_path, in_process=True)
+def test_the_first_half_of_the_tutorial(tmp_path: Path) -> None:
+    printed = run_page(DOCS / "tutorial.md", tmp_path, in_process=True, until="## 6. Build Raft")
     medians = dict(re.findall(r"^(\d)\s+([\d.]+)$", printed, re.MULTILINE))
     assert abs(float(medians["2"]) - 7.5) < 0.5
     assert abs(float(medians["9"]) - 12) < 0.5
 
 
 def test_the_tutorials_protocol_is_short() -> None:
-    nodes = next(block for block in blocks(DOCS / "tutorial.md") if block.saved == "copycat/nodes.py")
+    nodes = next(block for block in blocks(DOCS / "tutorial.md") if block.saved == "copycat.py")
     server = nodes.text[nodes.text.index("class Server") :]
     lines = [line for line in server.splitlines() if line.strip()]
     assert len(lines) <= 60

@@ -19,7 +19,7 @@ from .journal import CAMPAIGN, REAL, Ending, Journal, Run
 from .mistakes import Mistake, all_mistakes, sample
 from .pool import run_tasks
 from .scope import Function, handler_code
-from .worker import Task
+from .worker import Task, file_of
 
 REAL_LIMIT_S = 120.0
 """CPU seconds for one simulation of the real protocol."""
@@ -156,7 +156,7 @@ def measure(planned: Plan, settings: Settings, folder: Path, jobs: int, say: Cal
     if settings.no_audits:
         journal.runs = _same_without_audits(protocol, folder) | journal.runs
     paths = {function.module: str(function.path) for function in planned.functions}
-    task_of = partial(Task, protocol=protocol, paths=paths, audits=not settings.no_audits)
+    task_of = partial(Task, protocol=protocol, file=file_of(protocol), paths=paths, audits=not settings.no_audits)
     seeds = range(1, max(settings.seeds, settings.mistake_seeds if planned.chosen else 0) + 1)
 
     def real() -> list[Run]:
@@ -236,7 +236,7 @@ def _campaign(
     if left_s > 0 and not any(run.ending == "hang" for run in every()):
         todo = [(seed, REAL_LIMIT_S) for seed in seeds if (CAMPAIGN, seed) not in journal.runs]
         share = min(jobs, len(todo))
-        task_of = partial(Task, protocol=protocol, paths={}, audits=not settings.no_audits)
+        task_of = partial(Task, protocol=protocol, file=file_of(protocol), paths={}, audits=not settings.no_audits)
         tasks = [task_of(seeds=todo[job::share], budget_s=left_s / share) for job in range(share)]
         run_tasks(tasks, journal, jobs, lambda: say(f"{protocol}: {len(every())} of {settings.campaign} seeds done"))
     return every()

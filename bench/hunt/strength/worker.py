@@ -18,6 +18,10 @@ from types import FrameType
 import msgspec
 import psutil
 
+from protocols.registry import ATTRIBUTES, MODULES
+
+from ...bundle import families, loading
+from ...bundle.sources import Source
 from ...trial.mutation import edit_on_import
 from ..campaign import judge
 from .journal import CAMPAIGN, REAL, Ending, Run
@@ -36,6 +40,7 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
         seeds: (seed, CPU seconds that its simulation may take), in ascending order.
         paths: the files of the protocol's code, by module. Without a mistake, their coverage is recorded.
         budget_s: of a campaign: CPU seconds after which no further seed starts.
+        file: see :func:`file_of`.
     """
 
     protocol: str
@@ -44,6 +49,7 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
     mistake: Mistake | None = None
     budget_s: float | None = None
     audits: bool = True
+    file: tuple[str, str, str, str] | None = None
 
     @property
     def name(self) -> str:
@@ -51,6 +57,13 @@ class Task(msgspec.Struct, frozen=True, kw_only=True):
         if self.mistake is not None:
             return self.mistake.id
         return REAL if self.budget_s is None else CAMPAIGN
+
+
+def file_of(protocol: str) -> tuple[str, str, str, str] | None:
+    """Of a protocol that is not installed: its folder, its file there, its module, and its name in that module."""
+    if (source := families.FILES.get(protocol)) is None:
+        return None
+    return str(source.folder), str(source.path.relative_to(source.folder)), source.module, ATTRIBUTES[protocol]
 
 
 class _Hang(BaseException):
@@ -100,6 +113,10 @@ def main() -> None:
     task = msgspec.json.decode(sys.stdin.buffer.read(), type=Task)
     out = os.fdopen(os.dup(1), "wb", buffering=0)
     os.dup2(2, 1)  # what a protocol prints must not get between the results
+    if task.file is not None:  # registered without an import, which must wait for the edit and the tracer
+        folder, file, module, ATTRIBUTES[task.protocol] = task.file
+        loading.provide([Source(Path(folder), file, module)])
+        MODULES[task.protocol] = module
     tracing = None
     if task.mistake is not None:
         path = Path(task.paths[task.mistake.module])

@@ -13,6 +13,7 @@ MUTANTS = (
         file="raft",
         edits=(('        ctx.persist("voted_for", voted_for)\n', ""),),
         caught_by=("election_safety",),
+        seed=60,
     ),
     Mutant(
         name="stale-votes-counted",
@@ -20,6 +21,7 @@ MUTANTS = (
         file="raft",
         edits=(('self.role == "candidate" and message.term == self.term:', 'self.role == "candidate":'),),
         caught_by=("election_safety", *LOST_ENTRY),
+        seed=6,
     ),
     Mutant(
         name="log-comparison-by-length",
@@ -32,6 +34,7 @@ MUTANTS = (
             ),
         ),
         caught_by=LOST_ENTRY,
+        seed=17,
     ),
     Mutant(
         name="commit-beyond-match",
@@ -39,6 +42,7 @@ MUTANTS = (
         file="raft",
         edits=(("min(message.commit, index)", "min(message.commit, len(self.log))"),),
         caught_by=LOST_ENTRY,
+        seed=15,
     ),
     Mutant(
         name="truncates-matching-entries",
@@ -46,6 +50,7 @@ MUTANTS = (
         file="raft",
         edits=(("if index > len(self.log) or self.term_at(index) != entry.term:", "if True:"),),
         caught_by=LOST_ENTRY,
+        seed=3,
     ),
     Mutant(
         name="old-term-committed-by-counting",
@@ -53,5 +58,6 @@ MUTANTS = (
         file="raft",
         edits=(("if self.term_at(index) == self.term:", "if True:"),),
         caught_by=LOST_ENTRY,
+        seed=0,
     ),
 )

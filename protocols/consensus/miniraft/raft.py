@@ -81,6 +81,9 @@ class Server(Node):
         self.role, self.leader = "follower", ""
         self.peers = [server for server in ctx.bootstrap if server != ctx.id]
         self.majority = len(ctx.bootstrap) // 2 + 1
+        self.votes: set[str] = set()  # of a candidate
+        self.sent = dict.fromkeys(self.peers, 0)  # of a leader: the paper's nextIndex - 1
+        self.matched = dict.fromkeys(self.peers, 0)  # and its matchIndex
         self.commit = 0
         self.machine = KeyValue()
         self.waiting: dict[Command, tuple[str, int]] = {}  # the client and its operation
@@ -115,12 +118,12 @@ class Server(Node):
 
     @on_timer("election")
     def election_timeout(self, ctx: Context, key: None) -> None:
-        """No leader was heard: stand for the next term. A leader's timer keeps running, for when it steps down."""
+        """Unless leading, stand for the next term. The timer always runs, so that a deposed leader has one."""
         self.reset_election_timer(ctx)
         if self.role != "leader":
             self.set_term(ctx, self.term + 1, ctx.id)
             self.role, self.leader = "candidate", ""
-            self.votes: set[str] = set()
+            self.votes = set()
             ctx.broadcast(RequestVote(self.term, len(self.log), self.term_at(len(self.log))))
             self.vote(ctx, ctx.id, Vote(self.term))
 
@@ -136,22 +139,33 @@ class Server(Node):
 
     @on(Vote)
     def vote(self, ctx: Context, source: str, message: Vote) -> None:
-        """Lead once a majority has voted in this term."""
+        """Lead once a majority has voted in this term: reset `sent` and `matched`, and send heartbeats."""
         if self.role == "candidate" and message.term == self.term:
             self.votes.add(source)
             if len(self.votes) >= self.majority:
                 self.role, self.leader = "leader", ctx.id
-                self.sent = dict.fromkeys(self.peers, len(self.log))  # the paper's nextIndex - 1
+                self.sent = dict.fromkeys(self.peers, len(self.log))
                 self.matched = dict.fromkeys(self.peers, 0)
                 self.heartbeat(ctx, None)
 
     @on_timer("heartbeat")
     def heartbeat(self, ctx: Context, key: None) -> None:
-        """Keep followers from starting elections, and find those that have missed entries."""
+        """While leading, `replicate` to all peers and set this timer again. That prevents elections."""
         if self.role == "leader":
             ctx.set_timer("heartbeat", self.config.heartbeat_s * SECOND)
             for peer in self.peers:
                 self.replicate(ctx, peer)
+
+    @on(Append)
+    def append(self, ctx: Context, source: str, message: Append) -> None:
+        """Refuse the leader of an earlier term. Follow any other, and `accept` its entries."""
+        self.observe(ctx, message.term)
+        if message.term < self.term:
+            ctx.send(source, Appended(self.term, False, message.previous_index))
+            return
+        self.role, self.leader = "follower", source
+        self.reset_election_timer(ctx)
+        self.accept(ctx, source, message)
 
     # --- replication (section 5.3) -----------------------------------------------------------------------------------
 
@@ -183,15 +197,8 @@ class Server(Node):
         ctx.send(peer, Append(self.term, previous, self.term_at(previous), entries, self.commit))
         self.sent[peer] += len(entries)
 
-    @on(Append)
-    def append(self, ctx: Context, source: str, message: Append) -> None:
+    def accept(self, ctx: Context, source: str, message: Append) -> None:
         """Take the entries if the one before them matches. Only a conflict removes any, since messages can be late."""
-        self.observe(ctx, message.term)
-        if message.term < self.term:
-            ctx.send(source, Appended(self.term, False, message.previous_index))
-            return
-        self.role, self.leader = "follower", source
-        self.reset_election_timer(ctx)
         index = message.previous_index
         if index > len(self.log) or self.term_at(index) != message.previous_term:
             ctx.send(source, Appended(self.term, False, self.resend_after(index)))
