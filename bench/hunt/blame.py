@@ -29,7 +29,9 @@ class _Harsh(NamedTuple):
 
 HARSH = {
     "lose-disk": _Harsh(
-        "a wiped or corrupt disk", lambda fault: Crash(at=fault.at, target=fault.target, down=fault.down), "a plain crash"
+        "a wiped or corrupt disk",
+        lambda fault: Crash(at=fault.at, target=fault.target, down=fault.down),
+        "a plain crash",
     ),
     "clock-jump": _Harsh("a clock jump", lambda fault: replace(fault, offset=1), "a steady clock"),
     ONE_WAY: _Harsh(

@@ -55,7 +55,8 @@ def log_view(view: Any) -> LogView:
         return view
     if missing := [name for name in REQUIRED if shown(view, name) is None]:
         raise ConventionError(f"inspect shows no {', '.join(missing)}: return LogView({', '.join(REQUIRED)})")
-    return LogView(role_of(view), shown(view, "term"), shown(view, "log"), shown(view, "commit"), shown(view, "first", 1))
+    term, log, commit = shown(view, "term"), shown(view, "log"), shown(view, "commit")
+    return LogView(role_of(view), term, log, commit, shown(view, "first", 1))
 
 
 def term_of(entry: Any) -> int:

@@ -78,7 +78,7 @@ def test_messages_of_both_forms_are_decoded() -> None:
 
 
 WIPED = ["partition isolate n3 at 1ms for 1s", "lose-disk n2 at 500ms for 1ms", "crash n1 at 500ms for 2s"]
-N1_LEADS = ("ctx.rng.uniform(*self.config.election_timeout_s)", '0.1 * int(ctx.id[1:]) ** 2')
+N1_LEADS = ("ctx.rng.uniform(*self.config.election_timeout_s)", '{"n1": 0.1, "n2": 2.0, "n3": 0.3}[ctx.id]')
 
 
 def test_a_violation_that_needed_a_wiped_disk_says_so() -> None:

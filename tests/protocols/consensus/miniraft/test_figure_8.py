@@ -9,12 +9,13 @@ from tests.protocols.consensus.group import Group
 
 
 def elect(group: Group, candidate: str, voter: str) -> None:
-    """The candidate stands until it has the voter's vote. All its other messages are lost."""
-    while group[candidate].role != "leader":
-        group.take()
-        group[candidate].election_timeout(group.rigs[candidate].engine, None)
-        group.deliver(group.take(to=[voter]))
-        group.deliver(group.take(to=[candidate]))
+    """The candidate learns of the voter's term, and wins the next with its vote. All other messages are lost."""
+    group[candidate].observe(group.rigs[candidate].engine, group[voter].term)
+    group.take()
+    group.rigs[candidate].fire("election")
+    group.deliver(group.take(to=[voter]))
+    group.deliver(group.take(to=[candidate]))
+    assert group[candidate].role == "leader"
 
 
 @pytest.mark.parametrize(("mutant", "committed"), [(None, 0), ("old-term-committed-by-counting", 1)])
@@ -25,13 +26,11 @@ def test_only_the_mutant_commits_the_old_entry(mutant: str | None, committed: in
     group.submit("n1", 1)
     elect(group, "n3", "n2")
     group.submit("n3", 2)
-    group["n1"].observe(group.rigs["n1"].engine, group["n3"].term)
     elect(group, "n1", "n2")
     group.settle("n1", "n2")
     assert group["n1"].log == group["n2"].log != []
     assert group["n1"].commit == committed
 
-    group["n3"].observe(group.rigs["n3"].engine, group["n1"].term)
     elect(group, "n3", "n2")
     group.settle("n3", "n2")
     assert group["n2"].log == group["n3"].log != group["n1"].log
