@@ -92,7 +92,7 @@ class ConventionError(ProtocolError):
     """A node uses the API wrongly. That is no finding about the protocol, so it ends the run without a verdict."""
 
 
-class Message(msgspec.Struct, frozen=True, tag=True):
+class Message(msgspec.Struct, frozen=True, tag=True, array_like=True):
     """A base for messages and stored values. Subclasses annotate their fields, with immutable types."""
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import functools
 import inspect
 import os
+import re
 import traceback
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -60,7 +61,11 @@ def check_value(value: Any, kind: Any, what: str) -> None:
     try:
         _decoder(kind).decode(_encode(value))
     except (msgspec.MsgspecError, TypeError, OverflowError) as error:
-        raise ConventionError(f"{what} does not match its declared type, which Ray needs: {error}") from None
+        said = str(error)
+        if isinstance(value, msgspec.Struct) and value.__struct_config__.array_like:
+            names = ("",) * (value.__struct_config__.tag is not None) + value.__struct_fields__
+            said = re.sub(r"\$\[(\d+)]", lambda place: f"$.{names[int(place[1])]}", said)
+        raise ConventionError(f"{what} does not match its declared type, which Ray needs: {said}") from None
 
 
 @contextmanager

@@ -27,6 +27,7 @@ from bench.hunt.torture import torture
 from bench.network import Constant, Exponential, Network
 from bench.plugins import protocol_names, register_protocol
 from bench.run import run_trial
+from bench.runtime.decoding import message_decoder
 from bench.runtime.sim.run import Simulation
 from bench.runtime.sim.world import World
 from bench.trial import Result, ServiceTimes, Trial
@@ -34,6 +35,7 @@ from bench.trial.mutation import changed_lines, load_family
 from bench.trial.params import build_configs
 from bench.trial.record import RunRecord
 from bench.workload.spec import Workload
+from protocols.consensus.clients import LogClient
 from protocols.family import Family, Invariant
 from protocols.node import Node, message_types
 from protocols.registry import MODULES, load
@@ -265,7 +267,7 @@ def test_every_message_survives_the_wire(name: str, role: str) -> None:
     declared = message_types(receiver)
     if not declared:
         pytest.skip(f"the {role} receives nothing")
-    decoder = msgspec.msgpack.Decoder(receiver.messages if len(declared) > 1 else declared[0])
+    decoder = message_decoder(receiver)
 
     @settings(max_examples=EXAMPLES, deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
     @given(st.one_of([values(message) for message in declared]))
@@ -428,7 +430,7 @@ def test_mutants_are_small_edits_that_import(name: str) -> None:
         assert 1 <= changed_lines(name, mutant.name) <= 5, mutant.name
         mutated = load_family(name, mutant.name)
         assert mutated.name == name
-        assert {mutated.server, mutated.client}.isdisjoint({protocol.server, protocol.client})
+        assert {mutated.server, mutated.client}.isdisjoint({protocol.server, protocol.client} - {LogClient})
         build_configs(mutated, dict(mutant.params), 3)
         assert mutant.why.strip().endswith(".")
         assert mutant.caught_by

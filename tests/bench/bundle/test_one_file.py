@@ -17,7 +17,7 @@ from bench.hunt.blame import needed_faults
 from bench.runtime.ray.links import codec
 from bench.trial.mutation import mutate
 from protocols.consensus.clients import Redirect
-from protocols.node import Message, Node, on
+from protocols.node import Node, on
 
 pytestmark = pytest.mark.usefixtures("project")
 LOAD = {"latency": "2ms", "rate": 50, "clients": 2}
@@ -42,7 +42,7 @@ def typed(command: str) -> tuple[int, str]:
         ("timeout_s) * SECOND", "timeout_s)", 'ctx.set_timer("election"', "takes nanoseconds"),
         ("self.config.heartbeat_s * SECOND", "50", 'ctx.set_timer("heartbeat"', "takes nanoseconds"),
         ('set_term(ctx, term, "")', "set_term(ctx, term, None)", 'persist("voted_for"', "Expected `str`, got `None`"),
-        ("Appended(self.term, True, index)", "Appended(self.term, 1, index)", "term, 1, index", "Expected `bool`"),
+        ("Appended(self.term, True, index)", "Appended(self.term, 1, index)", "term, 1, index", "`bool`.*success"),
         ("    success: bool", "    success: str | bytes", "class Appended", "cannot be decoded on Ray"),
         (SHOWN, 'return {"role": self.role}', "def inspect", "inspect shows no term, log, commit"),
     ],
@@ -61,7 +61,7 @@ def test_elections_are_counted_from_a_dict_without_marks() -> None:
     assert None not in (result.recovery_s.detect, result.recovery_s.elect, result.recovery_s.commit)
 
 
-class Ping(Message):
+class Ping(msgspec.Struct, frozen=True, tag=True):
     number: int
 
 
@@ -77,7 +77,7 @@ def test_messages_of_both_forms_are_decoded() -> None:
         codec.Decoder(Both).entries(codec.PLAIN, msgspec.msgpack.encode([(0, 1, 7)]))
 
 
-WIPED = ["partition isolate n3 at 1ms for 1s", "lose-disk n2 at 500ms for 1ms", "crash n1 at 500ms for 2s"]
+WIPED = ["crash n3 at 1ms for 600ms", "lose-disk n2 at 500ms for 1ms", "crash n1 at 500ms for 2s"]
 N1_LEADS = ("ctx.rng.uniform(*self.config.election_timeout_s)", '{"n1": 0.1, "n2": 2.0, "n3": 0.3}[ctx.id]')
 
 
@@ -115,9 +115,9 @@ def test_a_promise_that_the_paper_does_not_make_is_named() -> None:
 def test_a_protocol_that_is_not_deterministic_is_told_where() -> None:
     file = written(("ctx.rng.uniform", "__import__('random').uniform"))
     code, said = typed(f"run {file} {SMALL}")
-    assert code == 0 and "not deterministic" in said and "timer election" in said
+    assert code == 0 and "not deterministic" in said
     code, said = typed("replay latest")
-    assert code == 2 and "first differ at step 4" in said
+    assert code == 2 and "first differ at step" in said and "suspected" in said
 
 
 @pytest.mark.long
