@@ -72,6 +72,10 @@ def glance_of(family: Family, view: Any) -> Glance:
     plain: dict[str, Any] = {}
     if isinstance(view, msgspec.Struct):
         plain = {name: getattr(view, name) for name in view.__struct_fields__}
+    elif isinstance(view, dict):
+        plain = {str(name): value for name, value in view.items()}
+    if family.leader is not None and view is not None and family.leader(view):
+        plain.setdefault("role", "leader")
     facts = tuple((name, str(value)) for name, value in plain.items() if isinstance(value, (bool, int, float, str)))
     return Glance(str(plain.get("role", "server")), "", facts=tuple(fact for fact in facts if fact[0] != "role"))
 

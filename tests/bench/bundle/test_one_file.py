@@ -14,9 +14,11 @@ from bench import lab
 from bench.cli import main
 from bench.errors import UsageError
 from bench.hunt.blame import needed_faults
+from bench.hunt.playing import glance_of
 from bench.runtime.ray.links import codec
 from bench.trial.mutation import mutate
 from protocols.consensus.clients import Redirect
+from protocols.family import Family
 from protocols.node import Node, on
 
 pytestmark = pytest.mark.usefixtures("project")
@@ -145,3 +147,9 @@ def test_a_stage_fails_until_it_is_written(solved: int) -> None:
     stage = lab.STAGES[solved]
     assert lab.problem(stage, next(lab.trials(stage, "stage.py")))
     assert f"TODO ({stage})" in lab.starter(solved) and f"TODO ({stage})" not in lab.starter(solved + 1)
+
+
+def test_the_player_shows_a_leader_that_is_only_declared() -> None:
+    family = Family(name="plain", leader=lambda view: view["leads"])
+    seen = glance_of(family, {"leads": True, "epoch": 3})
+    assert seen.role == "leader" and ("epoch", "3") in seen.facts
