@@ -40,7 +40,7 @@ def check_family(family: Family) -> None:
         if role is Node:
             stock = ", such as protocols.consensus.clients.LogClient" if field == "client" else ""
             raise UsageError(f"the protocol {family.name!r} has no {field}: set Family.{field} to a node class{stock}")
-        _check_role(role)
+        _check_role(role)  # type: ignore[arg-type]  # mypy takes classes for unhashable
     for name in family.excludes:
         if name not in EXCLUDABLE:
             raise unknown_name(f"fault in Family.excludes of {family.name}", name, EXCLUDABLE)

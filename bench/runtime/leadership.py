@@ -20,7 +20,7 @@ def server_of(family: Family) -> type[Node]:
     """The class that a runtime instantiates for a server."""
     if family.leader is None or _makes(family, ELECTED):
         return family.server
-    return _marking(family.server, family.leader)
+    return _marking(family.server, family.leader)  # type: ignore[arg-type]  # mypy takes classes for unhashable
 
 
 def ready_mark(family: Family) -> str:
@@ -35,7 +35,6 @@ def _makes(family: Family, mark: str) -> bool:
     return own_names or (built_in and family.leader is not leads) or _mentions(family.server, mark)
 
 
-@functools.lru_cache(maxsize=256)
 def _mentions(server: type[Node], mark: str) -> bool:
     """Whether a method of the class makes the mark."""
     methods = (each for base in server.__mro__ for each in vars(base).values() if isinstance(each, FunctionType))

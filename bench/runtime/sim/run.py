@@ -173,8 +173,8 @@ class Simulation:
         world.run(step)
         if self.family.leader is None:
             return
-        limit = settling(self.timing)
-        while world.now < limit and not world.stopped and not self.marked(ready_mark(self.family)):
+        limit, ready = settling(self.timing), ready_mark(self.family)
+        while world.now < limit and not world.stopped and not self.marked(ready):
             world.advance(step, limit)
 
     def _start_load(self) -> None:

@@ -28,14 +28,14 @@ class Config(Parameters, frozen=True):
     max_entries: Count = 64
 
 
-class Entry(Message):
+class Entry(Message, frozen=True):
     """A client's command, and the term in which a leader received it."""
 
     term: int
     command: Command
 
 
-class RequestVote(Message):
+class RequestVote(Message, frozen=True):
     """A candidate asks for a vote, and says where its log ends."""
 
     term: int
@@ -43,13 +43,13 @@ class RequestVote(Message):
     last_term: int
 
 
-class Vote(Message):
+class Vote(Message, frozen=True):
     """A vote for the candidate of this term. A refusal is not sent."""
 
     term: int
 
 
-class Append(Message):
+class Append(Message, frozen=True):
     """The leader's entries that follow ``previous_index``; a heartbeat if there are none."""
 
     term: int
@@ -59,7 +59,7 @@ class Append(Message):
     commit: int
 
 
-class Appended(Message):
+class Appended(Message, frozen=True):
     """With ``success``, the follower's log matches up to ``index``. Otherwise the leader should resend after it."""
 
     term: int

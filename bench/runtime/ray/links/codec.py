@@ -143,7 +143,7 @@ class Decoder:
     def __init__(self, node: type[Node]) -> None:
         self._mixed = is_mixed(node)
         message = msgspec.Raw if self._mixed else union_of(message_types(node))
-        self._plain = msgspec.msgpack.Decoder(list[tuple[int, int, message]])  # type: ignore[valid-type]
+        self._plain = msgspec.msgpack.Decoder(list[tuple[int, int, message]])
         self._scoped = msgspec.msgpack.Decoder(list[tuple[int, int, str, msgspec.Raw]])
         self._gone = msgspec.msgpack.Decoder(list[int])
         self._messages = message_decoder(node)
