@@ -20,7 +20,7 @@ from ..statemachine import Command, Result
 
 
 class Submit(msgspec.Struct, frozen=True, tag=True, array_like=True, gc=False):
-    """A client's operation, to whoever is believed to take it."""
+    """A client's operation, to the server that the client believes to lead."""
 
     operation: int
     command: Command
@@ -58,7 +58,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     backoff_s: float = 0.01
 
     def validate(self, nodes: int) -> None:
-        """Raise ``ValueError`` with one sentence if a value cannot be."""
+        """Raise ``ValueError`` with one sentence if a value is invalid."""
         for name in ("operation_timeout_s", "retry_s", "backoff_s"):
             if not 0.0001 <= getattr(self, name) <= 86400:
                 raise ValueError(f"{name} {getattr(self, name):g} is out of range: 0.0001 to 86400 seconds")
@@ -148,7 +148,7 @@ class LogClient(Node):
 
     @on_timer("retry")
     def retry_timeout(self, ctx: Context, key: Any) -> None:
-        """Ask again for what is due: whoever leads now by what other operations found out, else the next server."""
+        """Ask again for what is due: the leader that other operations have found, else the next server."""
         now = ctx.monotonic()
         for due, operation in self.deadlines.due(ctx, now):
             asked = self.asked.get(operation)

@@ -21,7 +21,7 @@ from click.testing import CliRunner
 
 from bench import plugins
 from bench.cli import main
-from bench.errors import EXIT_USAGE
+from bench.errors import EXIT_HARNESS, EXIT_USAGE
 from protocols.registry import MODULES
 from tests.bench.runtime.ray.raylets import Raylets
 from tests.docs.pages import ROOT, Block, blocks
@@ -192,7 +192,8 @@ def _run(page: Path, shell: Shell, until: str) -> str:
             code, output = shell.type(command)
             recent += output
             printed += output
-            if code == EXIT_USAGE and (absent := _MISSING.search(output)):
+            refused = code == EXIT_USAGE or (code == EXIT_HARNESS and command.startswith("bench sweep"))
+            if refused and (absent := _MISSING.search(output)):
                 missing.append(absent[0])
                 continue
             assert code == int(wanted[1] if wanted else 0), f"{where}: {command}\n{recent[-3000:]}"
