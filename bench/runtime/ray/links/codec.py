@@ -143,7 +143,7 @@ class Decoder:
     def __init__(self, node: type[Node]) -> None:
         self._mixed = is_mixed(node)
         message = msgspec.Raw if self._mixed else union_of(message_types(node))
-        self._plain = msgspec.msgpack.Decoder(list[tuple[int, int, message]])
+        self._plain = msgspec.msgpack.Decoder(list[tuple[int, int, message]])  # type: ignore[valid-type]
         self._scoped = msgspec.msgpack.Decoder(list[tuple[int, int, str, msgspec.Raw]])
         self._gone = msgspec.msgpack.Decoder(list[int])
         self._messages = message_decoder(node)
@@ -158,7 +158,7 @@ class Decoder:
             if kind == PLAIN and self._mixed:
                 return [(source, to, self._messages.decode(raw)) for source, to, raw in self._plain.decode(body)]
             if kind == PLAIN:
-                return self._plain.decode(body)  # type: ignore[no-any-return]
+                return self._plain.decode(body)
             if kind != SCOPED:
                 raise BadFrame(f"frame kind {kind} is unknown")
             return [
