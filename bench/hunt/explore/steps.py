@@ -103,6 +103,8 @@ class Cluster:
         done: the steps that were executed.
         since: for each of those, the index of the step that released its message, or wrote the last record it synced.
         places: for each of those, which of several messages of that step it was.
+        flights: every message that was released; ``arrived`` is the ``number`` of the one that was delivered last.
+        ended: the operations that have ended, in that order, each with its time and outcome.
         emitted, lives: as in :class:`bench.trial.record.RunRecord`.
         trace: events for drawings, if asked for.
     """
@@ -146,9 +148,10 @@ class Cluster:
         self.trace: list[TraceEvent] | None = [] if tracing else None
         self._written: dict[str, dict[int, int]] = {name: {} for name in self.machines}  # turn -> step, of this life
         self._operations: dict[int, tuple[int, Any, int, str]] = {}
-        self._ended: dict[int, tuple[int, Outcome]] = {}
+        self.ended: dict[int, tuple[int, Outcome]] = {}
         self._exact: dict[tuple[str, str, str, int, int], Flight] = {}
-        self._number = 0
+        self.flights: list[Flight] = []
+        self.arrived = 0
         self._nth: Counter[tuple[str, str, str, int]] = Counter()
 
     # --- playing -----------------------------------------------------------------------------------------------------
@@ -217,9 +220,9 @@ class Cluster:
                     self._flights[key].remove(flight)
                     flight.gone = True
                     self._past.setdefault(key, []).append(flight)
-                self._cause, self._place = flight.step, flight.nth
+                self._cause, self._place, self.arrived = flight.step, flight.nth, flight.number
                 source, message = flight.source, flight.message
-                self._note(step, "deliver", source, name_of(message), flight.number, one_line(message))
+                self._note(step, "deliver", source, name_of(message), flight.number, message)
                 return self._turn(machine, step, lambda: machine.turn(step.at, lambda e: e.receive(source, message)))
             case "timer":
                 if step.what not in machine.armed:
@@ -230,7 +233,7 @@ class Cluster:
                 return self._turn(machine, step, lambda: machine.turn(step.at, lambda e: e.fire(step.what)))
             case "request":
                 self._operations[step.operation] = (self._now(), step.request, len(self._operations), step.node)
-                self._note(step, "request", what=type(step.request).__name__, detail=one_line(step.request))
+                self._note(step, "request", what=type(step.request).__name__, detail=step.request)
                 return self._turn(
                     machine, step, lambda: machine.turn(step.at, lambda e: e.request(step.operation, step.request))
                 )
@@ -289,21 +292,20 @@ class Cluster:
             self._note(step, "mark", what=f"{name} {text}".strip())
         for target, message in effects.sends:
             if target in self.machines:
-                self._number += 1
-                name, text = name_of(message), one_line(message)
+                name, number = name_of(message), len(self.flights) + 1
                 key = (machine.name, target, name, step.at)
                 nth = self._nth[key]
                 self._nth[key] += 1
-                flight = Flight(machine.name, target, message, step.at, nth, self._number, len(self.done))
+                flight = Flight(machine.name, target, message, step.at, nth, number, len(self.done))
+                self.flights.append(flight)
                 self._flights.setdefault(key[:3], []).append(flight)
                 self._exact[(*key, nth)] = flight
-                if self.trace is not None:
-                    self.trace.append(TraceEvent(self._now(), "send", machine.name, target, name, self._number, text))
+                self._note(step, "send", target, name, number, message)
         self.emitted += [Emitted(self._now(), machine.name, *described(event)) for event in effects.emits]
         for operation, outcome in effects.replies:
-            if operation in self._operations and operation not in self._ended:
-                self._ended[operation] = (self._now() + 1, outcome)
-                self._note(step, "reply", what=type(outcome).__name__, detail=one_line(outcome))
+            if operation in self._operations and operation not in self.ended:
+                self.ended[operation] = (self._now() + 1, outcome)
+                self._note(step, "reply", what=type(outcome).__name__, detail=outcome)
         if machine.is_server:
             self._check(machine)
         return True
@@ -338,9 +340,9 @@ class Cluster:
         if machine.is_server:
             self.lives.append((self._now(), machine.name, up))
 
-    def _note(self, step: Step, kind: str, peer: str = "", what: str = "", number: int = -1, detail: str = "") -> None:
+    def _note(self, step: Step, kind: str, peer: str = "", what: str = "", number: int = -1, detail: Any = "") -> None:
         if self.trace is not None:
-            self.trace.append(TraceEvent(self._now(), kind, step.node, peer, what, number, detail))
+            self.trace.append(TraceEvent(self._now(), kind, step.node, peer, what, number, one_line(detail)))
 
     # --- what clients saw --------------------------------------------------------------------------------------------
 
@@ -348,7 +350,7 @@ class Cluster:
         """The history, with steps as times: an operation that ended in a step before another began precedes it."""
         builder = HistoryBuilder()
         for operation, (invoked, request, process, client) in self._operations.items():
-            completed, outcome = self._ended.get(operation, (NEVER, None))
+            completed, outcome = self.ended.get(operation, (NEVER, None))
             add_operation(builder, request, process, invoked, completed, outcome, int(client[1:]) - 1)
         return builder.build()
 

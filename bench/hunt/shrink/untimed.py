@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import time
 from collections.abc import Callable, Collection, Iterable, Sequence
+from copy import copy
 from dataclasses import dataclass, replace
+from itertools import combinations, count
 from random import Random
 
 import msgspec
 
 from ...checkers.verdict import Verdict
+from ...errors import UsageError
 from ...run import prepare
 from ...stats.assess import judged
 from ...trial import Trial
@@ -17,10 +20,16 @@ from ...trial.record import RunRecord
 from ...workload.spec import Workload
 from ..explore.rng import TurnRandom
 from ..explore.steps import KINDS, TICK, Cluster, Step
+from . import groups
+from .causes import Causes, Move
 from .ddmin import ddmin
 from .oracle import BUDGET_S
+from .rerun import Rerun
 
 SHARES = (4, 16, 64)
+SHORTEST_END = 16
+SHORT = 150
+"""Steps up to which removals in combination are tried; their number grows with the square."""
 FAULTS = ("crash", "lose", "full", "admin")
 """Kinds of steps that are faults. A boot undoes a crash, and a broken stream follows from one."""
 
@@ -85,16 +94,25 @@ def play(
     """Execute the steps, up to a violation of that check if it judges global state; returns the failing verdict."""
     cluster = cluster_of(trial, tracing=tracing, seeded=seeded)
     cluster.play(steps, check)
+    return cluster, violation(cluster, check, models_of(trial))
+
+
+def models_of(trial: Trial) -> tuple[str, ...]:
+    """The models that the histories of a trial must satisfy."""
+    family, server_config, client_config = prepare(trial)
+    return family.models(server_config, client_config, trial.nodes)
+
+
+def violation(cluster: Cluster, check: str, models: Sequence[str]) -> Verdict | None:
+    """The failing verdict of that check after the steps that a cluster has executed."""
     found = next((verdict for verdict in cluster.violations if verdict.name == check), None)
     if found is None and not any(each.name == check for each in cluster.invariants):
         record = RunRecord(history=cluster.history(), emitted=cluster.emitted, lives=cluster.lives)
-        family, server_config, client_config = prepare(trial)
         seen = len(record.history) or record.emitted
-        models = family.models(server_config, client_config, trial.nodes) if seen else ()
-        for verdict in (verdict for model in models for verdict in judged(record, model, BUDGET_S)):
+        for verdict in (verdict for model in models if seen for verdict in judged(record, model, BUDGET_S)):
             if verdict.name == check and verdict.verdict == "invalid":
                 found = verdict
-    return cluster, found
+    return found
 
 
 class UntimedShrinker:
@@ -115,99 +133,154 @@ class UntimedShrinker:
         self._say = say
         self._clock = clock
         self._deadline = clock() + budget_s
+        self._numbers = count()
+        self._moves: list[Move] = []
 
     def run(self) -> Schedule:
         """Shrink until no step can be removed, or the time is up."""
         try:
-            self._without(lambda step: step.kind == "disconnect")
-            self._without(lambda step: step.kind == "request")
+            self._observe()
+            self._start_later()
+            self._try_both(groups.where(self._moves, lambda move: move.step.kind == "request"))
             self._only_what_shows_it()
-            self._without(lambda step: step.copy)
-            for share in SHARES:  # for long schedules, first remove large chunks of any kind
-                for groups in (_singly, _faults, _requests):
-                    self._leave_out(groups, share)
-            while True:
-                before = len(self.best.steps)
-                self._leave_out(_requests)
-                self._leave_out(_faults)
-                self._leave_out(_singly)
-                self._fewer_nodes()
-                if len(self.best.steps) == before:
-                    break
-            self._canonical()
+            for noise in groups.NOISE:
+                self._try_both(groups.where(self._moves, noise))
+            for share in SHARES:  # for long schedules, first remove large chunks
+                self._leave_out(groups.singly, share)
+                self._leave_out(groups.requests, share, mend=True)
+                self._leave_out(groups.faults, share, mend=True)
+                self._only_what_shows_it()
+                self._start_later()
+            while self._round() or self._last_resort():
+                pass
+            self._plain_clocks()
             self.ended = "no step could be left out"
         except TimeoutError:
             self.ended = "the time was up"
         return self.best
 
-    def _try(self, trial: Trial, steps: Sequence[Step]) -> bool:
+    def _round(self) -> bool:
+        """Try to remove every operation, fault, step and node; returns whether anything became smaller."""
+        before = self.best
+        self._leave_out(groups.requests, mend=True)
+        self._leave_out(groups.faults, mend=True)
+        self._leave_out(groups.alike)
+        self._leave_out(groups.singly)
+        self._leave_out(groups.singly, mend=True)
+        self._leave_out(groups.first_boots)
+        self._fewer_nodes()
+        return self.best is not before
+
+    def _last_resort(self) -> bool:
+        """Remove what can only go together, such as a whole election; returns whether anything became smaller."""
+        before = self.best
+        if len(self._moves) <= SHORT:
+            for removed in groups.together(self._moves):
+                if removed <= {move.number for move in self._moves}:
+                    self._try(removed, mend=True)
+        return self.best is not before
+
+    # --- candidates --------------------------------------------------------------------------------------------------
+
+    def _observe(self) -> None:
+        """Find the causes of the steps."""
+        causes = Causes(cluster_of(self.best.trial, seeded=self.best.seeded))
+        for step in self.best.steps:
+            # Messages are traced to their operations by the identity of the request.
+            causes.perform(msgspec.structs.replace(step, request=copy(step.request)), next(self._numbers))
+        self._moves = causes.moves
+
+    def _rerun(
+        self, trial: Trial, moves: Sequence[Move], removed: Collection[int], mend: bool
+    ) -> tuple[Schedule, list[Move]] | None:
+        """The schedule without the removed moves, and its moves, if it still fails."""
         if self._clock() > self._deadline:
             raise TimeoutError
         self.runs += 1
         self._say(f"{self.best}; {self.runs} schedules tried")
-        cluster, verdict = play(trial, steps, self.check, seeded=self.best.seeded)
+        rerun = Rerun(cluster_of(trial, seeded=self.best.seeded), moves, removed, self._numbers, mend=mend)
+        rerun.run(self.check)
+        verdict = violation(rerun.cluster, self.check, models_of(trial))
         if verdict is None:
+            return None
+        end = _last(rerun.cluster, verdict)
+        # A read may be wrong only because of later answers to others, such as that their write had failed.
+        shorter = self._rerun(trial, rerun.moves[:end], (), False) if end < len(rerun.moves) else None
+        return shorter or (Schedule(trial, tuple(rerun.cluster.done), verdict, self.best.seeded), rerun.moves)
+
+    def _try(self, removed: Collection[int], *, mend: bool) -> bool:
+        return self._keep(self._rerun(self.best.trial, self._moves, removed, mend))
+
+    def _try_both(self, removed: Collection[int]) -> bool:
+        return bool(removed) and (self._try(removed, mend=False) or self._try(removed, mend=True))
+
+    def _keep(self, found: tuple[Schedule, list[Move]] | None) -> bool:
+        """Make it the best if it is smaller; mending may have added more steps than were removed."""
+        if found is None or _size(found[0]) >= _size(self.best):
             return False
-        done = tuple(cluster.done)
-        cut = done[: _last(cluster, verdict)]
-        if len(cut) < len(done):
-            # A read may be wrong only because of later answers to others, such as that their write had failed.
-            _, still = play(trial, cut, self.check, seeded=self.best.seeded)
-            done, verdict = (cut, still) if still is not None else (done, verdict)
-        self.best = replace(self.best, trial=trial, steps=done, verdict=verdict)
+        self.best, self._moves = found
         return True
 
-    def _without(self, leave_out: Callable[[Step], bool]) -> None:
-        rest = [step for step in self.best.steps if not leave_out(step)]
-        if len(rest) < len(self.best.steps):
-            self._try(self.best.trial, rest)
+    # --- passes ------------------------------------------------------------------------------------------------------
+
+    def _start_later(self) -> None:
+        """Keep only an end of the schedule. Short ends come first, as they cost the least to try."""
+        later = groups.singly(self._moves)
+        kept = SHORTEST_END
+        while kept < len(later) and not self._try(frozenset().union(*later[:-kept]), mend=True):
+            kept += kept // 4
 
     def _only_what_shows_it(self) -> None:
         """Keep only the operations that show the violation, or at least only those on its keys."""
-        rows = self.best.verdict.operations
-        if not rows:
-            return
-        requests = [step for step in self.best.steps if step.kind == "request"]  # one row each, in this order
-        shown = {requests[row].operation for row in rows if row < len(requests)}
-        keys = {getattr(step.request, "key", None) for step in requests if step.operation in shown}
-        before = len(requests)
-        self._without(lambda step: step.kind == "request" and step.operation not in shown)
-        if sum(step.kind == "request" for step in self.best.steps) == before:
-            self._without(lambda step: step.kind == "request" and getattr(step.request, "key", None) not in keys)
+        requests = [move for move in self._moves if move.step.kind == "request"]  # one row each, in this order
+        shown = [requests[row] for row in self.best.verdict.operations if row < len(requests)]
+        if shown and not self._try_both({move.number for move in requests} - {move.number for move in shown}):
+            keys = {getattr(move.step.request, "key", None) for move in shown}
+            self._try_both({move.number for move in requests if getattr(move.step.request, "key", None) not in keys})
 
-    def _leave_out(self, grouped: Callable[[Sequence[Step]], list[frozenset[int]]], share: int = 0) -> None:
-        """Remove groups of steps by delta debugging, in chunks of at least that share; steps without a group stay."""
-        steps = self.best.steps
-        groups = grouped(steps)
-        mine = frozenset().union(*groups)
-        number = {id(step): index for index, step in enumerate(steps)}
+    def _leave_out(
+        self, grouped: Callable[[Sequence[Move]], list[frozenset[int]]], share: int = 0, *, mend: bool = False
+    ) -> None:
+        """Remove groups of moves by delta debugging, in chunks of at least that share; moves without a group stay."""
+        found = grouped(self._moves)
+        mine = frozenset().union(*found)
 
         def fails(some: list[frozenset[int]]) -> Sequence[frozenset[int]] | None:
-            kept = frozenset().union(*some)
-            rest = [step for index, step in enumerate(steps) if index not in mine or index in kept]
-            if not self._try(self.best.trial, rest):
+            if not self._try(mine.difference(*some), mend=mend):
                 return None
-            left = {number[id(step)] for step in self.best.steps}
+            left = {move.number for move in self._moves}
             return [group for group in some if group & left]
 
-        ddmin(groups, fails, max(1, len(groups) // share) if share else 1)
+        ddmin(found, fails, max(1, len(found) // share) if share else 1)
 
     def _fewer_nodes(self) -> None:
-        """Remove nodes at which nothing happens, or whose part another can play."""
-        for letter in ("c", "n"):
-            count = self.best.trial.workload.clients if letter == "c" else self.best.trial.nodes
-            for gone in range(count, 0, -1):
-                if count == 1:
-                    break
-                if self._try(*_without_node(self.best, letter, gone)):
-                    count -= 1
+        """Remove a client, a server, or two servers: a majority of four is no smaller than one of five."""
+        for letter, at_once in (("c", 1), ("n", 1), ("n", 2)):
+            while any(self._without_nodes(gone) for gone in _choices(self.best.trial, letter, at_once)):
+                pass
 
-    def _canonical(self) -> None:
-        """Move steps to successive whole milliseconds, with clocks that agree as far as possible."""
+    def _without_nodes(self, gone: Sequence[str]) -> bool:
+        trial, moves = self.best.trial, self._moves
+        for name in gone:
+            trial, moves = _without_node(trial, moves, name)
+        try:
+            return self._keep(self._rerun(trial, moves, (), True))
+        except UsageError:  # the protocol cannot run with that many
+            return False
+
+    def _plain_clocks(self) -> None:
+        """Let the clocks agree as far as possible."""
         cluster, _ = play(self.best.trial, self.best.steps, self.check, seeded=self.best.seeded)
         for clocks in ((), ("timer",), KINDS):
-            if self._try(self.best.trial, canonical(cluster, clocks)):
+            steps = canonical(cluster, clocks)
+            again, verdict = play(self.best.trial, steps, self.check, seeded=self.best.seeded)
+            if verdict is not None and len(again.done) == len(steps):
+                self.best = replace(self.best, steps=tuple(steps), verdict=verdict)
                 return
+
+
+def _size(schedule: Schedule) -> tuple[int, int, int]:
+    return schedule.trial.nodes + schedule.trial.workload.clients, schedule.operations, len(schedule.steps)
 
 
 def settled(schedule: Schedule) -> Schedule:
@@ -241,55 +314,29 @@ def _last(cluster: Cluster, verdict: Verdict) -> int:
     return moment // TICK
 
 
-# --- groups ---------------------------------------------------------------------------------------------------------
+def _choices(trial: Trial, letter: str, size: int) -> Iterable[tuple[str, ...]]:
+    """The sets of that many servers or clients that leave at least one, with the highest names first."""
+    present = trial.workload.clients if letter == "c" else trial.nodes
+    return combinations([f"{letter}{number}" for number in range(present, 0, -1)], size) if present > size else ()
 
 
-def _requests(steps: Sequence[Step]) -> list[frozenset[int]]:
-    return [frozenset((index,)) for index, step in enumerate(steps) if step.kind == "request"]
-
-
-def _faults(steps: Sequence[Step]) -> list[frozenset[int]]:
-    """Groups: a crash with the next boot and what happens to the disk between; a full disk until it has space."""
-    groups: list[frozenset[int]] = []
-    for index, step in enumerate(steps):
-        if step.kind in ("crash", "full"):
-            end = "boot" if step.kind == "crash" else "space"
-            group = [index]
-            for later in range(index + 1, len(steps)):
-                other = steps[later]
-                if other.node == step.node and other.kind in (end, "lose"):
-                    group.append(later)
-                    if other.kind == end:
-                        break
-            groups.append(frozenset(group))
-        elif step.kind == "admin" or step.copy:
-            groups.append(frozenset((index,)))
-    return groups
-
-
-def _singly(steps: Sequence[Step]) -> list[frozenset[int]]:
-    """Groups of one step each, except that a crash stays with its boot."""
-    faults = [group for group in _faults(steps) if len(group) > 1]
-    taken = frozenset().union(*faults)
-    singles = [frozenset((index,)) for index in range(len(steps)) if index not in taken]
-    return sorted([*faults, *singles], key=min)
-
-
-def _without_node(schedule: Schedule, letter: str, gone: int) -> tuple[Trial, list[Step]]:
+def _without_node(trial: Trial, moves: Sequence[Move], name: str) -> tuple[Trial, list[Move]]:
     """The schedule without a node; later nodes move up by one name. A client's operations go to another client."""
-    trial = schedule.trial
-    name = f"{letter}{gone}"
+    letter, gone = name[0], int(name[1:])
 
     def renamed(node: str) -> str:
         if not node.startswith(letter) or not node[1:].isdigit() or int(node[1:]) < gone:
             return node
         return f"{letter}{max(1, int(node[1:]) - 1)}"
 
-    kept: Iterable[Step] = schedule.steps
+    def moved(move: Move) -> Move:
+        step = msgspec.structs.replace(move.step, node=renamed(move.step.node), peer=renamed(move.step.peer))
+        return msgspec.structs.replace(move, step=step)
+
     if letter == "n":
-        kept = [step for step in kept if name not in (step.node, step.peer)]
+        moves = [move for move in moves if name not in (move.step.node, move.step.peer)]
         trial = msgspec.structs.replace(trial, nodes=trial.nodes - 1)
     else:
         workload = msgspec.structs.replace(trial.workload, clients=trial.workload.clients - 1)
         trial = msgspec.structs.replace(trial, workload=workload)
-    return trial, [msgspec.structs.replace(step, node=renamed(step.node), peer=renamed(step.peer)) for step in kept]
+    return trial, [moved(move) for move in moves]
