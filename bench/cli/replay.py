@@ -22,7 +22,7 @@ With --trial, RUN is a sweep and KEY names one of its trials. The sweep's report
 is invalid, void or harmful, or had not recovered when the load ended.
 
 With --page the run is also written as a page that plays it: servers with their roles, terms and logs, and messages in
-flight. You can play, step and seek. It needs nothing but a browser.
+flight. You can play, step and seek. It needs nothing but a browser. RUN may also be a script of bench shrink.
 
 \b
 Examples:
@@ -46,16 +46,20 @@ def command(
 ) -> int:
     """Load, run, compare, show."""
     from ..errors import EXIT_HARNESS, UsageError
+    from ..hunt.scenario import is_script
     from ..run import run_trial
     from ..runtime.conventions import is_users
     from ..trial.mutation import load_family
     from . import Interrupted, store
     from .command import command_of
     from .progress import progress
+    from .scenario import replay_script
     from .summary import console, print_summary
     from .violation import print_violation
 
     span = window(page, start, until)
+    if key is None and is_script(run):
+        return replay_script(run, page, span, quiet=quiet)
     recorded = store.load(run) if key is None else trial_of_sweep(run, key)
     if recorded.trial.existing is not None:
         raise UsageError(

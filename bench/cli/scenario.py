@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from itertools import takewhile
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -10,10 +13,11 @@ from rich.text import Text
 from ..console import Console
 from ..errors import EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..history.history import NEVER
-from ..hunt.explore.notation import format_request
-from ..hunt.explore.steps import TICK, Cluster, Step
+from ..hunt.brief import with_numbers
+from ..hunt.explore.steps import TICK, Cluster
 from ..hunt.scenario import Scenario, load_script
-from ..hunt.shrink.untimed import play
+from ..hunt.shrink.untimed import cluster_of, play
+from ..hunt.story import Story, Told
 from ..literal import print_json
 from ..run import run_trial
 from ..units import plural
@@ -25,6 +29,7 @@ if TYPE_CHECKING:
 
 MOST = 200
 """Steps that are listed one by one."""
+STYLES = {"sync": "dim", "end": "dim", "crash": "red", "lose": "red"}
 
 
 def run_script(path: str, *, quiet: bool = False, json_to: str | None = None) -> int:
@@ -37,6 +42,20 @@ def run_script(path: str, *, quiet: bool = False, json_to: str | None = None) ->
     if scenario.steps:
         return _run_steps(scenario, quiet, json_to)
     return _run_trial(scenario, quiet, json_to)
+
+
+def replay_script(path: str, page: Path | None, span: tuple[int | None, int | None], *, quiet: bool) -> int:
+    """Run it as :func:`run_script` does, and write the page that plays it."""
+    if page is not None:
+        from ..hunt.playing import play as play_trial
+        from ..hunt.playing import play_steps
+        from ..report.player import write_page
+
+        scenario = load_script(path)
+        played = play_steps(scenario.schedule()) if scenario.steps else play_trial(scenario.trial())
+        told = write_page(page, played, *span)
+        console().print(f"{'its steps, one per millisecond' if scenario.steps else told}: {page}", soft_wrap=True)
+    return run_script(path, quiet=quiet)
 
 
 def _run_trial(scenario: Scenario, quiet: bool, json_to: str | None) -> int:
@@ -83,8 +102,6 @@ def _run_steps(scenario: Scenario, quiet: bool, json_to: str | None) -> int:
 
 
 def _write(content: bytes, to: str) -> None:
-    from pathlib import Path
-
     if to == "-":
         print_json(content)
     else:
@@ -94,72 +111,49 @@ def _write(content: bytes, to: str) -> None:
 def show_steps(
     out: Console, scenario: Scenario, cluster: Cluster, verdict: Verdict | None, *, quiet: bool = False
 ) -> None:
-    """The numbered list, the space-time diagram, and what fails."""
+    """The space-time diagram, the numbered steps, the servers at the end, and what fails."""
     mutant = f" [{scenario.mutant}]" if scenario.mutant else ""
     if not quiet:
+        story = Story(cluster_of(scenario.trial(), tracing=True, seeded=scenario.seed is not None))
+        for step in cluster.done:
+            story.tell(step)
+        out.print(Text(drawing(story.cluster, verdict)))
+        out.print()
         steps = len(cluster.done)
         out.print(Text(f"{scenario.protocol}{mutant} · {plural(scenario.nodes, 'node')} · {steps} steps", "bold"))
-        for line in told(cluster):
-            out.print(line, markup=False)
+        out.print(_steps(story.told))
         out.print()
-        out.print(Text(drawing(cluster, verdict)))
-        out.print()
+        _print_servers(out, story)
     if verdict is None:
         out.print(f"VALID: {scenario.fails} does not fail here")
     else:
-        out.print(Text.assemble(("INVALID", "bold red"), f": {verdict.name}: {verdict.reason}"))
+        out.print(Text.assemble(("INVALID", "bold red"), f": {verdict.name}: {with_numbers(verdict.reason)}"))
 
 
-def told(cluster: Cluster) -> list[str]:
-    """The steps in words, numbered, with what nodes said while they took them."""
-    assert cluster.trace is not None
-    said: dict[int, list[str]] = {}
-    for event in cluster.trace:
-        if event.kind in ("mark", "reply"):
-            said.setdefault(event.at // TICK, []).append(f"{event.what} {event.detail}".strip())
-    contents = {event.at // TICK: event.detail for event in cluster.trace if event.kind == "deliver"}
-    width = len(str(len(cluster.done)))
-    lines: list[str] = []
-    for number, (step, since) in enumerate(zip(cluster.done, cluster.since, strict=True), 1):
-        if number > MOST:
-            return [*lines, f"... and {len(cluster.done) - MOST} more"]
-        text = _words(step, since + 1, contents.get(number, ""))
-        if said.get(number):
-            text += f" -> {'; '.join(said[number])}"
-        lines.append(f"{number:>{width}}. {text}")
-    return lines
+def _steps(told: Sequence[Told]) -> Text:
+    """A line for each step, and below it the change of state. The first boots share a line."""
+    boots = [each.step.node for each in takewhile(lambda each: each.step.kind == "boot" and not each.said, told)]
+    shared = len(boots) if len(boots) > 1 else 0
+    width = len(str(len(told)))
+    lines = [Text(f"{1:>{width}}-{shared}. {', '.join(boots)} boot")] if shared else []
+    for number, each in enumerate(told[shared:MOST], shared + 1):
+        said = f" -> {'; '.join(each.said)}" if each.said else ""
+        lines.append(Text.assemble(f"{number:>{width}}. ", (each.words, STYLES.get(each.step.kind, "")), (said, "bold")))
+        if each.change:
+            lines.append(Text(f"{'':>{width}}    {each.step.node}: {each.change}", "cyan"))
+    if len(told) > MOST:
+        lines.append(Text(f"... and {len(told) - MOST} more"))
+    return Text("\n").join(lines)
 
 
-def _words(step: Step, since: int, contents: str) -> str:
-    node = step.node
-    match step.kind:
-        case "deliver":
-            again = " again" if step.copy else ""
-            return f"{node} gets {step.what} of step {since} from {step.peer}{again}: {contents}"
-        case "timer":
-            what = step.what if isinstance(step.what, str) else "/".join(str(part) for part in step.what if part)
-            return f"{node}'s timer {what} runs out"
-        case "sync":
-            return f"{node} has on disk what it wrote up to step {since}"
-        case "crash":
-            return f"{node} crashes" + (f", and {step.kept} unsynced records survive" if step.kept else "")
-        case "boot":
-            return f"{node} boots"
-        case "lose":
-            return f"{node}'s disk is {step.what}"
-        case "full":
-            return f"{node}'s disk is full"
-        case "space":
-            return f"{node}'s disk has space again"
-        case "request":
-            return f"{node} is asked to {format_request(step.request)}"
-        case "admin":
-            return f"the operator asks {node}: {type(step.request).__name__}"
-        case "disconnect":
-            return f"{node} sees its stream to {step.peer} break"
-        case "end":
-            return f"{node} has handled all that arrived"
-    return f"{node}: {step.kind} {step.peer}"
+def _print_servers(out: Console, story: Story) -> None:
+    machines = story.cluster.machines
+    states = story.states.differing([name for name, machine in machines.items() if machine.is_server])
+    if any(states.values()):
+        out.print(Text("How the servers differ at the end", "bold"))
+        for name, state in states.items():
+            out.print(f"{name}{'' if machines[name].engine else ' (down)'}: {state}", highlight=False)
+        out.print()
 
 
 def drawing(cluster: Cluster, verdict: Verdict | None) -> str:

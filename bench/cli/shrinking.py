@@ -48,6 +48,7 @@ def shrink_and_write(trial: Trial, check: str, path: Path, budget_s: float, quie
     else:
         out.print(f"{found.before}\nbecame {found.after} ({found.runs} tried; {ended})", markup=False)
         out.print(Text.assemble(("see it with:    ", "dim"), (f"python {path}", "bold")))
+        out.print(Text.assemble(("play it with:   ", "dim"), (f"bench replay {path} --page run.html", "bold")))
     if interrupted:
         raise Interrupted(f"the smallest scenario found so far is in {path}")
     return EXIT_VALID

@@ -22,27 +22,43 @@ from ..runtime.sim.world import World
 from ..stats.assess import assess
 from ..trial import Result, Trial
 from ..trial.record import TraceEvent
+from .changes import States
+from .explore.steps import TICK
+from .shrink.untimed import Schedule, cluster_of
+from .shrink.untimed import play as play_untimed
+from .story import Story
 
 
 @dataclass(frozen=True)
-class Played:
+class Recording:
     """A run with everything to be drawn of it.
 
     Attributes:
-        trial, result: the trial, and its result.
+        trial: what was run.
+        verdict, reason: how it ended, and the first violation if there is one.
         events: every step, in order of time; ns from the start of the load.
+        changes: events of kind ``state``, which say how a turn changed the state of its node.
         glances: (ns, server, its drawable state), whenever that changed.
         faults: those that fired.
         servers, clients: names.
     """
 
     trial: Trial
-    result: Result
+    verdict: str
+    reason: str
     events: tuple[TraceEvent, ...]
+    changes: tuple[TraceEvent, ...]
     glances: tuple[tuple[int, str, Glance], ...]
     faults: tuple[FaultRecord, ...]
     servers: tuple[str, ...]
     clients: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class Played(Recording):
+    """The recording of a simulated trial, with its ``result``."""
+
+    result: Result
 
 
 class _Watched(World):
@@ -55,10 +71,16 @@ class _Watched(World):
         self.observing = True
         self.glances: list[tuple[int, str, Glance]] = []
         self._latest: dict[str, Glance] = {}
+        self.changes: list[tuple[int, str, str]] = []
+        self._states = States()
 
     def after_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int = -1) -> None:
         super().after_turn(machine, kind, a, b, sequence)
-        if machine.is_server and machine.engine is not None:
+        if machine.engine is None:
+            return
+        if change := self._states.change(machine.name, machine.engine.node, server=machine.is_server):
+            self.changes.append((self.now, machine.name, change))
+        if machine.is_server:
             seen = glance_of(self.family, machine.engine.node.inspect())
             if self._latest.get(machine.name) != seen:
                 self._latest[machine.name] = seen
@@ -89,12 +111,41 @@ def play(trial: Trial) -> Played:
     simulation = Simulation(msgspec.structs.replace(trial, trace=True), family, server_config, client_config, watched)
     record = simulation.run()
     world: Any = simulation.world
+    result = assess(trial, record, family, provenance())
     return Played(
         trial=trial,
-        result=assess(trial, record, family, provenance()),
+        result=result,
+        verdict=result.verdict,
+        reason=result.violations[0].reason if result.violations else "",
         events=tuple(record.trace or ()),
+        changes=tuple(
+            TraceEvent(at - simulation.started, "state", node, "", "", -1, change) for at, node, change in world.changes
+        ),
         glances=tuple((at - simulation.started, node, seen) for at, node, seen in world.glances),
         faults=tuple(record.faults),
         servers=tuple(machine.name for machine in world.servers),
         clients=tuple(machine.name for machine in world.clients),
+    )
+
+
+def play_steps(schedule: Schedule) -> Recording:
+    """Execute a schedule up to its violation; step k happens at k ms."""
+    trial, family = schedule.trial, prepare(schedule.trial)[0]
+    executed, verdict = play_untimed(trial, schedule.steps, schedule.verdict.name, seeded=schedule.seeded)
+    cluster = cluster_of(trial, tracing=True, seeded=schedule.seeded)
+    story, glances = Story(cluster), []
+    for number, step in enumerate(executed.done, 1):
+        story.tell(step)
+        if step.node in cluster.views:
+            glances.append((number * TICK, step.node, glance_of(family, cluster.views[step.node])))
+    return Recording(
+        trial=trial,
+        verdict="valid" if verdict is None else "invalid",
+        reason="" if verdict is None else verdict.reason,
+        events=tuple(sorted(cluster.trace or (), key=lambda event: event.at)),
+        changes=tuple(story.changes()),
+        glances=tuple(glances),
+        faults=(),
+        servers=tuple(name for name, machine in cluster.machines.items() if machine.is_server),
+        clients=tuple(name for name, machine in cluster.machines.items() if not machine.is_server),
     )

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import ast
-import re
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -14,8 +12,8 @@ from protocols.family import Glance
 
 from ..errors import UsageError
 from ..faults.spec import FaultRecord
-from ..hunt.playing import Played
-from ..trial import Result
+from ..hunt.brief import with_numbers
+from ..hunt.playing import Recording
 from ..trial.record import TraceEvent
 from ..units import plural
 from .render import environment
@@ -26,7 +24,7 @@ LONG = 160
 """Characters of a message's contents that are kept."""
 
 
-def write_page(out: Path, played: Played, start: int | None = None, until: int | None = None) -> str:
+def write_page(out: Path, played: Recording, start: int | None = None, until: int | None = None) -> str:
     """Write the page that plays a run.
 
     Args:
@@ -40,18 +38,20 @@ def write_page(out: Path, played: Played, start: int | None = None, until: int |
     Raises:
         UsageError: nothing happens in that part, or the file cannot be written.
     """
-    trial, result = played.trial, played.result
+    trial, reason = played.trial, with_numbers(played.reason)
     events = [event for event in played.events if _within(event.at, start, until)]
     if not events:
         raise UsageError("nothing happens in that part of the run")
     cut = len(events) > MOST
     events = events[:MOST]
-    data = content(events, played.glances, played.faults, played.servers, played.clients)
+    changes = [event for event in played.changes if _within(event.at, events[0].at, events[-1].at)]
+    steps = sorted([*events, *changes], key=lambda event: event.at)
+    data = content(steps, played.glances, played.faults, played.servers, played.clients)
     title = f"{trial.protocol}{f' ({trial.mutant})' if trial.mutant else ''}, seed {trial.seed}"
     html = (
         environment()
         .get_template("player.html")
-        .render(title=title, verdict=result.verdict, reason=_reason(result), data=_script(data), cut=cut, most=MOST)
+        .render(title=title, verdict=played.verdict, reason=reason, data=_script(data), cut=cut, most=MOST)
     )
     try:
         out.write_text(html, encoding="utf-8")
@@ -65,22 +65,17 @@ def _within(at: int, start: int | None, until: int | None) -> bool:
     return (start is None or at >= start) and (until is None or at <= until)
 
 
-def _reason(result: Result) -> str:
-    return result.violations[0].reason if result.violations else ""
-
-
 def _contents(detail: str) -> str:
     """A message's contents as they are shown: values that clients wrote as the numbers that other reports call them.
 
     >>> _contents(r"key=k1, value=b'\\x00\\x00\\x00\\x00\\x00\\x00\\x00A\\x00\\x00'")
     'key=k1, value=65'
     """
+    return with_numbers(detail)[:LONG]
 
-    def number(literal: re.Match[str]) -> str:
-        value = ast.literal_eval(literal[0])
-        return literal[0] if len(value) < 8 or any(value[8:]) else str(int.from_bytes(value[:8], "big"))
 
-    return re.sub(r"""(?<![\w.])b(?:'(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")""", number, detail)[:LONG]
+def _detail(event: TraceEvent) -> str:
+    return event.detail if event.kind == "state" else _contents(event.detail)
 
 
 def content(
@@ -101,6 +96,7 @@ def content(
     def micros(at: int) -> float:
         return round((at - zero) / 1e3, 1)
 
+    changed = {(event.at, event.node) for event in events if event.kind == "state"}
     arrivals = {event.id: event.at for event in events if event.kind == "deliver"}
     flights = [
         [
@@ -127,9 +123,9 @@ def content(
         "zero": zero / 1e3,
         "end": micros(end),
         "steps": [
-            [micros(event.at), event.kind, event.node, event.peer, event.what, _contents(event.detail)]
+            [micros(event.at), event.kind, event.node, event.peer, event.what, _detail(event)]
             for event in events
-            if event.kind not in ("send", "durable")
+            if event.kind != "send" and (event.kind != "durable" or (event.at, event.node) in changed)
         ],
         "flights": flights,
         "states": [[micros(at), node, seen] for at, node, seen in (*before.values(), *states)],

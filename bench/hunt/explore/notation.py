@@ -14,7 +14,7 @@ be synced. ``keep 2``: two of the unsynced records
 survive. ``again``: a message is delivered a second time. A timer with a key is a tuple, ``timer c1 ('', 'retry', 17)``.
 ``draws 2`` gives the outcomes of the node's choices among few, in the order in which it makes them (of explored steps).
 ``clock 213ms`` at the end is the time of the node's monotonic clock. Without it step k happens at k ms, and a timer
-that runs out sees its deadline.
+that runs out sees its deadline. ``wall -40ms`` after that is how far its wall clock is ahead of the monotonic one.
 """
 
 from __future__ import annotations
@@ -37,6 +37,7 @@ from .steps import KINDS, TICK, Step
 
 _ADMIN: dict[str, type] = {kind.__name__: kind for kind in (AddServer, RemoveServer, Drain)}
 _CLOCK = re.compile(r" clock (\S+)$")
+_WALL = re.compile(r" wall ([+-])(\S+)$")
 _DRAWS = re.compile(r" draws ([\d,]+)$")
 _SHORT = re.compile(r"(read|write|cas) (\S+)(?: (nil|\d+)->(\d+)| (\d+))?")
 VALUE_BYTES = 16
@@ -116,7 +117,11 @@ def format_step(step: Step, *, clock: bool = False) -> str:
             line += f" {type(step.request).__name__} {msgspec.json.encode(step.request).decode()}"
     if step.draws:
         line += f" draws {','.join(map(str, step.draws))}"
-    return f"{line} clock {exact_duration(step.at + step.drift)}" if clock or step.drift else line
+    if clock or step.drift:
+        line += f" clock {exact_duration(step.at + step.drift)}"
+    if step.offset:
+        line += f" wall {'-' if step.offset < 0 else '+'}{exact_duration(abs(step.offset))}"
+    return line
 
 
 def parse_steps(lines: Iterable[str], family: Family) -> tuple[Step, ...]:
@@ -146,6 +151,11 @@ def parse_steps(lines: Iterable[str], family: Family) -> tuple[Step, ...]:
 
 def _parse(text: str, number: int, family: Family) -> Step:
     at = number * TICK
+    wall = _WALL.search(text)
+    offset = 0
+    if wall is not None:
+        text = text[: wall.start()]
+        offset = parse_duration(wall[2]) * (-1 if wall[1] == "-" else 1)
     found = _CLOCK.search(text)
     drift = 0
     if found is not None:
@@ -158,7 +168,7 @@ def _parse(text: str, number: int, family: Family) -> Step:
     if kind not in KINDS:
         raise unknown_name("kind of step", kind, KINDS)
     node, _, rest = rest.partition(" ")
-    fields: dict[str, Any] = {"kind": kind, "node": node, "at": at, "drift": drift}
+    fields: dict[str, Any] = {"kind": kind, "node": node, "at": at, "drift": drift, "offset": offset}
     if draws is not None:
         fields["draws"] = tuple(map(int, draws[1].split(",")))
     match kind:

@@ -17,7 +17,7 @@ from ...run import prepare
 from ...stats.assess import promised
 from ...trial import Result, Trial
 from ...trial.happened import happened_in
-from ...trial.record import RunRecord
+from ...trial.record import RunRecord, moment
 from .explicit import explicit
 from .oracle import Failure, run_against, verdict_of
 from .recording import record_steps
@@ -126,8 +126,7 @@ def shrink(
     verdict = verdict_of(check, trial, record, family, promised(trial, family, happened_in(trial, record, family)))
     if verdict is None:
         return False
-    failure = run_against(trial, check)
-    assert failure is not None, "the same trial has the same outcome"
+    failure = Failure(trial, verdict, moment(verdict, record), record)
     found.before, found.failure = str(size_of(failure)), failure
     if check != "liveness":
         cluster, seen = play(trial, steps, check)

@@ -153,10 +153,10 @@ class UntimedShrinker:
                 self._start_later()
             while self._round() or self._last_resort():
                 pass
-            self._plain_clocks()
             self.ended = "no step could be left out"
         except TimeoutError:
             self.ended = "the time was up"
+        self._plain_clocks()
         return self.best
 
     def _round(self) -> bool:

@@ -131,13 +131,14 @@ function follow() {
       t.textContent = ((time + DATA.zero) / 1000).toFixed(2);
       word.className = kind;
       word.textContent = kind === "deliver" ? `${node} ← ${peer} ${what}` : `${node} ${kind}${what === kind ? "" : " " + what}`;
-      item.append(t, word, " " + detail);
+      if (kind === "state") { item.className = "state"; item.append(`${node}: ${detail}`); }
+      else item.append(t, word, " " + detail);
       item.onclick = () => { now = time; draw(); };
       item.dataset.at = from + i;
       return item;
     }));
   }
-  for (const item of list.children) item.classList.toggle("now", +item.dataset.at === at);
+  for (const item of list.children) item.classList.toggle("now", at >= 0 && steps[item.dataset.at][0] === steps[at][0]);
   const current = list.querySelector(".now");
   if (current) list.scrollTop = current.offsetTop - list.offsetTop - list.clientHeight / 2;
 }
