@@ -79,7 +79,7 @@ def command(
                 from ..hunt.playing import play
                 from ..report.player import write_page
 
-                played = play(recorded.trial)
+                played = play(recorded.trial, span[0])
                 result, told = played.result, write_page(page, played, *span)
     except KeyboardInterrupt:
         raise Interrupted("the recorded run is untouched") from None

@@ -52,7 +52,7 @@ def replay_script(path: str, page: Path | None, span: tuple[int | None, int | No
         from ..report.player import write_page
 
         scenario = load_script(path)
-        played = play_steps(scenario.schedule()) if scenario.steps else play_trial(scenario.trial())
+        played = play_steps(scenario.schedule()) if scenario.steps else play_trial(scenario.trial(), span[0])
         told = write_page(page, played, *span)
         console().print(f"{'its steps, one per millisecond' if scenario.steps else told}: {page}", soft_wrap=True)
     return run_script(path, quiet=quiet)
@@ -121,6 +121,8 @@ def show_steps(
         out.print()
         steps = len(cluster.done)
         out.print(Text(f"{scenario.protocol}{mutant} · {plural(scenario.nodes, 'node')} · {steps} steps", "bold"))
+        if scenario.params:
+            out.print(Text(" ".join(f"{name}={value}" for name, value in scenario.params.items()), "dim"))
         out.print(_steps(story.told))
         out.print()
         _print_servers(out, story)
@@ -138,7 +140,8 @@ def _steps(told: Sequence[Told]) -> Text:
     lines = [Text(f"{1:>{width}}-{shared}. {', '.join(boots)} boot")] if shared else []
     for number, each in enumerate(told[shared:MOST], shared + 1):
         said = f" -> {'; '.join(each.said)}" if each.said else ""
-        lines.append(Text.assemble(f"{number:>{width}}. ", (each.words, STYLES.get(each.step.kind, "")), (said, "bold")))
+        style = STYLES.get(each.step.kind, "")
+        lines.append(Text.assemble(f"{number:>{width}}. ", (each.words, style), (said, "bold")))
         if each.change:
             lines.append(Text(f"{'':>{width}}    {each.step.node}: {each.change}", "cyan"))
     if len(told) > MOST:

@@ -2,5 +2,6 @@
 
 :mod:`.campaign` runs the trials that :mod:`.torture` draws from many seeds; :mod:`.explore` goes through all behaviours
 of a small scope; :mod:`.shrink` removes everything that a failure does not need; :mod:`.scenario` is the script that
-remains, and :mod:`.playing` shows it step by step. :mod:`.strength` measures how much the torture finds.
+remains, and :mod:`.story` and :mod:`.playing` show it step by step. :mod:`.strength` measures how much the torture
+finds.
 """

@@ -62,19 +62,32 @@ def _copy(value: Any, before: Any, depth: int) -> Any:
     """A copy that later turns cannot change. ``before`` is reused if it is equal, because logs are long."""
     if isinstance(value, msgspec.Struct) and value.__struct_config__.frozen:
         return value
-    if isinstance(value, list | dict) and value == before:
+    if not depth:
+        return value if isinstance(value, str | int | bytes) else ...
+    if isinstance(value, list | dict) and _equal(value, before):
         return before
+    if isinstance(value, list) and isinstance(before, list) and _equal(value[: len(before)], before):
+        return before + [_copy(each, None, depth - 1) for each in value[len(before) :]]
+    if hasattr(value, "tolist"):
+        return value.tolist()
     if isinstance(value, Set):
         return frozenset(value)
     if isinstance(value, Mapping):
-        return {key: _copy(each, None, depth - 1) for key, each in value.items()} if depth else ...
+        return {key: _copy(each, None, depth - 1) for key, each in value.items()}
     if isinstance(value, list | deque) or type(value) is tuple:
         kind = tuple if isinstance(value, tuple) else list
-        return kind(_copy(each, None, depth - 1) for each in value) if depth else ...
+        return kind(_copy(each, None, depth - 1) for each in value)
     if record := record_of(value):
-        fields = record.fields.items()
-        return Record(record.name, {name: _copy(each, None, depth - 1) for name, each in fields}) if depth else ...
+        fields, old = record.fields.items(), before.fields if isinstance(before, Record) else {}
+        return Record(record.name, {key: _copy(each, old.get(key), depth - 1) for key, each in fields})
     return bytes(value) if isinstance(value, bytearray) else value
+
+
+def _equal(value: Any, before: Any) -> bool:
+    try:
+        return bool(value == before)
+    except ValueError:  # it holds an array, which has no truth value
+        return False
 
 
 def _differences(name: str, old: Any, new: Any) -> Iterator[str]:
@@ -105,7 +118,7 @@ def _gone_and_added(name: str, gone: Any, added: Any) -> Iterator[str]:
 
 def _ends(old: Sequence[Any], new: Sequence[Any]) -> tuple[list[Any], list[Any]]:
     """What a sequence has lost and gained: at its end, or else at its start, as a log does that is compacted."""
-    same = 0
+    same = len(old) if new[: len(old)] == old else 0
     while same < min(len(old), len(new)) and old[same] == new[same]:
         same += 1
     if not same and new and new[0] in old:

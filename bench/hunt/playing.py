@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
@@ -27,6 +28,11 @@ from .explore.steps import TICK
 from .shrink.untimed import Schedule, cluster_of
 from .shrink.untimed import play as play_untimed
 from .story import Story
+
+MOST = 20_000
+"""Steps in a page: a browser takes more, but nobody looks at them."""
+LEAD = 1_000_000_000
+"""ns before the start of a page from which states are compared, so that its first changes are known."""
 
 
 @dataclass(frozen=True)
@@ -73,18 +79,30 @@ class _Watched(World):
         self._latest: dict[str, Glance] = {}
         self.changes: list[tuple[int, str, str]] = []
         self._states = States()
+        self._events_before = 0
+        self.page_starts: Callable[[], int] = lambda: 0
 
     def after_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int = -1) -> None:
         super().after_turn(machine, kind, a, b, sequence)
         if machine.engine is None:
             return
-        if change := self._states.change(machine.name, machine.engine.node, server=machine.is_server):
-            self.changes.append((self.now, machine.name, change))
+        if self._on_the_page():
+            change = self._states.change(machine.name, machine.engine.node, server=machine.is_server)
+            if change:
+                self.changes.append((self.now, machine.name, change))
         if machine.is_server:
             seen = glance_of(self.family, machine.engine.node.inspect())
             if self._latest.get(machine.name) != seen:
                 self._latest[machine.name] = seen
                 self.glances.append((self.now, machine.name, seen))
+
+    def _on_the_page(self) -> bool:
+        """Whether the page may show this turn. To compare states in all turns of a long run would take minutes."""
+        assert self.trace is not None
+        ahead = self.page_starts() - self.now
+        if ahead > 0:
+            self._events_before = len(self.trace)
+        return ahead < LEAD and len(self.trace) - self._events_before <= MOST
 
 
 def glance_of(family: Family, view: Any) -> Glance:
@@ -98,8 +116,8 @@ def glance_of(family: Family, view: Any) -> Glance:
     return Glance(str(plain.get("role", "server")), "", facts=tuple(fact for fact in facts if fact[0] != "role"))
 
 
-def play(trial: Trial) -> Played:
-    """Run a simulated trial again.
+def play(trial: Trial, start: int | None = None) -> Played:
+    """Run a simulated trial again; changes of state are recorded for a page that begins at ``start`` (ns of the load).
 
     Raises:
         UsageError: the trial is live, or invalid.
@@ -109,8 +127,10 @@ def play(trial: Trial) -> Played:
     family, server_config, client_config = prepare(trial)
     watched = type("Watched", (_Watched,), {"family": family})
     simulation = Simulation(msgspec.structs.replace(trial, trace=True), family, server_config, client_config, watched)
-    record = simulation.run()
     world: Any = simulation.world
+    if start is not None:
+        world.page_starts = lambda: simulation.started + start
+    record = simulation.run()
     result = assess(trial, record, family, provenance())
     return Played(
         trial=trial,

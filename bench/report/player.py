@@ -13,13 +13,11 @@ from protocols.family import Glance
 from ..errors import UsageError
 from ..faults.spec import FaultRecord
 from ..hunt.brief import with_numbers
-from ..hunt.playing import Recording
+from ..hunt.playing import MOST, Recording
 from ..trial.record import TraceEvent
 from ..units import plural
 from .render import environment
 
-MOST = 20_000
-"""Steps in a page: a browser takes more, but nobody looks at them."""
 LONG = 160
 """Characters of a message's contents that are kept."""
 

@@ -121,7 +121,7 @@ class Rerun(Causes):
             self._do(step, number, sent=letter.flight.sent, nth=letter.flight.nth, copy=copy)
 
     def _another_try(self, move: Move) -> Letter | None:
-        """Another message with the same request to the same server. To mend, the client times out until it sends one."""
+        """Another message with that request to that server. To mend, the client times out until it sends one."""
         step = move.step
         link = self.links[step.peer, step.node, step.what]
         for tries_left in reversed(range(len(self.cluster.machines) if self._mend else 1)):

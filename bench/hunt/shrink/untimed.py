@@ -150,6 +150,7 @@ class UntimedShrinker:
                 self._leave_out(groups.requests, share, mend=True)
                 self._leave_out(groups.faults, share, mend=True)
                 self._only_what_shows_it()
+                self._lower_limits()
                 self._start_later()
             while self._round() or self._last_resort():
                 pass
@@ -162,6 +163,7 @@ class UntimedShrinker:
     def _round(self) -> bool:
         """Try to remove every operation, fault, step and node; returns whether anything became smaller."""
         before = self.best
+        self._lower_limits()
         self._leave_out(groups.requests, mend=True)
         self._leave_out(groups.faults, mend=True)
         self._leave_out(groups.alike)
@@ -198,15 +200,19 @@ class UntimedShrinker:
             raise TimeoutError
         self.runs += 1
         self._say(f"{self.best}; {self.runs} schedules tried")
-        rerun = Rerun(cluster_of(trial, seeded=self.best.seeded), moves, removed, self._numbers, mend=mend)
+        try:
+            cluster = cluster_of(trial, seeded=self.best.seeded)
+        except UsageError:  # the protocol refuses that number of servers, or that parameter
+            return None
+        rerun = Rerun(cluster, moves, removed, self._numbers, mend=mend)
         rerun.run(self.check)
-        verdict = violation(rerun.cluster, self.check, models_of(trial))
+        verdict = violation(cluster, self.check, models_of(trial))
         if verdict is None:
             return None
-        end = _last(rerun.cluster, verdict)
+        end = _last(cluster, verdict)
         # A read may be wrong only because of later answers to others, such as that their write had failed.
         shorter = self._rerun(trial, rerun.moves[:end], (), False) if end < len(rerun.moves) else None
-        return shorter or (Schedule(trial, tuple(rerun.cluster.done), verdict, self.best.seeded), rerun.moves)
+        return shorter or (Schedule(trial, tuple(cluster.done), verdict, self.best.seeded), rerun.moves)
 
     def _try(self, removed: Collection[int], *, mend: bool) -> bool:
         return self._keep(self._rerun(self.best.trial, self._moves, removed, mend))
@@ -253,6 +259,21 @@ class UntimedShrinker:
 
         ddmin(found, fails, max(1, len(found) // share) if share else 1)
 
+    def _lower_limits(self) -> None:
+        """Lower each count that the operations may only be there to reach, such as the entries of a message.
+
+        Counts up to the number of servers stay: they may be quorums, and lower ones would be a mistake of their own.
+        """
+        for name, value in msgspec.structs.asdict(prepare(self.best.trial)[1]).items():
+            if type(value) is not int or not self.best.trial.nodes < value <= 2 * self.best.operations:
+                continue
+            for lower in sorted({1, 2, max(1, value // 4), value // 2}):
+                trial = msgspec.structs.replace(self.best.trial, params={**self.best.trial.params, name: lower})
+                found = self._rerun(trial, self._moves, (), True)
+                if found is not None:
+                    self.best, self._moves = found
+                    break
+
     def _fewer_nodes(self) -> None:
         """Remove a client, a server, or two servers: a majority of four is no smaller than one of five."""
         for letter, at_once in (("c", 1), ("n", 1), ("n", 2)):
@@ -263,10 +284,7 @@ class UntimedShrinker:
         trial, moves = self.best.trial, self._moves
         for name in gone:
             trial, moves = _without_node(trial, moves, name)
-        try:
-            return self._keep(self._rerun(trial, moves, (), True))
-        except UsageError:  # the protocol cannot run with that many
-            return False
+        return self._keep(self._rerun(trial, moves, (), True))
 
     def _plain_clocks(self) -> None:
         """Let the clocks agree as far as possible."""

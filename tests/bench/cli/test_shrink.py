@@ -201,6 +201,16 @@ class TestScenario:
         assert "both leader in term 1" in done.stdout
         assert " 9. n3 crashes" in done.stdout
         assert "VIOLATION election_safety" in done.stdout
+        assert "n2: role follower -> candidate, term 0 -> 1, voted_for none -> n2" in done.stdout
+        assert re.search(r"10\. n3 restarts\n +n3: voted_for n2 -> none", done.stdout)
+
+    def test_replay_writes_its_page(self, bench):
+        Path("s.py").write_text(SMALL)
+        done = bench("replay", "s.py", "--page", "s.html")
+        assert done.exit_code == 1, done.output
+        page = Path("s.html").read_text()
+        assert "both leader in term 1" in page
+        assert '"state","n3","","","voted_for n2 -> none"' in page
 
     def test_without_the_mistake_it_is_no_violation(self, bench):
         Path("s.py").write_text(SMALL.replace('mutant="vote-not-persisted", ', ""))

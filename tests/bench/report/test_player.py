@@ -88,6 +88,7 @@ def test_a_page_is_of_the_same_run(tmp_path: Path) -> None:
         and "AppendEntries" in html
         and "http" not in html.replace("http://www.w3.org/2000/svg", "")
     )
+    assert "role candidate -> leader" in html
     assert told.split(" steps")[0].replace(",", "").isdigit()
 
 

@@ -94,6 +94,24 @@ def test_a_mutant_shrinks_to_the_few_steps_that_matter(mutant: str, most_faults:
 
 
 @pytest.mark.long
+@pytest.mark.parametrize(
+    ("protocol", "mutant"),
+    [
+        ("miniraft", "truncates-matching-entries"),
+        ("miniraft", "log-comparison-by-length"),
+        ("raft", "commit-beyond-match"),
+    ],
+)
+def test_a_bug_of_the_log_fits_on_two_screens(protocol: str, mutant: str) -> None:
+    trial = torture(protocol, find_mutant(load_family(protocol), mutant).seed, mutant)
+    found = Shrunk(run_trial(trial)[0].violations[0].name, "")
+    assert shrink(trial, found.check, found, budget_s=600)
+    assert found.schedule is not None
+    assert found.schedule.operations <= 4
+    assert len(found.schedule.steps) <= 60
+
+
+@pytest.mark.long
 def test_a_failure_that_is_a_matter_of_time_shrinks_as_a_trial() -> None:
     trial, check = failing("prevote-without-checkquorum")
     assert check == "liveness"
