@@ -119,8 +119,8 @@ def show_steps(
             story.tell(step)
         out.print(Text(drawing(story.cluster, verdict)))
         out.print()
-        steps = len(cluster.done)
-        out.print(Text(f"{scenario.protocol}{mutant} · {plural(scenario.nodes, 'node')} · {steps} steps", "bold"))
+        steps = f"{len(cluster.done)} steps, one per ms"
+        out.print(Text(f"{scenario.protocol}{mutant} · {plural(scenario.nodes, 'node')} · {steps}", "bold"))
         if scenario.params:
             out.print(Text(" ".join(f"{name}={value}" for name, value in scenario.params.items()), "dim"))
         out.print(_steps(story.told))

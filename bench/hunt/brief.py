@@ -8,6 +8,7 @@ import re
 from collections.abc import Mapping, Set
 from enum import Enum
 from typing import Any
+from zlib import crc32
 
 import msgspec
 
@@ -18,7 +19,7 @@ from ..runtime.root import Root
 
 ITEMS = 4
 """Items of a collection that are shown."""
-_IDENTIFIER = re.compile(r"[0-9a-f]{9,}([0-9a-f]{4})")
+_IDENTIFIER = re.compile(r"[0-9a-f]{13,}")
 
 
 @dataclasses.dataclass
@@ -44,10 +45,10 @@ def record_of(value: Any) -> Record | None:
 
 
 def brief(value: Any) -> str:
-    """A value. Random identifiers keep their last four digits, and what a client wrote is shown as its number.
+    """A value. Long identifiers become a hash of four digits, and what a client wrote is shown as its number.
 
     >>> brief({"k0": (7).to_bytes(8, "big") + bytes(8), "c1.2275b2202d2460e4": [1, 2, 3, 4, 5, 6], "vote": ""})
-    '{k0: 7, c1.~60e4: [1, 2, 3, 4 and 2 more], vote: none}'
+    '{k0: 7, c1.~b4ec: [1, 2, 3, 4 and 2 more], vote: none}'
     """
     if value is None or (isinstance(value, str) and not value):
         return "none"
@@ -67,7 +68,7 @@ def brief(value: Any) -> str:
         return f"[{_some([brief(each) for each in value])}]"
     if isinstance(value, float):
         return f"{value:.6g}"
-    return "..." if value is ... else _IDENTIFIER.sub(r"~\1", str(value))
+    return "..." if value is ... else _IDENTIFIER.sub(_hashed, str(value))
 
 
 def contents(value: Any, *, empty: bool = True) -> str:
@@ -118,6 +119,10 @@ def _request(request: Read | Write | Cas) -> str:
     if isinstance(request, Write):
         return f"write {request.key} {brief(request.value)}"
     return f"cas {request.key} {'nil' if request.expected is None else brief(request.expected)}->{brief(request.value)}"
+
+
+def _hashed(identifier: re.Match[str]) -> str:
+    return f"~{crc32(identifier[0].encode()) & 0xFFFF:04x}"
 
 
 def _bytes(value: bytes) -> str:

@@ -3,8 +3,12 @@
 from __future__ import annotations
 
 from dataclasses import dataclass
+from typing import Any
 
 import msgspec
+
+from protocols.node import Ok, Outcome
+from protocols.requests import Write
 
 from ..runtime.child import Scoped
 from ..trial.record import TraceEvent
@@ -42,7 +46,7 @@ class Story:
         self.cluster = cluster
         self.told: list[Told] = []
         self.states = States()
-        self._requests: dict[int, str] = {}
+        self._requests: dict[int, Any] = {}
 
     def tell(self, step: Step) -> Told | None:
         """Execute a step; None if it is impossible."""
@@ -52,12 +56,11 @@ class Story:
         if not cluster.carry_out(step):
             return None
         if step.kind == "request":
-            self._requests[step.operation] = brief(step.request)
+            self._requests[step.operation] = step.request
         trace[events:] = map(self._shortened, trace[events:])
         said = [event.what for event in trace[events:] if event.kind == "mark"]
         for operation, (_, outcome) in list(cluster.ended.items())[ended:]:
-            result = [brief(each) for each in msgspec.structs.astuple(outcome) if each]
-            said.append(" ".join([f"{self._requests[operation]} ends: {type(outcome).__name__}", *result]))
+            said.append(_ending(self._requests[operation], outcome))
         words = self._words(step)
         if step.kind == "sync" and (sent := [name_of(flight.message) for flight in cluster.flights[flights:]]):
             words += f", and sends {', '.join(dict.fromkeys(sent))}"
@@ -87,7 +90,7 @@ class Story:
             case "timer":
                 return f"{node}'s timer {_timer(step)} runs out"
             case "sync":
-                return f"{node} has step {since} on disk"
+                return f"{node} has the writes of step {since} on disk"
             case "crash":
                 return f"{node} crashes" + (f", and {step.kept} unsynced records survive" if step.kept else "")
             case "boot":
@@ -115,6 +118,14 @@ class Story:
             for number, told in enumerate(self.told, 1)
             if told.change
         ]
+
+
+def _ending(request: Any, outcome: Outcome) -> str:
+    if not isinstance(outcome, Ok):
+        return f"{brief(request)} ends with {type(outcome).__name__}: {brief(outcome.reason)}"
+    if isinstance(request, Write):
+        return f"{brief(request)} is acknowledged"
+    return f"{brief(request)} returns {'nil' if outcome.value is None else brief(outcome.value)}"
 
 
 def _timer(step: Step) -> str:

@@ -75,6 +75,11 @@ def test_a_scenario_shows_its_violation(file: str) -> None:
     assert "INVALID: election_safety" in output(f"run c21b84f/{file}", 1)
 
 
+def test_a_scenario_names_a_timer_of_a_client_by_its_number() -> None:
+    shown = output("run f53b79f/timers.py", 1)
+    assert "39 steps" in shown and "INVALID: linearizable" in shown
+
+
 def test_a_floor_calibrates(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(calibration, "machine", lambda: {"id": "008cf09d2c0e"})
     assert calibration.kept(Path("c21b84f/inputs/floor.json")).measured == "2026-12-21T22:57:06+00:00"

@@ -74,13 +74,16 @@ class Rerun(Causes):
             self._do(step, move.number)
 
     def _do(self, step: Step, number: int, **changes: Any) -> bool:
-        at = (len(self.moves) + 1) * TICK
-        return self.perform(msgspec.structs.replace(step, at=at, drift=step.at + step.drift - at, **changes), number)
+        at, machine = (len(self.moves) + 1) * TICK, self.cluster.machines[step.node]
+        clock = machine.clock
+        if self.perform(msgspec.structs.replace(step, at=at, drift=step.at + step.drift - at, **changes), number):
+            return True
+        machine.clock = clock  # or the executed steps alone would not do the same again
+        return False
 
     def _add(self, kind: str, node: str, **fields: Any) -> bool:
         """Execute a step that was not planned. It does not move the node's clock, unless it is a timer."""
-        machine = self.cluster.machines[node]
-        step = Step(kind=kind, node=node, drift=machine.clock, offset=machine.offset, **fields)
+        step = Step(kind=kind, node=node, offset=self.cluster.machines[node].offset, **fields)
         return self._do(step, next(self._numbers))
 
     # --- messages ----------------------------------------------------------------------------------------------------
