@@ -135,6 +135,8 @@ class UntimedShrinker:
         self._deadline = clock() + budget_s
         self._numbers = count()
         self._moves: list[Move] = []
+        config = msgspec.structs.asdict(prepare(schedule.trial)[1])
+        self._limits = {name for name, value in config.items() if type(value) is int and value > schedule.trial.nodes}
 
     def run(self) -> Schedule:
         """Shrink until no step can be removed, or the time is up."""
@@ -262,12 +264,12 @@ class UntimedShrinker:
     def _lower_limits(self) -> None:
         """Lower each count that the operations may only be there to reach, such as the entries of a message.
 
-        Counts up to the number of servers stay: they may be quorums, and lower ones would be a mistake of their own.
+        Counts that began at the number of servers or below may be quorums; to lower them would add another mistake.
         """
         for name, value in msgspec.structs.asdict(prepare(self.best.trial)[1]).items():
-            if type(value) is not int or not self.best.trial.nodes < value <= 2 * self.best.operations:
+            if name not in self._limits or value > 2 * self.best.operations:
                 continue
-            for lower in sorted({1, 2, max(1, value // 4), value // 2}):
+            for lower in sorted(each for each in {1, 2, value // 4, value // 2} if 0 < each < value):
                 trial = msgspec.structs.replace(self.best.trial, params={**self.best.trial.params, name: lower})
                 found = self._rerun(trial, self._moves, (), True)
                 if found is not None:

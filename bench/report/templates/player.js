@@ -15,7 +15,7 @@ clients.forEach((name, i) => { place[name] = [(i + 0.5) * 640 / clients.length, 
 const history = {};
 servers.forEach(name => { history[name] = states.filter(s => s[1] === name); });
 const FAR = 14;  // entries
-const LOST = 40000;  // us that a cross stays
+const LOST = Math.min(40000, end / 20);  // us that a cross stays
 let now = 0, playing = false, last = 0;
 
 function element(kind, attributes, text, parent) {

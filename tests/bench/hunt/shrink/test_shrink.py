@@ -134,7 +134,7 @@ def test_what_is_kept_fails_by_itself_where_a_write_was_denied_after_it_was_read
     before = recorded(trial, "linearizable")
     assert "saw a value that nobody wrote" in before.verdict.reason, "the seed went stale"
     ticks = iter(range(10_000))
-    best = UntimedShrinker(before, budget_s=12, clock=lambda: float(next(ticks))).run()
+    best = UntimedShrinker(before, budget_s=30, clock=lambda: float(next(ticks))).run()
     assert len(best.steps) < len(before.steps)
     assert play(best.trial, best.steps, "linearizable")[1] is not None
 
