@@ -142,11 +142,11 @@ class UntimedShrinker:
         """Shrink until no step can be removed, or the time is up."""
         try:
             self._observe()
-            self._start_later()
             self._try_both(groups.where(self._moves, lambda move: move.step.kind == "request"))
             self._only_what_shows_it()
             for noise in groups.NOISE:
                 self._try_both(groups.where(self._moves, noise))
+            self._start_later()
             for share in SHARES:  # for long schedules, first remove large chunks
                 self._leave_out(groups.singly, share)
                 self._leave_out(groups.requests, share, mend=True)

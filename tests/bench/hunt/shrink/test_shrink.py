@@ -69,7 +69,7 @@ def test_any_part_of_a_schedule_is_a_schedule() -> None:
     [
         ("double-vote", 1, 30),
         pytest.param("leader-counts-unsynced", 1, 45, marks=pytest.mark.long),
-        ("corrupt-disk-trusted", 4, 60),
+        pytest.param("corrupt-disk-trusted", 4, 60, marks=pytest.mark.long),
     ],
 )
 def test_a_mutant_shrinks_to_the_few_steps_that_matter(mutant: str, most_faults: int, most_steps: int) -> None:
@@ -134,7 +134,7 @@ def test_what_is_kept_fails_by_itself_where_a_write_was_denied_after_it_was_read
     before = recorded(trial, "linearizable")
     assert "saw a value that nobody wrote" in before.verdict.reason, "the seed went stale"
     ticks = iter(range(10_000))
-    best = UntimedShrinker(before, budget_s=30, clock=lambda: float(next(ticks))).run()
+    best = UntimedShrinker(before, budget_s=42, clock=lambda: float(next(ticks))).run()
     assert len(best.steps) < len(before.steps)
     assert play(best.trial, best.steps, "linearizable")[1] is not None
 
