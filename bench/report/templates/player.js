@@ -15,7 +15,7 @@ clients.forEach((name, i) => { place[name] = [(i + 0.5) * 640 / clients.length, 
 const history = {};
 servers.forEach(name => { history[name] = states.filter(s => s[1] === name); });
 const FAR = 14;  // entries
-const LOST = 40000;  // us that a cross stays
+const LOST = Math.min(40000, end / 20);  // us that a cross stays
 let now = 0, playing = false, last = 0;
 
 function element(kind, attributes, text, parent) {
@@ -131,13 +131,14 @@ function follow() {
       t.textContent = ((time + DATA.zero) / 1000).toFixed(2);
       word.className = kind;
       word.textContent = kind === "deliver" ? `${node} ← ${peer} ${what}` : `${node} ${kind}${what === kind ? "" : " " + what}`;
-      item.append(t, word, " " + detail);
+      if (kind === "state") { item.className = "state"; item.append(`${node}: ${detail}`); }
+      else item.append(t, word, " " + detail);
       item.onclick = () => { now = time; draw(); };
       item.dataset.at = from + i;
       return item;
     }));
   }
-  for (const item of list.children) item.classList.toggle("now", +item.dataset.at === at);
+  for (const item of list.children) item.classList.toggle("now", at >= 0 && steps[item.dataset.at][0] === steps[at][0]);
   const current = list.querySelector(".now");
   if (current) list.scrollTop = current.offsetTop - list.offsetTop - list.clientHeight / 2;
 }

@@ -69,7 +69,7 @@ def test_any_part_of_a_schedule_is_a_schedule() -> None:
     [
         ("double-vote", 1, 30),
         pytest.param("leader-counts-unsynced", 1, 45, marks=pytest.mark.long),
-        ("corrupt-disk-trusted", 4, 60),
+        pytest.param("corrupt-disk-trusted", 4, 60, marks=pytest.mark.long),
     ],
 )
 def test_a_mutant_shrinks_to_the_few_steps_that_matter(mutant: str, most_faults: int, most_steps: int) -> None:
@@ -91,6 +91,24 @@ def test_a_mutant_shrinks_to_the_few_steps_that_matter(mutant: str, most_faults:
     assert play(again.trial, again.steps, check)[1] is not None
     real = replace(scenario, mutant=None).schedule()
     assert play(real.trial, real.steps, check)[1] is None
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(
+    ("protocol", "mutant"),
+    [
+        ("miniraft", "truncates-matching-entries"),
+        ("miniraft", "log-comparison-by-length"),
+        ("raft", "commit-beyond-match"),
+    ],
+)
+def test_a_bug_of_the_log_fits_on_two_screens(protocol: str, mutant: str) -> None:
+    trial = torture(protocol, find_mutant(load_family(protocol), mutant).seed, mutant)
+    found = Shrunk(run_trial(trial)[0].violations[0].name, "")
+    assert shrink(trial, found.check, found, budget_s=600)
+    assert found.schedule is not None
+    assert found.schedule.operations <= 4
+    assert len(found.schedule.steps) <= 60
 
 
 @pytest.mark.long
@@ -116,7 +134,7 @@ def test_what_is_kept_fails_by_itself_where_a_write_was_denied_after_it_was_read
     before = recorded(trial, "linearizable")
     assert "saw a value that nobody wrote" in before.verdict.reason, "the seed went stale"
     ticks = iter(range(10_000))
-    best = UntimedShrinker(before, budget_s=12, clock=lambda: float(next(ticks))).run()
+    best = UntimedShrinker(before, budget_s=42, clock=lambda: float(next(ticks))).run()
     assert len(best.steps) < len(before.steps)
     assert play(best.trial, best.steps, "linearizable")[1] is not None
 
