@@ -138,7 +138,8 @@ class Cluster:
 
     def _connect(self, address: str | None, quiet: bool) -> None:
         self._set_environment(ENVIRONMENT)
-        if address is None:
+        connected = "ray" in sys.modules and sys.modules["ray"].is_initialized()
+        if address is None and not connected:  # the user's Ray would refuse our child processes with another token
             own_token()
         if quiet:
             self._stderr = QuietStderr(self.folder / "stderr")
@@ -146,7 +147,7 @@ class Cluster:
 
         self._silence()
         self._guards.enter_context(without_automatic_start())
-        if ray.is_initialized():
+        if connected:
             return
         if address is None:
             self.embedded = True

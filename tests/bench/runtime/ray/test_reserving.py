@@ -71,16 +71,21 @@ def test_a_trial_holds_cpus_and_an_idle_session_gives_them_back(ray_session: Any
     assert ray.get(ray.remote(num_cpus=cores)(lambda: "ran").remote(), timeout=60) == "ran"
 
 
+def run_with_cpus(cpus: int, program: str, home: Path) -> None:
+    """Run a new user's program, whose Ray keeps its token in a file."""
+    (home / "ray_bootstrap_config.yaml").write_text("{}")  # else the user's head asks for cloud metadata
+    variables = {name: value for name, value in os.environ.items() if not name.startswith("RAY_AUTH_")}
+    variables |= {"HOME": str(home), "RAY_OVERRIDE_RESOURCES": f'{{"CPU": {cpus}}}'}
+    variables |= {"RAY_USAGE_STATS_ENABLED": "0", "RAY_USAGE_STATS_REPORT_URL": ""}
+    subprocess.run([sys.executable, "-c", program], cwd=home, env=variables, check=True, timeout=400)
+
+
 @pytest.mark.live
 @pytest.mark.long
 @pytest.mark.parametrize("connect", ["", "import ray; ray.init(include_dashboard=False)"], ids=["ours", "the user's"])
 def test_a_large_machine_runs_trials_side_by_side(tmp_path: Path, connect: str) -> None:
-    (tmp_path / "ray_bootstrap_config.yaml").write_text("{}")  # else the user's head asks for cloud metadata
     sweep = "bench.run_sweep('null', {'clients': [1, 2]}, nodes=1, rate=50, duration=3, live=3, out='run')"
-    variables = {"HOME": str(tmp_path), "RAY_OVERRIDE_RESOURCES": '{"CPU": 5}'}
-    variables |= {"RAY_USAGE_STATS_ENABLED": "0", "RAY_USAGE_STATS_REPORT_URL": ""}
-    command = [sys.executable, "-c", f"{connect}\nimport bench; {sweep}"]
-    subprocess.run(command, cwd=tmp_path, env=os.environ | variables, check=True, timeout=400)
+    run_with_cpus(5, f"{connect}\nimport bench; {sweep}", tmp_path)
     rows = SweepResult.load(tmp_path / "run").rows
     assert [row.result.verdict for row in rows] == ["valid"] * 6
     assert all(row.result.floor is not None and row.result.floor.clients == row.point["clients"] for row in rows)
