@@ -143,6 +143,8 @@ class Lanes:
             return
         reservations = self._trials.session.reservations
         reservations.request([job.demand for job in following])
+        if any(lane.job and len(lane.machines) < len(lane.job.demand) for lane in self._lanes.values()):
+            return  # a trial that lacks CPUs would use those of the next one, whose result would not say so
         for job in following:
             if (granted := reservations.take(job.demand)) is not None:
                 self._start(job, *granted)

@@ -90,3 +90,25 @@ def test_a_large_machine_runs_trials_side_by_side(tmp_path: Path, connect: str) 
     assert [row.result.verdict for row in rows] == ["valid"] * 6
     assert all(row.result.floor is not None and row.result.floor.clients == row.point["clients"] for row in rows)
     assert max(sum(0 <= row.finished - other.finished < 3 for other in rows) for row in rows) == 2
+
+
+PARTLY_BUSY = """
+import ray, bench
+ray.init(include_dashboard=False)
+ray.get(ray.util.placement_group([{"CPU": 1}] * 3).ready())
+bench.run_sweep("null", {"nodes": [1, 4]}, rate=50, duration=2, live=3, wait=1, out="run")
+"""
+
+
+@pytest.mark.live
+@pytest.mark.long
+def test_no_trial_runs_beside_one_that_lacks_cpus(tmp_path: Path) -> None:
+    run_with_cpus(7, PARTLY_BUSY, tmp_path)
+    rows = SweepResult.load(tmp_path / "run").rows
+    assert [row.result.verdict for row in rows] == ["valid"] * 6
+    large = [row for row in rows if row.point["nodes"] == 4]
+    assert all(row.result.cpus is not None and row.result.cpus.reserved == 0 for row in large)
+    for row in large:
+        for other in rows:
+            first, last = sorted((row, other), key=lambda each: each.finished)
+            assert other is row or last.finished - last.result.took_s >= first.finished
