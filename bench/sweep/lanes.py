@@ -224,8 +224,6 @@ class Lanes:
         for pipe, lane in self._lanes.items():
             if lane.job is not None:
                 lane.process.terminate()
-                if lane.job.reservation is not None:
-                    lane.job.reservation.release()
             pipe.close()
         for lane in self._lanes.values():
             lane.process.join(15)

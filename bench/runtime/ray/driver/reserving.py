@@ -82,6 +82,7 @@ class Reservations:
         self._wait_s = wait_s
         limits(wait_s)  # refuses an invalid one before Ray starts
         self._idle: list[Reservation] = []
+        self._lent: set[Reservation] = set()
         self._lock = threading.RLock()
         self._timer: threading.Timer | None = None
 
@@ -140,8 +141,12 @@ class Reservations:
                 if why != said:
                     said = why
                     _say(f"Waiting up to {limit:g} s (--wait) for {plural(len(whole), 'CPU')}: {why}.")
-            self._idle.remove(reservation)
-            return reservation, found
+            return self._lend(reservation), found
+
+    def _lend(self, reservation: Reservation) -> Reservation:
+        self._lent.add(reservation)
+        self._idle.remove(reservation)
+        return reservation
 
     def _covering(self, demand: Demand) -> Reservation:
         """One that has these CPUs, or else the only request, so that no other of ours takes them first."""
@@ -168,7 +173,9 @@ class Reservations:
                 kept.append(each)
             else:
                 each.release()
-        self._idle = kept + [Reservation(self.name, demand, self.lost) for demand in missing.elements()]
+        self._idle = kept
+        for demand in missing.elements():  # one by one, so that an interrupt leaves none unknown
+            self._idle.append(Reservation(self.name, demand, self.lost))
 
     def _drop_lost(self) -> None:
         for each in [each for each in self._idle if self.lost and self.lost.intersection(each.machines())]:
@@ -181,8 +188,7 @@ class Reservations:
             whole = real_zones(machines(self.lost), demand)
             for each in self._idle:
                 if each.demand == whole and (found := each.machines()):
-                    self._idle.remove(each)
-                    return each, found
+                    return self._lend(each), found
             return None
 
     def granted(self) -> int:
@@ -195,6 +201,7 @@ class Reservations:
         with self._lock:
             if self.granted() < 2:
                 own, found = self.wait(demand)
+                self._lent.discard(own)
                 self._idle.append(own)
                 if len(found) >= len(demand):
                     self.request([own.demand] * count)
@@ -208,6 +215,7 @@ class Reservations:
         with self._lock:
             self._stay()
             self._idle.append(reservation)
+            self._lent.discard(reservation)
             self._timer = threading.Timer(IDLE_S, self._expire)
             self._timer.daemon = True
             self._timer.start()
@@ -220,19 +228,24 @@ class Reservations:
     def _expire(self) -> None:
         with self._lock:
             if self._timer is threading.current_thread():  # else a trial came while this waited for the lock
-                self.close()
+                self._release_idle()
 
     def forget(self) -> None:
         """As :meth:`close`, for a Ray that has died: a call to it would wait for a minute."""
         self._stay()
-        self._idle = []
+        self._idle, self._lent = [], set()
 
     def close(self) -> None:
-        """Release all that are not in use."""
+        """Release all, also those that an interrupted trial has not given back."""
         with self._lock:
-            self._stay()
-            while self._idle:
-                self._idle.pop().release()
+            self._idle += self._lent
+            self._lent.clear()
+            self._release_idle()
+
+    def _release_idle(self) -> None:
+        self._stay()
+        while self._idle:
+            self._idle.pop().release()
 
 
 def what_fits(demand: Demand, hosts: Collection[Place]) -> Demand:

@@ -14,7 +14,7 @@ from bench import make_trial
 from bench.errors import UsageError
 from bench.run import open_session, run_trial
 from bench.runtime.ray.driver.placements import demand_of
-from bench.runtime.ray.driver.reserving import what_fits
+from bench.runtime.ray.driver.reserving import Reservations, what_fits
 from bench.runtime.ray.workers.shipping import Place, spread
 from bench.sweep import SweepResult
 from bench.trial import Trial
@@ -69,6 +69,17 @@ def test_a_trial_holds_cpus_and_an_idle_session_gives_them_back(ray_session: Any
     assert len(held) == 1 and held[0] >= result.cpus.reserved
     assert len(names) >= 4 and "session/n1" in {name.rpartition("/")[0] for name in names}
     assert ray.get(ray.remote(num_cpus=cores)(lambda: "ran").remote(), timeout=60) == "ran"
+
+
+@pytest.mark.live
+def test_closing_releases_what_an_interrupted_trial_kept(ray_session: Any) -> None:
+    import ray
+
+    reservations = Reservations("interrupted")
+    reservations.wait((None,))
+    reservations.close()
+    groups = ray.util.placement_group_table().values()
+    assert [group["state"] for group in groups if group["name"].startswith("interrupted")] == ["REMOVED"]
 
 
 def run_with_cpus(cpus: int, program: str, home: Path) -> None:
