@@ -18,7 +18,7 @@ import msgspec
 
 from .. import run
 from ..bundle.contents import Bundle
-from ..errors import HarnessError
+from ..errors import HarnessError, UsageError
 from ..runtime import receiving
 from ..trial import Floor, Trial
 from .live import LiveTrials, run_granted
@@ -69,9 +69,13 @@ class Order(msgspec.Struct, frozen=True):
 def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
     """A process that runs live trials until the other end is closed. It also answers which machines are lost."""
     start_worker()
-    receiving.install(bundle)
     with ExitStack() as stack:
-        session = None if way is None else stack.enter_context(_joined(way))
+        try:
+            receiving.install(bundle)
+            session = None if way is None else stack.enter_context(_joined(way))
+        except (HarnessError, UsageError) as error:
+            pipe.send(str(error))  # its stderr is hidden with Ray's
+            return
         while True:
             try:
                 order = msgspec.json.decode(pipe.recv_bytes(), type=Order)
@@ -200,14 +204,18 @@ class Lanes:
     def _answer(self, pipe: Connection) -> tuple[bytes | str, bool]:
         """What a lane has to say, and whether its trial failed because it lost a machine or the lane itself."""
         try:
-            answer, has_failed, lost = pipe.recv()
+            said = pipe.recv()
         except (EOFError, OSError):
+            said = ""
+        if isinstance(said, str):
+            cause = f" ({said})" if said else ""
             self._lanes.pop(pipe).process.join(5)
             pipe.close()
             self._deaths += 1
             if self._deaths > RETRIES * max(self.workers, 2):
-                raise HarnessError(f"the processes that drive live trials died {self._deaths} times") from None
-            return "the process that drove it died", True
+                raise HarnessError(f"the processes that drive live trials died {self._deaths} times{cause}")
+            return f"the process that drove it died{cause}", True
+        answer, has_failed, lost = said
         if self._trials is None or not has_failed:
             return answer, False
         if not run.session_alive(self._trials.session):
