@@ -104,22 +104,26 @@ def test_a_large_machine_runs_trials_side_by_side(tmp_path: Path, connect: str) 
 
 
 PARTLY_BUSY = """
-import ray, bench
-ray.init(include_dashboard=False)
-ray.get(ray.util.placement_group([{"CPU": 1}] * 3).ready())
-bench.run_sweep("null", {"nodes": [1, 4]}, rate=50, duration=2, live=3, wait=1, out="run")
+import msgspec, ray, bench
+from contextlib import closing
+from bench.sweep.lanes import Lanes
+from bench.sweep.live import live_session
+large = bench.make_trial("null", runtime="ray", nodes=2, rate=50, duration=10)
+small = bench.make_trial("null", runtime="ray", nodes=1, rate=50, duration=0.2)
+with live_session(None) as trials, closing(Lanes(2, trials=trials)) as lanes:
+    trials.floor(large)
+    ray.get(ray.util.placement_group([{"CPU": 1}] * 2).ready())
+    lanes.submit("large", msgspec.json.encode(large))
+    done = lanes.collect(0)
+    lanes.submit("small", msgspec.json.encode(small))
+    while len(done) < 2:
+        done += lanes.collect(0.5)
+found = [(tag, msgspec.json.decode(answer)["cpus"]["reserved"]) for tag, answer in done]
+assert found == [("large", 0), ("small", 2)], found
 """
 
 
 @pytest.mark.live
 @pytest.mark.long
 def test_no_trial_runs_beside_one_that_lacks_cpus(tmp_path: Path) -> None:
-    run_with_cpus(7, PARTLY_BUSY, tmp_path)
-    rows = SweepResult.load(tmp_path / "run").rows
-    assert [row.result.verdict for row in rows] == ["valid"] * 6
-    large = [row for row in rows if row.point["nodes"] == 4]
-    assert all(row.result.cpus is not None and row.result.cpus.reserved == 0 for row in large)
-    for row in large:
-        for other in rows:
-            first, last = sorted((row, other), key=lambda each: each.finished)
-            assert other is row or last.finished - last.result.took_s >= first.finished
+    run_with_cpus(4, PARTLY_BUSY, tmp_path)
