@@ -59,15 +59,16 @@ def way_to(trials: LiveTrials) -> Way | None:
 
 
 class Order(msgspec.Struct, frozen=True):
-    """A trial for a lane, with the Ray node of each CPU that is reserved for it."""
+    """A trial for a lane, with the Ray node of each CPU that is reserved for it, and those known to be lost."""
 
     trial: Trial
     machines: tuple[str, ...] = ()
     floor: Floor | None = None
+    lost: frozenset[str] = frozenset()
 
 
 def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
-    """A process that runs live trials until the other end is closed. It also answers which machines are lost."""
+    """A process that runs live trials until the other end is closed. It also answers which machines a trial lost."""
     start_worker()
     with ExitStack() as stack:
         try:
@@ -84,10 +85,11 @@ def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
             if session is None:
                 pipe.send((signed(run_one(order.trial, entry)), False, set()))
                 continue
+            session.pool.lost.update(order.lost)
             result = run_granted(session, order.trial, entry, order.machines, order.floor)
             if result.cpus is not None:
                 result = msgspec.structs.replace(result, cpus=msgspec.structs.replace(result.cpus, side_by_side=True))
-            pipe.send((signed(result), result.error is not None, session.pool.lost))
+            pipe.send((signed(result), result.error is not None, session.pool.lost - order.lost))
 
 
 def _joined(way: Way) -> RaySession:
@@ -163,9 +165,12 @@ class Lanes:
         self._waiting.remove(job)
         job.reservation = reservation
         self._lanes[pipe].job, self._lanes[pipe].machines = job, machines
-        floor = None if self._trials is None else self._trials.floor(job.trial)
+        order = Order(job.trial)
+        if self._trials is not None:
+            lost = frozenset(self._trials.session.reservations.lost)
+            order = Order(job.trial, machines, self._trials.floor(job.trial), lost)
         with suppress(OSError):  # collect notices that it has died
-            pipe.send_bytes(msgspec.json.encode(Order(job.trial, machines, floor)))
+            pipe.send_bytes(msgspec.json.encode(order))
 
     def _new_lane(self) -> Connection:
         context = multiprocessing.get_context("spawn")
@@ -221,7 +226,7 @@ class Lanes:
         if not run.session_alive(self._trials.session):
             raise HarnessError("Ray has died")
         self._trials.session.reservations.lost.update(lost)
-        return answer, not lost.isdisjoint(self._lanes[pipe].machines)
+        return answer, bool(lost)
 
     def remarks(self) -> list[str]:
         """See :class:`bench.sweep.pools.Pool`."""

@@ -46,7 +46,7 @@ def run_granted(session: RaySession, trial: Trial, entry: str, granted: Sequence
             session.use_floor(floor)
         result = run_one(trial, entry, session=session)
         if result.error is not None:
-            session.pool.lose(granted)
+            session.pool.lost_a_machine()
     return with_floor(result, floor) if floor and result.error is None and result.floor is None else result
 
 
@@ -97,18 +97,12 @@ class LiveTrials:
             try:
                 result = self._measured(trial)
             except HarnessError as error:
-                if run.session_alive(session) and not self._lost_a_machine():
+                if run.session_alive(session) and not session.pool.lost_a_machine():
                     raise
                 return failed(trial, str(error), {})
             if result.error is not None and run.session_alive(session):
-                self._lost_a_machine()
+                session.pool.lost_a_machine()
             return result
-
-    def _lost_a_machine(self) -> bool:
-        pool = self.session.pool
-        used = set(pool.reserved or pool.places)
-        pool.lose(used - pool.lost)
-        return not used.isdisjoint(pool.lost)
 
     def _measured(self, trial: Trial) -> Result:
         floor = self.floor(trial)

@@ -112,3 +112,25 @@ def test_trials_of_a_lost_host_run_again_and_are_counted(roomy: Hosts, tmp_path:
     assert sorted(row.result.seed for row in result.rows) == list(range(1, 9))
     assert 1 <= sum(row.result.reruns for row in result.rows) <= 2
     assert "ran again after the loss of a host" in first_screen(result)
+
+
+PARTLY_BUSY = """
+import ray, bench
+ray.init("auto")
+ray.get(ray.util.placement_group([{"CPU": 1}] * 2).ready())
+bench.run_sweep("null", {"nodes": [1, 4]}, rate=50, duration=1, live=2, wait=4, out="run")
+"""
+
+
+def test_a_trial_without_cpus_runs_again_after_a_host_is_lost(namespaces: None, tmp_path: Path) -> None:
+    with (
+        three_hosts(tmp_path, cpus=2) as hosts,
+        hosts.head.start("python", "-c", PARTLY_BUSY, cwd=tmp_path, **PIPED) as driver,
+    ):
+        until(driver, "side by side")
+        until(driver, "The CPUs are still in use")
+        os.kill(hosts.workers[1].pid, signal.SIGKILL)
+        said, _ = driver.communicate()
+    results = [row.result for row in SweepResult.load(tmp_path / "run").rows]
+    assert [result.verdict for result in results] == ["valid"] * 4, said
+    assert any(result.reruns for result in results)

@@ -197,6 +197,12 @@ class Pool:
                 self.kill(worker)
         return gone
 
+    def lost_a_machine(self) -> bool:
+        """Whether one is lost that the present trial may use; see :meth:`lose`."""
+        used = set(self.reserved) or {*self._places, *(place.node for place in shipping.machines())} - self.lost
+        self.lose(used - self.lost)
+        return not used.isdisjoint(self.lost)
+
     def poll(self, timeout_s: float) -> None:
         """Take note of processes that have become ready; wait up to ``timeout_s`` for the first."""
         import ray
