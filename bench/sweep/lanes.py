@@ -18,7 +18,7 @@ import msgspec
 
 from .. import run
 from ..bundle.contents import Bundle
-from ..errors import HarnessError
+from ..errors import HarnessError, UsageError
 from ..runtime import receiving
 from ..trial import Floor, Trial
 from .live import LiveTrials, run_granted
@@ -59,19 +59,24 @@ def way_to(trials: LiveTrials) -> Way | None:
 
 
 class Order(msgspec.Struct, frozen=True):
-    """A trial for a lane, with the Ray node of each CPU that is reserved for it."""
+    """A trial for a lane, with the Ray node of each CPU that is reserved for it, and those known to be lost."""
 
     trial: Trial
     machines: tuple[str, ...] = ()
     floor: Floor | None = None
+    lost: frozenset[str] = frozenset()
 
 
 def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
-    """A process that runs live trials until the other end is closed. It also answers which machines are lost."""
+    """A process that runs live trials until the other end is closed. It also answers which machines a trial lost."""
     start_worker()
-    receiving.install(bundle)
     with ExitStack() as stack:
-        session = None if way is None else stack.enter_context(_joined(way))
+        try:
+            receiving.install(bundle)
+            session = None if way is None else stack.enter_context(_joined(way))
+        except (HarnessError, UsageError) as error:
+            pipe.send(str(error))  # its stderr is hidden with Ray's
+            return
         while True:
             try:
                 order = msgspec.json.decode(pipe.recv_bytes(), type=Order)
@@ -80,10 +85,11 @@ def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
             if session is None:
                 pipe.send((signed(run_one(order.trial, entry)), False, set()))
                 continue
+            session.pool.lost.update(order.lost)
             result = run_granted(session, order.trial, entry, order.machines, order.floor)
             if result.cpus is not None:
                 result = msgspec.structs.replace(result, cpus=msgspec.structs.replace(result.cpus, side_by_side=True))
-            pipe.send((signed(result), result.error is not None, session.pool.lost))
+            pipe.send((signed(result), result.error is not None, session.pool.lost - order.lost))
 
 
 def _joined(way: Way) -> RaySession:
@@ -143,6 +149,8 @@ class Lanes:
             return
         reservations = self._trials.session.reservations
         reservations.request([job.demand for job in following])
+        if any(lane.job and len(lane.machines) < len(lane.job.demand) for lane in self._lanes.values()):
+            return  # a trial that lacks CPUs would use those of the next one, whose result would not say so
         for job in following:
             if (granted := reservations.take(job.demand)) is not None:
                 self._start(job, *granted)
@@ -157,9 +165,12 @@ class Lanes:
         self._waiting.remove(job)
         job.reservation = reservation
         self._lanes[pipe].job, self._lanes[pipe].machines = job, machines
-        floor = None if self._trials is None else self._trials.floor(job.trial)
+        order = Order(job.trial)
+        if self._trials is not None:
+            lost = frozenset(self._trials.session.reservations.lost)
+            order = Order(job.trial, machines, self._trials.floor(job.trial), lost)
         with suppress(OSError):  # collect notices that it has died
-            pipe.send_bytes(msgspec.json.encode(Order(job.trial, machines, floor)))
+            pipe.send_bytes(msgspec.json.encode(order))
 
     def _new_lane(self) -> Connection:
         context = multiprocessing.get_context("spawn")
@@ -198,20 +209,24 @@ class Lanes:
     def _answer(self, pipe: Connection) -> tuple[bytes | str, bool]:
         """What a lane has to say, and whether its trial failed because it lost a machine or the lane itself."""
         try:
-            answer, has_failed, lost = pipe.recv()
+            said = pipe.recv()
         except (EOFError, OSError):
+            said = ""
+        if isinstance(said, str):
+            cause = f" ({said})" if said else ""
             self._lanes.pop(pipe).process.join(5)
             pipe.close()
             self._deaths += 1
             if self._deaths > RETRIES * max(self.workers, 2):
-                raise HarnessError(f"the processes that drive live trials died {self._deaths} times") from None
-            return "the process that drove it died", True
+                raise HarnessError(f"the processes that drive live trials died {self._deaths} times{cause}")
+            return f"the process that drove it died{cause}", True
+        answer, has_failed, lost = said
         if self._trials is None or not has_failed:
             return answer, False
         if not run.session_alive(self._trials.session):
             raise HarnessError("Ray has died")
         self._trials.session.reservations.lost.update(lost)
-        return answer, not lost.isdisjoint(self._lanes[pipe].machines)
+        return answer, bool(lost)
 
     def remarks(self) -> list[str]:
         """See :class:`bench.sweep.pools.Pool`."""
@@ -222,8 +237,6 @@ class Lanes:
         for pipe, lane in self._lanes.items():
             if lane.job is not None:
                 lane.process.terminate()
-                if lane.job.reservation is not None:
-                    lane.job.reservation.release()
             pipe.close()
         for lane in self._lanes.values():
             lane.process.join(15)

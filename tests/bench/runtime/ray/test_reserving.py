@@ -14,7 +14,7 @@ from bench import make_trial
 from bench.errors import UsageError
 from bench.run import open_session, run_trial
 from bench.runtime.ray.driver.placements import demand_of
-from bench.runtime.ray.driver.reserving import what_fits
+from bench.runtime.ray.driver.reserving import Reservations, what_fits
 from bench.runtime.ray.workers.shipping import Place, spread
 from bench.sweep import SweepResult
 from bench.trial import Trial
@@ -75,16 +75,58 @@ def test_a_trial_holds_cpus_and_an_idle_session_gives_them_back(ray_session: Any
 
 
 @pytest.mark.live
+def test_closing_releases_what_an_interrupted_trial_kept(ray_session: Any) -> None:
+    import ray
+
+    reservations = Reservations("interrupted")
+    reservations.wait((None,))
+    reservations.close()
+    groups = ray.util.placement_group_table().values()
+    assert [group["state"] for group in groups if group["name"].startswith("interrupted")] == ["REMOVED"]
+
+
+def run_with_cpus(cpus: int, program: str, home: Path) -> None:
+    """Run a new user's program, whose Ray keeps its token in a file."""
+    (home / "ray_bootstrap_config.yaml").write_text("{}")  # else the user's head asks for cloud metadata
+    variables = {name: value for name, value in os.environ.items() if not name.startswith("RAY_AUTH_")}
+    variables |= {"HOME": str(home), "RAY_OVERRIDE_RESOURCES": f'{{"CPU": {cpus}}}'}
+    variables |= {"RAY_USAGE_STATS_ENABLED": "0", "RAY_USAGE_STATS_REPORT_URL": ""}
+    subprocess.run([sys.executable, "-c", program], cwd=home, env=variables, check=True, timeout=400)
+
+
+@pytest.mark.live
 @pytest.mark.long
 @pytest.mark.parametrize("connect", ["", "import ray; ray.init(include_dashboard=False)"], ids=["ours", "the user's"])
 def test_a_large_machine_runs_trials_side_by_side(tmp_path: Path, connect: str) -> None:
-    (tmp_path / "ray_bootstrap_config.yaml").write_text("{}")  # else the user's head asks for cloud metadata
     sweep = "bench.run_sweep('null', {'clients': [1, 2]}, nodes=1, rate=50, duration=3, live=3, out='run')"
-    variables = {"HOME": str(tmp_path), "RAY_OVERRIDE_RESOURCES": '{"CPU": 5}'}
-    variables |= {"RAY_USAGE_STATS_ENABLED": "0", "RAY_USAGE_STATS_REPORT_URL": ""}
-    command = [sys.executable, "-c", f"{connect}\nimport bench; {sweep}"]
-    subprocess.run(command, cwd=tmp_path, env=os.environ | variables, check=True, timeout=400)
+    run_with_cpus(5, f"{connect}\nimport bench; {sweep}", tmp_path)
     rows = SweepResult.load(tmp_path / "run").rows
     assert [row.result.verdict for row in rows] == ["valid"] * 6
     assert all(row.result.floor is not None and row.result.floor.clients == row.point["clients"] for row in rows)
     assert max(sum(0 <= row.finished - other.finished < 3 for other in rows) for row in rows) == 2
+
+
+PARTLY_BUSY = """
+import msgspec, ray, bench
+from contextlib import closing
+from bench.sweep.lanes import Lanes
+from bench.sweep.live import live_session
+large = bench.make_trial("null", runtime="ray", nodes=2, rate=50, duration=10)
+small = bench.make_trial("null", runtime="ray", nodes=1, rate=50, duration=0.2)
+with live_session(None) as trials, closing(Lanes(2, trials=trials)) as lanes:
+    trials.floor(large)
+    ray.get(ray.util.placement_group([{"CPU": 1}] * 2).ready())
+    lanes.submit("large", msgspec.json.encode(large))
+    done = lanes.collect(0)
+    lanes.submit("small", msgspec.json.encode(small))
+    while len(done) < 2:
+        done += lanes.collect(0.5)
+found = [(tag, msgspec.json.decode(answer)["cpus"]["reserved"]) for tag, answer in done]
+assert found == [("large", 0), ("small", 2)], found
+"""
+
+
+@pytest.mark.live
+@pytest.mark.long
+def test_no_trial_runs_beside_one_that_lacks_cpus(tmp_path: Path) -> None:
+    run_with_cpus(4, PARTLY_BUSY, tmp_path)
