@@ -294,8 +294,10 @@ KINDS: tuple[str, ...] = tuple(_MAKERS)
 of one cluster: it is scheduled by hand."""
 SCHEDULED = (
     "zone-loss", "send-omission", "receive-omission", "byzantine", "clock-error", "leap-second", "suspend", "idle",
+    "depose",
 )  # fmt: skip
-"""What it cannot: the first names a part of one cluster, the others belong to a model of failures, clocks or load."""
+"""What it cannot: the first names a part of one cluster, the last is a schedule in itself, and the others belong to a
+model of failures, clocks or load."""
 
 
 def check_kinds(kinds: Sequence[str], runtime: str) -> None:

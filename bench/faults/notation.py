@@ -24,6 +24,7 @@ from .spec import (
     Crash,
     CrashAtWrite,
     Cut,
+    Depose,
     DrainRestart,
     FullDisk,
     Idle,
@@ -159,6 +160,14 @@ FORMS: dict[str, Form] = {
         optional={"target": "random"},
     ),
     "cut": Form(Cut, "Exactly these links are cut: n1-n2 both ways, n1>n2 one way, with commas.", ("links",), _LENGTH),
+    "depose": Form(
+        Depose,
+        "Each leader in turn is cut off from a majority, mostly just after its election. Each server then restarts "
+        "with the given probability (simulator only).",
+        (),
+        {**_LENGTH, "restart": ("restart", SHARE)},
+        optional={"restart": 0.0},
+    ),
     "slow-node": Form(
         SlowNode, "The node's CPU is slower by this factor.", keywords={"by": ("factor", FACTOR), **_LENGTH}
     ),

@@ -257,6 +257,18 @@ class Idle(RetryStorm, frozen=True, tag="idle"):
     """
 
 
+class Depose(RetryStorm, frozen=True, tag="depose"):
+    """For ``length``, one leader after another is cut off from a majority, until it has a successor (sim).
+
+    Clients still reach it, so its log diverges. Most leaders fall within the first messages of their term, a window
+    that a fault at a random time seldom hits. At each cut, every server restarts with the probability ``restart``.
+
+    It extends the other fault of links that has no target, so that it is an ``AnyFault``.
+    """
+
+    restart: float = 0.0
+
+
 class Membership(_Fault, frozen=True, tag="membership"):
     """The operator asks ``target`` (usually the leader) to add or remove ``node``."""
 
@@ -303,10 +315,10 @@ Fault = (
 """The faults of the first release. Programs match on its members, so it never grows."""
 AnyFault = Fault | ClockError | LeapSecond | Suspend
 """All faults. Programs match on these members too, so a new fault is a subclass of one, and is added below."""
-StoredFault = AnyFault | Idle | Action
+StoredFault = AnyFault | Idle | Action | Depose
 """Every class of fault, as a decoder needs them."""
 
-SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend, Idle)
+SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend, Idle, Depose)
 MOST_LINKS = 1000
 """Of a partition, above which its record does not list them."""
 

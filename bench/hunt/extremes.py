@@ -24,6 +24,7 @@ from ..faults.spec import (
     Byzantine,
     ClockDrift,
     Crash,
+    Depose,
     Idle,
     LoseDisk,
     LossyLink,
@@ -51,11 +52,13 @@ class Extreme(NamedTuple):
         share: of the seeds that enable it.
         changes: the fields of the trial that it needs to change. It is skipped if the caller has set one of them.
         apply: (trial, protocol, random source) -> the trial with it.
+        displaces: later extremes that would hide its effect. They are skipped if it changes the trial.
     """
 
     share: float
     changes: tuple[str, ...]
     apply: Callable[[Trial, Family, Random], Trial]
+    displaces: tuple[str, ...] = ()
 
 
 def _size(trial: Trial, family: Family, rng: Random) -> Trial:
@@ -103,6 +106,32 @@ def _clients(trial: Trial, family: Family, rng: Random) -> Trial:
         return trial
     kinds = [kind for kind in CLIENT_KINDS if rng.random() < (0.75 if kind == "client-crash" else 0.4)]
     return replace(trial, nemesis=replace(nemesis, kinds=(*_kinds(nemesis), *(kinds or ["client-stall"]))))
+
+
+def _deposed(trial: Trial, family: Family, rng: Random) -> Trial:
+    """Leaders replace each other with unequal logs. The last quarter of the load shows what clients make of it.
+
+    Other faults become rare, because they keep leaders from being elected at all.
+    """
+    if family.leader is None or trial.nodes < 3 or trial.nemesis is None or "partition" in family.excludes:
+        return trial
+    # Among three servers, one deposed leader and one voter decide the next election.
+    if rng.random() < 0.6 and not trial.faults and accepted(family, trial.params, 3):
+        trial = replace(trial, nodes=3)
+    # Lulls between writes leave logs as an election left them. Some mistakes need more entries than a message holds.
+    if rng.random() < 0.75:
+        trial = replace(trial, workload=replace(trial.workload, rate=25.0))
+    assert trial.nemesis is not None
+    trial = replace(trial, nemesis=replace(trial.nemesis, interval=3 * SECOND))
+    length = trial.duration * 3 // 4
+    if rng.random() < 0.5:
+        return _with(trial, Depose(at=0, length=length))
+    # The other half aims at votes: servers restart within a term, and messages arrive again some terms later.
+    depose = Depose(at=0, length=length, restart=0.0 if "crash" in family.excludes else 0.6)
+    delay = Mixture(((0.75, Constant(0)), (0.25, Uniform(0, 8 * _timescale(trial, family)))))
+    late = SlowLink(at=0, target="servers", extra=delay, length=length)
+    twice = LossyLink(at=0, target="servers", loss=0.0, duplication=0.9, length=length)
+    return replace(_with(trial, depose, late, twice), network=replace(trial.network, fifo=False))
 
 
 def _late(trial: Trial, family: Family, rng: Random) -> Trial:
@@ -211,6 +240,7 @@ EXTREMES: dict[str, Extreme] = {
     "keys": Extreme(0.2, ("workload",), _keys),
     "calm": Extreme(0.4, ("nemesis",), _calm),
     "clients": Extreme(0.5, ("nemesis",), _clients),
+    "deposed": Extreme(0.3, ("faults", "nemesis", "network", "workload"), _deposed, ("late", "slow", "gap")),
     "late": Extreme(0.35, ("faults", "network"), _late),
     "slow": Extreme(0.2, ("faults", "network"), _slow),
     "drift": Extreme(0.4, ("faults", "nemesis", "clock_drift_ppm"), _drift),
@@ -227,11 +257,16 @@ def drawn(seed: int) -> tuple[str, ...]:
 
 
 def with_extremes(trial: Trial, names: Collection[str], fixed: Collection[str] = ()) -> Trial:
-    """The trial with these extremes, except those that would change one of its ``fixed`` fields."""
+    """The trial with these extremes, except those that need to change one of its ``fixed`` fields."""
     family = load_family(trial.protocol, trial.mutant)
+    given = {field: getattr(trial, field) for field in fixed}
+    enabled = set(names)
     for name, extreme in EXTREMES.items():
-        if name in names and not any(field in fixed for field in extreme.changes):
-            trial = extreme.apply(trial, family, Random(f"{trial.seed}/extreme/{name}"))
+        if name in enabled and not any(field in fixed for field in extreme.changes):
+            changed = extreme.apply(trial, family, Random(f"{trial.seed}/extreme/{name}"))
+            if changed is not trial:
+                enabled.difference_update(extreme.displaces)
+            trial = replace(changed, **given)
     return trial
 
 

@@ -23,7 +23,8 @@ from ..trial.record import RunRecord
 DEEMED_DOWN, DEEMED_UP = "deemed_down", "deemed_up"
 """The marks with which a server suspects or trusts another, which their field ``subject`` names."""
 DISTURBING = ("pause", "stall", "partition", "slow-node", "slow-link", "lossy-link", "slow-disk", "clock-drift", "cut",
-              "send-omission", "receive-omission", "byzantine", "suspend", "clock-error", "leap-second")  # fmt: skip
+              "send-omission", "receive-omission", "byzantine", "suspend", "clock-error", "leap-second",
+              "depose")  # fmt: skip
 """Faults under which a server may be suspected with good reason."""
 
 

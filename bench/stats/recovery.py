@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 SILENCING = (
     "crash",
     "crash-at-write",
+    "depose",
     "drain",
     "full-disk",
     "lose-disk",

@@ -61,6 +61,9 @@ def _exactly(record: FaultRecord, live: bool) -> list[AnyFault]:
             if not record.links:
                 return [fault]
             return [spec.Cut(at=fault.at, links=record.links, length=fault.length)]
+        case spec.Depose():
+            length = fault.length if record.end is None else max(1, record.end - record.start)
+            return [spec.Cut(at=fault.at, links=record.links, length=length)]
         case spec.PowerLoss() | spec.RollingRestart() | spec.RetryStorm() | spec.Cut():
             return [fault]
         case spec.LoseDisk():

@@ -6,11 +6,11 @@ from protocols.node import AddServer, Drain, RemoveServer
 
 from ...faults import spec
 from .clockfaults import ClockFaults
-from .linkfaults import LinkFaults
+from .deposing import Deposing
 from .machine import Machine
 
 
-class Injector(LinkFaults, ClockFaults):
+class Injector(Deposing, ClockFaults):
     """Fires faults of every kind, records them, and undoes what is left of them at the end: one method a fault, named
     by its tag. For its attributes see :class:`.firing.Firing`."""
 

@@ -20,7 +20,7 @@ from .machine import Machine
 class LinkFaults(Firing):
     """The part of an injector that harms links: one method a fault, named by its tag."""
 
-    def _sever(self, fault: AnyFault, machines: list[Machine], pairs: list[tuple[str, str]], length: int) -> None:
+    def _sever(self, fault: AnyFault, machines: list[Machine], pairs: list[tuple[str, str]], length: int) -> int:
         links = [self.world.link(self.world.machines[source], target) for source, target in pairs]
         for link in links:
             link.cuts += 1
@@ -29,7 +29,7 @@ class LinkFaults(Firing):
             for link in links:
                 link.cuts -= 1
 
-        self._record(fault, machines, length, undo, links=tuple(pairs) if len(pairs) <= spec.MOST_LINKS else ())
+        return self._record(fault, machines, length, undo, links=tuple(pairs) if len(pairs) <= spec.MOST_LINKS else ())
 
     def _cut(self, fault: spec.Cut) -> None:
         self._sever(fault, [], list(fault.links), fault.length)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import struct
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import Any
 
 import msgspec
@@ -34,6 +34,7 @@ class Observer:
         views: the last ``inspect`` of each server, as invariants see them; renewed when what they watch has changed.
         stopped: nothing more is handled.
         observing: whether each turn is to be shown to :meth:`after_turn`.
+        on_turn: told of each turn of a server before its effects leave, and of the sender if it handled a message.
     """
 
     # A world has more attributes than CPython looks up quickly in an object's dictionary.
@@ -47,6 +48,7 @@ class Observer:
         "nodes",
         "now",
         "observing",
+        "on_turn",
         "stopped",
         "trace",
         "views",
@@ -66,6 +68,7 @@ class Observer:
         self._examined = 0  # states that the invariants were shown
         self._auditor = Auditor(self.nodes, self._found)
         self.observing = bool(self.invariants) or hashing or tracing
+        self.on_turn: Callable[[Machine, str | None], None] | None = None
         self._hash = xxhash.xxh3_128() if hashing else None
 
     def after_turn(self, machine: Machine, kind: int, a: Any, b: Any, sequence: int = -1) -> None:
@@ -80,6 +83,8 @@ class Observer:
                 self._auditor.check(machine, engine, kind, a, b)
             if self.invariants and machine.is_server:
                 self._step_invariants(machine, engine.node)
+            if self.on_turn is not None and machine.is_server:
+                self.on_turn(machine, a if kind == MESSAGE else None)
 
     def _step_invariants(self, machine: Machine, node: Node) -> None:
         if machine.summary is not None:

@@ -70,6 +70,7 @@ EXAMPLES = {
     "lose-disk random at 1s for 1s": spec.LoseDisk(at=SECOND, target="random", down=SECOND),
     "clock-error n1 by 1s under ntpd at 1s": spec.ClockError(at=SECOND, target="n1", offset=SECOND, daemon="ntpd"),
     "leap-second n1 at 1s smear 2s": spec.LeapSecond(at=SECOND, target="n1", smear=2 * SECOND),
+    "depose at 1s for 2s restart 0.5": spec.Depose(at=SECOND, length=2 * SECOND, restart=0.5),
     "idle at 1s for 1s": spec.Idle(at=SECOND, length=SECOND),
     "suspend n1 at 1s for 1s resync 0s": spec.Suspend(at=SECOND, target="n1", length=SECOND, resync=0),
     "clock-jump n1 by -5s at 1s": spec.ClockJump(at=SECOND, target="n1", offset=-5 * SECOND),
