@@ -55,7 +55,6 @@ BY_HAND = {
     ("raft", "joint-election-by-one-majority"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
     ("raft", "change-without-joint-consensus"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
     ("raft", "lease-kept-after-handover"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
-    ("miniraft", "old-term-committed-by-counting"): "test_figure_8.test_only_the_mutant_commits_the_old_entry",
     ("epaxos", "accepted-no-op-skipped"): (
         "test_execution.test_skipping_an_accepted_no_op_executes_a_command_before_its_dependency"
     ),

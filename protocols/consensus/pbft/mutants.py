@@ -105,6 +105,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("return ctx.verify(client_of(request), encode(request.command), request.signature)", "return True"),),
         caught_by=("linearizable",),
         seed=27,
+        extremes=("knobs", "workload", "calm", "late", "drift"),
     ),
     Mutant(
         name="departure-not-persisted",

@@ -105,6 +105,7 @@ CORE: tuple[Mutant, ...] = (
         edits=(("            if self._leased(ctx):\n", "            if self.role == LEADER:\n"),),
         caught_by=("linearizable",),
         seed=11,
+        extremes=("gap",),
     ),
     Mutant(
         name="read-before-own-commit",

@@ -74,7 +74,7 @@ READS: tuple[Mutant, ...] = (
         ),
         caught_by=("linearizable",),
         params={"reads": "follower"},
-        seed=11,
+        seed=19,
     ),
     Mutant(
         name="follower-read-joins-late",

@@ -127,6 +127,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=(*_LOST, "one_history_an_epoch", "phases_have_quorums"),
         seed=66,
+        extremes=("knobs", "calm"),
     ),
     Mutant(
         name="snapshot-drops-sessions",

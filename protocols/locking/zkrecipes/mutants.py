@@ -58,7 +58,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("liveness",),
         params=DISCONNECTING,
-        seed=11,
+        seed=13,
     ),
     Mutant(
         name="create-retried-without-guid",

@@ -23,6 +23,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("end = max(answer.last for answer in flushed)", "end = self.last"),),
         caught_by=("linearizable", "virtual_synchrony", "virtual-synchrony"),
         seed=11,
+        extremes=("gap",),
     ),
     Mutant(
         name="accepted-ignored",

@@ -102,6 +102,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("liveness",),
         seed=26,
+        extremes=("knobs", "calm", "clients", "slow", "gap"),
     ),
     Mutant(
         name="joiner-reads-early",

@@ -83,7 +83,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("replica.epoch == epoch == self.ballot.promised", "replica.epoch == epoch"),),
         caught_by=("answers_are_justified", "acknowledged_writes_kept"),
-        seed=19,
+        seed=22,
     ),
     Mutant(
         name="acknowledged-before-flushed",
