@@ -22,7 +22,7 @@ from .scene import Band, Bar, Message, Point, Scene, build_scene
 _GUTTER = 84
 _FIRST = {"violation": 0, "mark": 1}
 _DASHES = ("", "7 3", "2 3")
-_TINTS = {"down": "#9aa3ad", "pause": "#b08d57", "stall": "#b08d57", "partition": "#8e6bbf"}
+_TINTS = {"down": "#9aa3ad", "pause": "#b08d57", "stall": "#b08d57", "partition": "#8e6bbf", "depose": "#8e6bbf"}
 
 
 def space_time(

@@ -13,6 +13,7 @@ from protocols.family import Family
 
 from ..checkers.verdict import Verdict, Word, merge, not_applicable
 from ..faults.notation import format_fault
+from ..faults.spec import Depose
 from ..history import FAIL, OK, History
 from ..history.clocks import power_lost
 from ..history.history import CAS, READ, WRITE
@@ -317,6 +318,7 @@ def unfired(trial: Trial, record: RunRecord) -> str | None:
 
     A fault that hit no node, because all its targets were down, counts as not fired. So does a change of members that
     was due while there was no leader to ask. In a run that ended early, at a violation, later faults are not missed.
+    Nor is ``depose`` beside a nemesis: the torture adds it although some parameters leave a protocol without a leader.
     """
     end = record.load_end or trial.duration
     fired = Counter(
@@ -333,6 +335,8 @@ def unfired(trial: Trial, record: RunRecord) -> str | None:
         written = format_fault(fault)
         if fired[written]:
             fired[written] -= 1
+        elif isinstance(fault, Depose) and trial.nemesis is not None:
+            continue
         elif fault.at < end or end >= trial.duration:
             return written
     return None

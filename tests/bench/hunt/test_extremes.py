@@ -15,7 +15,7 @@ from bench.cli.command import command_of
 from bench.errors import UsageError
 from bench.faults.nemesis import generate
 from bench.faults.notation import format_fault, parse_fault, tag_of
-from bench.faults.spec import ClockDrift, Idle
+from bench.faults.spec import ClockDrift, Depose, Idle
 from bench.hunt import renew
 from bench.hunt.extremes import EXTREMES, drawn
 from bench.hunt.torture import DURATION, torture
@@ -94,6 +94,24 @@ def test_a_gap_adds_to_the_load_and_can_outlast_minutes():
         assert trial.duration == DURATION + idle.length
         assert all(parse_fault(format_fault(each)) == each for each in trial.faults)
     assert max(trial.duration for trial in trials) > 400 * SECOND
+
+
+def test_deposing_displaces_other_extremes_only_where_there_are_leaders():
+    others = ("gap", "slow", "late")
+    assert torture("abd", 1, extremes=("deposed", *others)) == torture("abd", 1, extremes=others)
+    trials = [torture("raft", seed, extremes=("deposed", *others)) for seed in range(20)]
+    assert trials == [torture("raft", seed, extremes=("deposed",)) for seed in range(20)]
+    assert {trial.faults[0].restart for trial in trials} == {0.0, 0.6}
+    assert all(parse_fault(format_fault(each)) == each for trial in trials for each in trial.faults)
+
+
+def test_deposing_keeps_a_given_size_and_leaves_out_excluded_faults():
+    for seed in range(10):
+        trial = torture("raft", seed, extremes=("deposed",), nodes=5)
+        assert trial.nodes == 5 and isinstance(trial.faults[0], Depose)
+        plain, apply = torture("raft", seed, extremes=()), EXTREMES["deposed"].apply
+        assert apply(plain, replace(load("raft"), excludes=("partition",)), Random(seed)) == plain
+        assert not apply(plain, replace(load("raft"), excludes=("crash",)), Random(seed)).faults[0].restart
 
 
 def test_no_extreme_changes_a_field_that_the_caller_has_set():

@@ -124,6 +124,7 @@ def record(fault: str, start: int, *targets: str, end: int | None = None) -> Fau
 SILENCES: tuple[tuple[str, int | None], ...] = (
     ("crash leader at 1s for 1s", S),
     ("crash-at-write at 1s for 1s", S),
+    ("depose at 1s for 1s", S),
     ("power-loss at 1s for 1s", S),
     ("zone-loss eu at 1s for 1s", S),
     ("lose-disk leader at 1s for 1s", S),
