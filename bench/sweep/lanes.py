@@ -93,11 +93,12 @@ def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
 
 
 def _joined(way: Way) -> RaySession:
-    if way.runtime_env:  # of the user's own ray.init
+    name, address, embedded, runtime_env = way
+    if runtime_env:  # of the user's own ray.init
         import ray
 
-        ray.init(way.address, runtime_env=way.runtime_env, log_to_driver=False, logging_level=logging.ERROR)
-    return run.open_session(way.address, name=way.name, embedded=way.embedded)
+        ray.init(address, runtime_env=runtime_env, log_to_driver=False, logging_level=logging.ERROR)
+    return run.open_session(address, name=name, embedded=embedded)
 
 
 @dataclass(eq=False)

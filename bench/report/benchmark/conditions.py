@@ -131,6 +131,8 @@ def _where(result: SweepResult) -> str:
         text += " Processes shared cores" + f" on {len(crowded)} of them" * (len(cores) > 1) + "."
     if any(each.side_by_side for each in reservations):
         text += " Trials ran side by side, each on its own CPUs. With --jobs 1 they share no disk or network either."
+        if any(each.member_hosts for each in trials):
+            text += " The load generators of real servers shared the sweep's own machine."
     return text
 
 

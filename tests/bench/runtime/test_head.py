@@ -157,5 +157,7 @@ def test_no_other_code_starts_a_head() -> None:
         "bench/runtime/head.py",
         "tests/bench/runtime/ray/raylets.py",
         "tests/bench/runtime/test_head.py",
+        "tests/bench/runtime/ray/test_reserving.py",
+        "tests/hosts/autoscaled.py",
         "tests/hosts/cluster.py",
     }

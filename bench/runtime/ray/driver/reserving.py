@@ -134,8 +134,8 @@ class Reservations:
                     if placing:
                         continue
                     if waited >= limit:
-                        if said:
-                            _say("The CPUs are still in use, so trials share them with that work.")
+                        if limit:
+                            _say("Other work still holds the CPUs, so trials share them with it.")
                         self._limits = self._limits._replace(busy_s=0.0)
                         break
                 if why != said:

@@ -169,7 +169,8 @@ def test_zones_restarts_and_a_lost_machine_in_one_session(raylets: Raylets) -> N
     assert before != after == next(each["pid"] for each in found["workers"] if each["nodes"] == "n1")
     assert found["recovered"]["n1"] > 0
     # a machine is lost: the trial says so, and the next one makes do with the others
-    assert lost.startswith("the machine 127.0.0.3 (Ray node ") and re.search("with it n2(, the load)? and what was", lost)
+    assert lost.startswith("the machine 127.0.0.3 (Ray node ")
+    assert re.search("with it n2(, the load)? and what was", lost)
     assert set(json.loads(left)) == {"127.0.0.2", "127.0.0.4"}
 
 
