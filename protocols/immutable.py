@@ -63,4 +63,4 @@ def explain_mutability(annotation: Any, _seen: tuple[Any, ...] = ()) -> str:
             if problem:
                 return f"field {name}: {problem}"
         return ""
-    return f"{annotation!r} is not known to be immutable"
+    return f"{annotation!r} is not known to be immutable: use a tuple, a frozenset or a subclass of Message"

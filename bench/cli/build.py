@@ -393,7 +393,8 @@ def _torture(options: RunOptions, family: Family) -> Trial:
         raise UsageError(f"--torture exists in the simulator only, not in --runtime {options.runtime}")
     for field in fields(options):
         if field.name not in SHAPED_BY_SEED and getattr(options, field.name) != field.default:
-            raise UsageError(f"--torture draws everything from the seed: leave --{field.name.replace('_', '-')} out")
+            flag = "no-" * (field.default is True) + field.name.replace("_", "-")
+            raise UsageError(f"--torture draws everything from the seed: leave --{flag} out")
     if options.nodes is not None:
         _nodes(options)
     if options.duration:

@@ -57,15 +57,17 @@ def _check_role(role: type[Node]) -> None:
 
 
 def check_value(value: Any, kind: Any, what: str) -> None:
-    """Raise :class:`ConventionError` unless the value can be encoded, and decoded as that type."""
+    """Raise :class:`ConventionError` unless the value can be encoded, and is the same when decoded as that type."""
     try:
-        _decoder(kind).decode(_encode(value))
+        decoded = _decoder(kind).decode(_encode(value))
     except (msgspec.MsgspecError, TypeError, OverflowError) as error:
         said = str(error)
         if isinstance(value, msgspec.Struct) and value.__struct_config__.array_like:
             names = ("",) * (value.__struct_config__.tag is not None) + value.__struct_fields__
             said = re.sub(r"\$\[(\d+)]", lambda place: f"$.{names[int(place[1])]}", said)
         raise ConventionError(f"{what} does not match its declared type, which Ray needs: {said}") from None
+    if decoded != value and repr(decoded) != repr(value):  # NaN is unequal to itself
+        raise ConventionError(f"{what} does not match its declared type: on Ray, {value!r} would become {decoded!r}")
 
 
 @contextmanager

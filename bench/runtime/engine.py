@@ -87,7 +87,10 @@ class Engine(Root):
         self.mark_out = len(self.outs)
         handler = self.messages.get(type(message))
         if handler is None:
-            raise ProtocolError(f"{type(self.node).__name__} got a {type(message).__name__}, which it does not declare")
+            raise ProtocolError(
+                f"{type(self.node).__name__} got a {type(message).__name__}, which it does not declare: "
+                "it lacks that @on handler, or a later method has the handler's name"
+            )
         handler(self, source, message)
         if self.writes or (
             self.unsynced_turn > self.synced_turn

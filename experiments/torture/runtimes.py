@@ -255,17 +255,22 @@ def scatter(axes: Axes, pairs: Sequence[Pair], palette: Sequence[Any]) -> None:
 
 
 def label(axes: Axes, outliers: Sequence[Pair]) -> None:
-    """Names in a column in the empty corner above the diagonal, because many points lie close together."""
+    """Names beside the diagonal: above it where there is room, and apart if their points lie close together."""
     from bench.report.plots import INK
 
-    for place, pair in enumerate(sorted(outliers, key=lambda pair: -pair.measured.value)):
+    low, high = axes.get_xlim()
+    for place, pair in enumerate(outliers):
+        x, y = pair.simulated.value * 1e3, pair.measured.value * 1e3
+        neighbours = sum(0.8 < other.simulated.value / pair.simulated.value < 1.25 for other in outliers[:place])
+        side = 1 if math.log(x / low, high / low) < 0.3 or y < x else -1
         axes.annotate(
             pair.protocol,
-            (pair.simulated.value * 1e3, pair.measured.value * 1e3),
-            xytext=(0.22, 0.92 - 0.08 * place),
-            textcoords="axes fraction",
-            horizontalalignment="right",
-            arrowprops={"arrowstyle": "-", "color": INK, "linewidth": 0.4, "relpos": (1, 0.5)},
+            (x, y),
+            xytext=(30 * side, -side * (24 + 16 * neighbours)),
+            textcoords="offset points",
+            horizontalalignment="left" if side > 0 else "right",
+            verticalalignment="center",
+            arrowprops={"arrowstyle": "-", "color": INK, "linewidth": 0.4, "relpos": (side < 0, 0.5), "patchA": None},
         )
 
 

@@ -1,9 +1,9 @@
 """The client of a replicated log: finds who takes commands, retries, and makes each command recognisable.
 
 For protocols whose servers take a command (:class:`Submit`), answer when it was executed (:class:`Done`), or say who
-does (:class:`Redirect`). Servers execute commands with :class:`protocols.eviction.EvictingKeyValue`, whose sessions
-turn "at least once" into "exactly once" (Ongaro's dissertation, section 6.3). Raft has a client of its own, whose
-sessions expire and whose reads need no log.
+does (:class:`Redirect`). Servers execute commands with :class:`protocols.statemachine.KeyValue` or a subclass, whose
+sessions turn "at least once" into "exactly once" (Ongaro's dissertation, section 6.3). Raft has a client of its own,
+whose sessions expire and whose reads need no log.
 """
 
 from __future__ import annotations

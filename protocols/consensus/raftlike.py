@@ -20,6 +20,7 @@ def raft_like(name: str, server: type[Node], **fields: Any) -> Family:
     elections, and its picture in the player. Its client is :class:`protocols.consensus.clients.LogClient`.
 
     It promises what the paper does: disks keep what was synced, and service resumes once the network is healed.
+    The invariants also see entries that are not on disk yet, so a leader that restarts must not resume its term.
     ``fields`` of :class:`protocols.family.Family` override any of this.
     """
     standard: dict[str, Any] = {

@@ -160,7 +160,9 @@ class NodeStates:
             held = [(sum(turn < tag for turn in turns), sends, outs) for tag, sends, outs in engine.held]
             children = [(path, fields_of(child.node)) for path, child in engine._children.items()]
             image = (engine.image.keys, engine.image.logs)
-            inside = (fields_of(engine.node), children, image, held, engine.attempts)
+            assert isinstance(engine._rng, TurnRandom)
+            drawn = engine._rng.identifiers  # else a node that has forgotten an identifier would draw it again
+            inside = (fields_of(engine.node), children, image, held, engine.attempts, drawn)
         armed = tuple(sorted(machine.armed.items(), key=lambda each: (each[1], repr(each[0]))))
         text = canonical(
             inside,

@@ -42,12 +42,12 @@ class Dice:
 
 
 class TurnRandom(Random):
-    """The random source of one node, with its ``dice``; see the module."""
+    """The random source of one node, with its ``dice`` and the number of ``identifiers`` drawn; see the module."""
 
     def __init__(self, name: str, incarnation: int) -> None:
         self._name = f"{name}/{incarnation}"
         self._start = int.from_bytes(hashlib.blake2b(name.encode(), digest_size=4).digest(), "big")
-        self._identifiers = 0
+        self.identifiers = 0
         self.dice = Dice()
         super().__init__(self._start)
 
@@ -67,6 +67,6 @@ class TurnRandom(Random):
         """As ``Random``; unique from 33 bits on."""
         if k <= 32:
             return super().getrandbits(k)
-        self._identifiers += 1
-        digest = hashlib.blake2b(f"{self._name}/{self._identifiers}".encode(), digest_size=(k + 7) // 8 % 64 or 64)
+        self.identifiers += 1
+        digest = hashlib.blake2b(f"{self._name}/{self.identifiers}".encode(), digest_size=(k + 7) // 8 % 64 or 64)
         return int.from_bytes(digest.digest(), "big") >> (-k % 8)

@@ -17,6 +17,7 @@ from .groups import Group, overloaded
 
 NAMED_HOSTS = 6
 NAMED_FAULTS = 3
+NAMED_PROTOCOLS = 3
 CAUSES = {
     "timer_lateness_p99_s": "late timers",
     "generator_lateness_p99_s": "requests sent late",
@@ -94,7 +95,11 @@ def _sizes(trials: Sequence[Result]) -> list[str]:
     sizes = dict.fromkeys((each.spec.protocol, each.spec.nodes) for each in trials)
     if len({nodes for _, nodes in sizes}) < 2 or len({protocol for protocol, _ in sizes}) < len(sizes):
         return []
-    return [f"The number of servers differs: {listed([f'{nodes} for {protocol}' for protocol, nodes in sizes])}."]
+    named = [f"{nodes} for {protocol}" for protocol, nodes in sizes]
+    ((usual, count),) = Counter(nodes for _, nodes in sizes).most_common(1)
+    if count > NAMED_PROTOCOLS:
+        named = [*(f"{nodes} for {protocol}" for protocol, nodes in sizes if nodes != usual), f"{usual} for all others"]
+    return [f"The number of servers differs: {listed(named)}."]
 
 
 def _where(result: SweepResult) -> str:

@@ -6,7 +6,7 @@ import sys
 from collections.abc import Sequence
 from typing import Any
 
-from protocols.node import MICROSECOND, ConventionError, stored_type
+from protocols.node import MICROSECOND, ConventionError, ProtocolError, stored_type
 
 from ..child import Scoped
 from ..conventions import check_value, is_ours
@@ -48,13 +48,19 @@ class CheckedEngine(SimEngine):
         check_value(inner, type(inner), f"a field of {type(inner).__name__}")
         super().send(to, message, early)
 
+    def _declared(self, name: str) -> Any:
+        try:
+            return stored_type(type(self.node), name)
+        except ProtocolError as error:
+            raise ConventionError(f"{error}; a name that ends in ':' declares all that begin with it") from None
+
     def persist(self, key: str, value: Any) -> None:
         """See :class:`Context`."""
-        check_value(value, stored_type(type(self.node), key), f"the value of {key!r}")
+        check_value(value, self._declared(key), f"the value of {key!r}")
         super().persist(key, value)
 
     def append(self, log: str, entries: Sequence[Any]) -> None:
         """See :class:`Context`."""
         for entry in entries:
-            check_value(entry, stored_type(type(self.node), log), f"an entry of {log!r}")
+            check_value(entry, self._declared(log), f"an entry of {log!r}")
         super().append(log, entries)

@@ -45,6 +45,8 @@ def typed(command: str) -> tuple[int, str]:
         ("self.config.heartbeat_s * SECOND", "50", 'ctx.set_timer("heartbeat"', "takes nanoseconds"),
         ('set_term(ctx, term, "")', "set_term(ctx, term, None)", 'persist("voted_for"', "Expected `str`, got `None`"),
         ("Appended(self.term, True, index)", "Appended(self.term, 1, index)", "term, 1, index", "`bool`.*success"),
+        ("entries = tuple(self.log", "entries = list(self.log", "ctx.send(peer, Append(", "on Ray, .* would become"),
+        ('"voted_for": str, ', "", 'persist("voted_for"', "'voted_for' is not declared in `stored`"),
         ("    success: bool", "    success: str | bytes", "class Appended", "cannot be decoded on Ray"),
         (SHOWN, 'return {"role": self.role}', "def inspect", "inspect shows no term, log, commit"),
     ],

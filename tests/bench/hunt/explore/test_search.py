@@ -10,6 +10,7 @@ import msgspec
 import pytest
 
 from bench.cli.exploring import operations_of, schedule_of
+from bench.hunt.explore.locals import NodeStates
 from bench.hunt.explore.rng import TurnRandom
 from bench.hunt.explore.search import Explorer, Found, Scope
 from bench.hunt.explore.steps import TICK, Cluster, Step
@@ -113,6 +114,26 @@ def test_state_in_slots_distinguishes_states() -> None:
     scope = Scope(nodes=2, clients=0, timeouts=1, duplicates=1)
     plain, slotted = (explored(replace(greeting, server=each), scope).states for each in (Counter, CounterWithSlots))
     assert slotted == plain
+
+
+class Forgetful(Greeter):
+    """Sends an identifier whenever it is greeted, and does not keep it."""
+
+    def start(self, ctx: Context, durable: Durable) -> None:
+        """It has no state."""
+
+    @on(Hello)
+    def hello(self, ctx: Context, source: str, message: Hello) -> None:
+        """Answer with a nonce."""
+        ctx.send(source, ctx.rng.getrandbits(60))
+
+
+def test_an_identifier_that_a_node_has_forgotten_is_not_drawn_again() -> None:
+    states = NodeStates("n1", lambda: Forgetful(None), ("n1", "n2"), {})
+    (booted,) = states.moves(0, ("boot",), 0)
+    (first,) = states.moves(booted.after, ("deliver", "n2", Hello()), 0)
+    (second,) = states.moves(first.after, ("deliver", "n2", Hello()), 0)
+    assert len(first.sends) == 1 and first.sends != second.sends
 
 
 def test_a_crash_may_keep_what_was_not_synced_or_not() -> None:
