@@ -36,7 +36,7 @@ class Lives(Wires):
         self._bootstrap: tuple[str, ...] | None = ()
         self.lives: list[tuple[int, str, bool]] = []
         self.handler_crashes: list[str] = []
-        self.engine_type = SimEngine
+        self.engine_type: Callable[..., SimEngine] = SimEngine
         self.on_crash: Callable[[Machine], None] | None = None
         self._parents: deque[Engine] = deque(maxlen=256)  # the latest dead engines with children, to be dismantled
 
