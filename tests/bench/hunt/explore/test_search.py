@@ -119,9 +119,6 @@ def test_state_in_slots_distinguishes_states() -> None:
 class Forgetful(Greeter):
     """Sends an identifier whenever it is greeted, and does not keep it."""
 
-    def start(self, ctx: Context, durable: Durable) -> None:
-        """It has no state."""
-
     @on(Hello)
     def hello(self, ctx: Context, source: str, message: Hello) -> None:
         """Answer with a nonce."""
