@@ -128,7 +128,7 @@ def test_a_trial_without_cpus_runs_again_after_a_host_is_lost(namespaces: None, 
         hosts.head.start("python", "-c", PARTLY_BUSY, cwd=tmp_path, **PIPED) as driver,
     ):
         until(driver, "side by side")
-        until(driver, "The CPUs are still in use")
+        until(driver, "Other work still holds the CPUs")
         os.kill(hosts.workers[1].pid, signal.SIGKILL)
         said, _ = driver.communicate()
     results = [row.result for row in SweepResult.load(tmp_path / "run").rows]
