@@ -135,6 +135,9 @@ TOPICS = (
         "NotEnoughReplicasException", "NotEnoughReplicasAfterAppendException", "NOT_ENOUGH_REPLICAS",
         "fewer in-sync replicas than required", "Shrinking ISR from", "default.replication.factor",
         "log.flush.interval.messages", "is insufficient to satisfy the min.isr requirement",
+        "has passed since batch creation", "Local: Message timed out", "DUPLICATE_BROKER_REGISTRATION",
+        "delivery.timeout.ms", "message.timeout.ms", "request.timeout.ms", "socket.timeout.ms", "enable.idempotence",
+        "broker.session.timeout.ms", "broker.heartbeat.interval.ms", "replica.lag.time.max.ms",
     ),
     _measured(
         "Kafka", REBALANCES,
@@ -152,15 +155,13 @@ TOPICS = (
         "group.instance.id",
     ),
     _lacks(
-        "Kafka", "the timeouts, batches and transactions of producers",
-        "has passed since batch creation", "ProducerFencedException", "OutOfOrderSequenceException",
-        "delivery.timeout.ms", "request.timeout.ms", "transaction.timeout.ms", "linger.ms", "batch.size",
-        "enable.idempotence", "max.in.flight.requests.per.connection",
+        "Kafka", "the batches and transactions of producers",
+        "ProducerFencedException", "OutOfOrderSequenceException", "transaction.timeout.ms", "linger.ms", "batch.size",
+        "max.in.flight.requests.per.connection",
     ),
     _lacks(
         "Kafka", "the leaders of partitions",
-        "NotLeaderOrFollowerException", "NOT_LEADER_OR_FOLLOWER", "LEADER_NOT_AVAILABLE", "replica.lag.time.max.ms",
-        "broker.session.timeout.ms", "broker.heartbeat.interval.ms",
+        "NotLeaderOrFollowerException", "NOT_LEADER_OR_FOLLOWER", "LEADER_NOT_AVAILABLE",
     ),
     _leads(
         "Patroni", "failover-timeout",

@@ -355,7 +355,12 @@ question = Question(
     name="kafka-acks",
     title="Which acks, replication factor and min.insync.replicas keep my records in Kafka?",
     systems=("Kafka",),
-    symptoms=("acknowledged messages are lost", "producers fail while one broker is down", "not enough replicas"),
+    symptoms=(
+        "acknowledged messages are lost",
+        "producers fail while one broker is down",
+        "not enough replicas",
+        "a failover pauses producers",
+    ),
     situation=Situation,
     decide=decide,
     judge=judge,
