@@ -64,13 +64,23 @@ class Connection:
             ctx.cancel_timer("unanswered", (self.partition, number))
 
     def close(self, ctx: Context, *, refused: bool) -> None:
-        """Give up all requests, and look for the leader."""
+        """Give up all requests, and look for the leader.
+
+        librdkafka connects to the leader and to another broker at the same time, and asks only the first that accepts
+        (``rd_kafka_broker_connect_up``). An isolated leader that wins this race names itself, and keeps the client.
+        """
         self.refused = refused
         if self.state != "down":
             ctx.mark("connection_closed")
             self._forget(ctx)
             self.state = "down"
-            self.reconnect(ctx)
+            races = self.is_librdkafka and not refused and ctx.monotonic() >= self.next_attempt
+            if races and ctx.rng.random() < 0.5:
+                self._back_off(ctx)
+                ctx.send(self.leader, Describe(self.partition))
+                ctx.set_timer("reconnect", self.ask_wait, self.partition)
+            else:
+                self.reconnect(ctx)
 
     def reconnect(self, ctx: Context) -> None:
         """Ask the others who leads, and try the leader again. Nobody is asked while that attempt hangs."""

@@ -94,7 +94,8 @@ def test_a_run_waits_for_the_decisions_that_only_its_record_promises() -> None:
 def test_a_live_crash_may_have_taken_marks_with_it() -> None:
     trial = make_trial("isr", runtime="ray")
     record = RunRecord(HistoryBuilder().build(), lives=[(1, "n1", False)])
-    assert happened_in(trial, record, prepare(trial)[0]) == (CRASH, FAILOVER, "leader_deposed", "unclean_election")
+    marks = ("leader_deposed", "producer_epoch_bumped", "unclean_election")
+    assert happened_in(trial, record, prepare(trial)[0]) == (CRASH, FAILOVER, *marks)
 
 
 def test_nothing_is_ruled_out_of_a_server_that_the_user_runs() -> None:

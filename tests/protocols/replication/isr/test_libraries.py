@@ -65,6 +65,10 @@ def test_the_model_and_the_formula_give_the_pause_of_real_kafka(
     assert measured is None or pause.shortest <= measured <= pause.longest + 1
 
 
+def test_an_isolated_leader_can_keep_librdkafka_for_the_whole_cut() -> None:
+    assert any(simulated("isolated", LIBRDKAFKA, seed) > 69 for seed in range(8))
+
+
 def test_a_leader_that_is_the_active_controller_costs_an_election_and_a_whole_session() -> None:
     pause = replace(JAVA, controller=2).killed
     params = {"preset": "java", "controllers": 4, "brokers": 4, "replication_factor": 4}
