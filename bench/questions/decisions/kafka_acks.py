@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from dataclasses import dataclass
+from functools import cached_property
 from typing import NamedTuple
 
 from bench.errors import UsageError
@@ -14,7 +15,7 @@ from bench.questions import (
     inputs,
     shown,
 )
-from bench.questions.forms import or_auto, or_zero_for_never
+from bench.questions.forms import AUTO, or_auto, or_zero_for_never
 from bench.questions.subjects.kafka import Setting
 from bench.questions.subjects.kafka_pauses import DELIVERY_S, JAVA, LIBRDKAFKA, SOCKET_S, Timers
 from bench.units import plural
@@ -66,14 +67,12 @@ class Situation:
     latency: float = inputs.duration("100ms", "The p99 of a write that the producers can tolerate.", 0.0001, 60)
     network: Links = inputs.network("1ms", "Round trips between brokers, and from producers to them.", 0.3)
     fsync: float = inputs.duration("2ms", "How long a sync of a broker's disk takes.", 0.00001, 0.1)
-    client: str | None = or_auto(
-        inputs.choice(
-            "auto",
-            "The producers' library. librdkafka is behind Confluent's clients for Python, Go and .NET. Auto is Java, "
-            "unless only librdkafka accepts the timeouts.",
-            (JAVA, LIBRDKAFKA),
-            implied={LIBRDKAFKA: ("message.timeout.ms",)},
-        )
+    client: str = inputs.choice(
+        AUTO,
+        "The producers' library. librdkafka is behind Confluent's clients for Python, Go and .NET. Auto is Java, "
+        "unless only librdkafka accepts the timeouts.",
+        (AUTO, JAVA, LIBRDKAFKA),
+        implied={LIBRDKAFKA: ("message.timeout.ms",)},
     )
     idempotence: bool | None = or_auto(
         inputs.flag(
@@ -171,7 +170,7 @@ class Situation:
     @property
     def library(self) -> str:
         """The producers' client."""
-        return self.client or (LIBRDKAFKA if self._not_java else JAVA)
+        return LIBRDKAFKA if self.client == LIBRDKAFKA or self._not_java else JAVA
 
     def timers(self, setting: Setting) -> Timers:
         """Those in force with the setting. Java raises its default delivery timeout to the request timeout."""
@@ -187,7 +186,7 @@ class Situation:
             controller=self.quorum_fetch_timeout if "controller" in self.roles else None,
         )
 
-    @property
+    @cached_property
     def longer_delivery(self) -> float | None:
         """A message.timeout.ms in seconds that outlasts every stall; None if librdkafka's does, and for Java.
 

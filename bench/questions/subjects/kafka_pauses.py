@@ -27,7 +27,7 @@ SCAN_S = 1.0
 """librdkafka looks for requests that have timed out this often."""
 HANDSHAKE_S = 10.0
 """librdkafka's api.version.request.timeout.ms, for which it waits when a frozen host has accepted its connection."""
-POINTS = 20
+POINTS = 10
 """Of each timer's phase, for the mean."""
 
 
