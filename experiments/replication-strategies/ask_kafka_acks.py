@@ -3,6 +3,8 @@
 Two rules pick the setting, and trials of the protocol ``isr`` confirm it. Writes go on while ``min.insync.replicas``
 replicas are up. Records survive fewer crashes of hosts than ``min.insync.replicas`` (KIP-966), and any number of them
 if each record is flushed. No flush saves a record from the loss of all the disks that have it.
+
+The pause of a failover is computed from the timers of the cluster and of the client, Java or librdkafka.
 """
 
 from __future__ import annotations
@@ -37,7 +39,17 @@ from bench.questions.decisions.kafka_acks import (
     ranked,
     with_replicas,
 )
+from bench.questions.judgement import MOST_DECIDING
 from bench.questions.subjects.kafka import Setting, steps
+from bench.questions.subjects.kafka_pauses import CLIENT_NAMES, LIBRDKAFKA
+from bench.questions.subjects.kafka_producers import (
+    LEADER_FAULTS,
+    client_limits,
+    drawback,
+    failover,
+    pause_cell,
+    pauses,
+)
 from bench.questions.wording import listed
 from bench.units import plural
 
@@ -98,6 +110,7 @@ def advice(given: Situation, best: Setting | None) -> str:
         "flush": "flush.messages=1" if best.flush else "no forced flushes",
         "unclean": "clean elections",
         "elr": "eligible leader replicas",
+        "delivery-timeout": f"message.timeout.ms={(best.delivery or 0) * 1000:.0f}",
     }
     used = [phrase for name, phrase in phrases.items() if name in changed]
     add = f"Add brokers until there are {best.replicas}"
@@ -120,7 +133,7 @@ def judged(given: Situation, best: Setting | None) -> Judgement:
     """The risks of the present setting, and the change to this one."""
     now, brokers = given.now, plural(given.cluster, "broker")
     too_few = Risk(f"no topic can be created on {brokers}", now.replicas > given.cluster, input="replicas")
-    risks = [too_few, *given.losses(now), *given.outages(now)]
+    risks = [too_few, *given.losses(now), *given.outages(now), given.duplicates(now)]
     defaults = {
         "elr": Assumed("Kafka 4.1's eligible leader replicas", ("no",)),
         "replicas": Assumed("3 replicas", ("2", "1")),
@@ -131,7 +144,9 @@ def judged(given: Situation, best: Setting | None) -> Judgement:
     unsafe = any(each.standing == "excessive" for each in risks)
     names = blamed[:2] if unsafe else [*["elr"] * given.needs_elr(now), "replicas", "acks"]
     deciding = {name: defaults[name] for name in names}
-    if best and best.replicas > given.cluster:
+    if not unsafe and replace(given, client=LIBRDKAFKA).duplicates(now).rate:
+        deciding = {"client": Assumed("Java producers", (LIBRDKAFKA,))} | {name: deciding[name] for name in names[:2]}
+    if best and best.replicas > given.cluster and len(deciding) < MOST_DECIDING:
         deciding["brokers"] = Assumed(brokers)
     serves = f", and writes go on with {plural(given.down, 'broker')} down" * bool(given.down)
     needs_elr = best is not None and best != now and given.needs_elr(best)
@@ -140,6 +155,7 @@ def judged(given: Situation, best: Setting | None) -> Judgement:
         setting=now.label,
         risks=risks,
         fine=f"with {now.label}, records survive a power loss and {plural(given.crashes, 'lost disk')}{serves}",
+        but=drawback(given),
         advice=advice(given, best),
         advised=None if best is None else changes(given, best),
         deciding=deciding,
@@ -175,9 +191,10 @@ def plot(found: dict[Setting, Found], crashes: str) -> Figure:
 def limits(given: Situation, best: Setting | None) -> list[str]:
     """What can still go wrong with the recommended setting."""
     found = [
-        "Electing a leader takes about broker.session.timeout.ms (9 s), but clients can stay with a silent one for "
-        "30 s or longer. A stuck follower pauses writes for up to 45 s. A leader that reaches the controller but too "
-        "few followers refuses writes until that ends.",
+        *failover(given),
+        *client_limits(given),
+        "Restarting a killed broker does not shorten the pause, because it must wait for the end of its old session. A "
+        "leader that reaches the controller but too few followers refuses writes until that ends.",
         f"Controllers: it takes {2 * given.crashes + 1} to keep their majority with {plural(given.crashes, 'host')} "
         "down, and no leader is elected without it.",
     ]
@@ -210,14 +227,26 @@ def decide(given: Situation, trials: Trials) -> Decision:
         judgement = replace(judgement, but=f"the p99 of a write is above your {shown(given.latency, 's')}")
     crashes = "1 host crashes" if given.crashes == 1 else f"{given.crashes} hosts crash"
     lost = "seconds of writes lost"
-    columns = ("write p99", f"{lost} if {crashes}", f"{lost} in a power loss", f"refused, {given.down} down")
-    rows = tuple(Choice(each.label, tuple(seen), each == now, each == best) for each, seen in found.items())
+    columns: tuple[str, ...] = (
+        "write p99",
+        f"{lost} if {crashes}",
+        f"{lost} in a power loss",
+        f"refused, {given.down} down",
+    )
+    columns += tuple(f"pause, leader {fault}" for fault in LEADER_FAULTS)
+    rows = tuple(
+        Choice(each.label, (*seen, *map(pause_cell, pauses(given, each).values())), each == now, each == best)
+        for each, seen in found.items()
+    )
     assumes = [
         "Before the crash, followers are cut off for up to 50 s. With healthy followers, a crash loses far less.",
         "Losses are the worst of a few trials. A crashed host loses all since its last flush, which may be 30 s ago; "
         "a crash of Kafka's process alone loses nothing from its log.",
-        "Timeouts are Kafka's defaults, the controllers keep their quorum, and a write is refused if it is not "
-        "acknowledged within 15 s.",
+        f"The pauses are for KRaft and {CLIENT_NAMES[given.library]} producers with your timeouts. A killed broker's "
+        "host closes its connections. A frozen one does not, nor does a host without power. An isolated one reaches "
+        "only its producers.",
+        "In the trials, timeouts are Kafka's defaults, the controllers keep their quorum, and a write is refused if it "
+        "is not acknowledged within 15 s.",
         "The p99 leaves out linger.ms and the broker's own processing.",
     ]
     if lost_s := found[now].crash.value:
@@ -251,7 +280,12 @@ question = Question(
     name="kafka-acks",
     title="Which acks, replication factor and min.insync.replicas keep my records in Kafka?",
     systems=("Kafka",),
-    symptoms=("acknowledged messages are lost", "producers fail while one broker is down", "not enough replicas"),
+    symptoms=(
+        "acknowledged messages are lost",
+        "producers fail while one broker is down",
+        "not enough replicas",
+        "a failover pauses producers",
+    ),
     situation=Situation,
     decide=decide,
     judge=judge,
@@ -260,6 +294,7 @@ question = Question(
         "acks=1 replicas=3 min-insync=1 brokers=6 rate=2000/s",
         "replicas=2 min-insync=2 brokers=3 down=1",
         "min-insync=2 may-lose=nothing fsync=5ms network=2ms",
+        "min-insync=2 client=librdkafka enable.idempotence=true message.timeout.ms=15000",
     ),
     keywords=("ISR", "NotEnoughReplicasException", "unclean leader election", "replication", "durability", "fsync"),
 )

@@ -23,6 +23,7 @@ from .declared.wrapped import described
 from .driving import Driven, drive
 from .etcd import Etcd
 from .interface import Asked, Client, Group, Refused, System, Unsure
+from .kafka_groups import KafkaGroups
 from .kafka_like import Noida, Tansu
 from .mongodb import MongoDB
 from .mongodb_sharded import MongoDBSharded
@@ -48,6 +49,7 @@ OURS: dict[str, type[System]] = {
     "consul": Consul,
     "consul-gossip": ConsulGossip,
     "etcd": Etcd,
+    "kafka-groups": KafkaGroups,
     "mongodb": MongoDB,
     "mongodb-sharded": MongoDBSharded,
     "mysql": Mysql,
