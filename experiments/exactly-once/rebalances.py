@@ -53,7 +53,7 @@ def trial(session_timeout_s: float, max_poll_interval_s: float, max_poll_records
             "slow_s": slow_s,
             "request_timeout_s": 5.0,
         },
-        workload=Workload(kind="effects", clients=4, rate=RATE * 2 * len(GROUPS)),
+        workload=Workload(kind="effects", clients=2, rate=RATE * 2 * len(GROUPS)),
         faults=tuple(parse_fault(FAILURES[failure].format(failing)) for (failure, _), (failing, _) in GROUPS.items()),
     )
 

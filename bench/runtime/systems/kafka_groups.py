@@ -35,6 +35,8 @@ HEARTBEAT_S = {"classic": 3.0, "consumer": 5.0}
 """Kafka's defaults. A short session gets a third of its length instead."""
 PATIENCE_S = 60.0
 """Time for the groups to form, and beyond their timeouts to catch up at the end."""
+REPORT_S = 0.02
+"""Time between two looks for a record's acknowledgement."""
 Partition = tuple[str, int]
 
 
@@ -203,12 +205,12 @@ class GroupsCluster(Application[GroupsSettings]):
         return figures
 
 
-async def _until(condition: Callable[[], bool], within_s: float) -> bool:
+async def _until(condition: Callable[[], bool], within_s: float, every_s: float = 4 * LOOK_S) -> bool:
     deadline = time.monotonic() + within_s
     while not condition():
         if time.monotonic() > deadline:
             return False
-        await asyncio.sleep(4 * LOOK_S)
+        await asyncio.sleep(every_s)
     return True
 
 
@@ -221,15 +223,26 @@ class GroupsClient:
         own = {"enable.idempotence": True, "linger.ms": 0}
         self._producer = importlib.import_module("confluent_kafka").Producer(connection(cluster.address) | own)
 
+    async def connect(self) -> GroupsClient:
+        """Learn of the topics, so that the first records take no longer than others."""
+        await asyncio.to_thread(self._producer.list_topics, timeout=PATIENCE_S)
+        return self
+
     async def ask(self, request: Submit) -> None:
         """See :class:`.interface.Asked`."""
         cluster, errors = self._cluster, list[Any]()
         topic, number = partition = cluster.next_partition()
+
+        def reported() -> bool:
+            self._producer.poll(0)  # a flush would also wait for later records, and so date this one too late
+            return bool(errors)
+
         with cluster.requesting(self._number, request.id):
             self._producer.produce(topic, request.id, partition=number, on_delivery=lambda got, _: errors.append(got))
-            await asyncio.to_thread(self._producer.flush, cluster.settings.request_timeout_s)
-            if not errors or errors[0] is not None:
-                raise Unsure(str(errors[0]) if errors else "no acknowledgement in time")
+            if not await _until(reported, cluster.settings.request_timeout_s, REPORT_S):
+                raise Unsure("no acknowledgement in time")
+            if errors[0] is not None:
+                raise Unsure(str(errors[0]))
             cluster.acknowledged[partition][request.id] = time.monotonic_ns()
 
     async def close(self) -> None:
@@ -286,7 +299,7 @@ def _action(state: str) -> Callable[[GroupsCluster, Member], Awaitable[None]]:
 
 
 async def _client(cluster: GroupsCluster, number: int) -> Asked:
-    return GroupsClient(cluster, number)
+    return await GroupsClient(cluster, number).connect()
 
 
 DECLARED: Declared[GroupsSettings, GroupsCluster] = Declared(

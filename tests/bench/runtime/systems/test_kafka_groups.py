@@ -43,7 +43,7 @@ def test_each_failure_ends_with_its_own_timeout_and_skips_nothing() -> None:
     faults = ["crash n2 at 1s for 1s", "crash n4 at 1s for 1s", "action hang n6 at 1s", "action hang n8 at 1s"]
     params = {"group_protocol": "both", "session_timeout_s": 6, "max_poll_interval_s": 12, "max_poll_records": 15}
     run = bench.run_trial(
-        "kafka-groups", nodes=13, rate=60, duration=30, params=params, fault=[*faults, "action slow n10 at 1s"]
+        "kafka-groups", nodes=13, rate=60, duration=30, param=params, fault=[*faults, "action slow n10 at 1s"]
     )
     figures = {name.removeprefix("groups."): value for name, value in run.result.figures.items()}
     assert run.result.verdict == "valid" and figures["effects.lost"] == 0
