@@ -147,7 +147,7 @@ def run_trial(
         address: (live) address of a running Ray cluster; None starts an embedded local one.
         session: (live) of :func:`bench.run.open_session`: keeps processes between trials.
         progress: called with a few words whenever the run enters another phase.
-        connect: the URL of an etcd, PostgreSQL or Redis that you already run, to be loaded in place of a new one.
+        connect: the URL of a server that you already run, to be loaded in place of a new one.
         allow_remote: whether that URL may name another machine.
         credentials: a file with that server's variables, which is read in place of the environment.
         wait: (live) seconds to wait for the cluster's CPUs before processes share cores.

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import shlex
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -32,8 +33,9 @@ class Connecting:
         self._type = server_type(system)
         if not isinstance(url, str):
             raise UsageError(f"connect is not a text: write for example {self._type.syntax.example}")
-        self._address = parse(url, self._type.syntax, self._type.variables.password)
-        if allow_remote is not True:  # a text such as "false" is no consent
+        address = parse(url, self._type.syntax, self._type.variables.password)
+        self._address = replace(address, remote_allowed=allow_remote is True)  # a text such as "false" is no consent
+        if not self._address.remote_allowed:
             check_local(self._address)
         self._credentials = credentials_of(self._type.variables, credentials)
 

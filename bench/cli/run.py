@@ -36,10 +36,10 @@ PROTOCOL may also be a .py file that declares a Family, the script of a scenario
 faults of links reach its clients as they reach a protocol's. Several names run one after the other, under the same load
 and faults, and end in one table: bench run etcd pysyncobj raft.
 
-With --connect, an etcd, PostgreSQL or Redis that you already run is loaded instead, by default with 50 operations per
-second. The run writes only to a fresh prefix or schema, which it prints and removes. It injects no fault into the
-server; you may, by hand. Credentials come from the environment (REDISCLI_AUTH, PGPASSWORD, ETCDCTL_USER and others) or
-from --credentials, never from the URL: bench run redis --connect redis://127.0.0.1:6379.
+With --connect, a Cassandra, etcd, Kafka, PostgreSQL or Redis that you already run is loaded instead, by default with 50
+operations per second. The run writes only to a fresh prefix or schema, which it prints and removes. It injects no fault
+into the server; you may, by hand. Credentials come from the environment (REDISCLI_AUTH, PGPASSWORD, ETCDCTL_USER and
+others) or from --credentials, never from the URL: bench run redis --connect redis://127.0.0.1:6379.
 
 'bench list' shows the protocols, their parameters and mutants, and how faults are written.
 """
@@ -188,8 +188,8 @@ DISTRIBUTION = (
     EXISTING,
     "--connect",
     metavar="URL",
-    help="redis[s]://HOST:PORT, postgresql://USER@HOST:PORT/DATABASE, or for etcd http[s]://HOST:PORT,...  "
-    "[default: the run starts its own servers]",
+    help="redis[s]://HOST:PORT, postgresql://USER@HOST:PORT/DATABASE, cassandra[s]://HOST:PORT,..., "
+    "kafka[s]://HOST:PORT,..., or for etcd http[s]://HOST:PORT,...  [default: the run starts its own servers]",
 )
 @option(EXISTING, "--allow-remote", is_flag=True, help="Allow an address that is not a loopback address.")
 @option(EXISTING, "--credentials", metavar="FILE", help="File of NAME=VALUE lines.  [default: the environment]")

@@ -43,6 +43,7 @@ class Setup:
         producer: Further properties of its producer without transactions.
         transactional: Further properties of its producers with transactions.
         load_over: Whether reads must be final. It then appends an empty record before it reads a topic.
+        new: Creates a producer, consumer or admin client from its class and its properties.
     """
 
     prefix: str = ""
@@ -52,6 +53,7 @@ class Setup:
     producer: Mapping[str, Any] = field(default_factory=dict)
     transactional: Mapping[str, Any] = field(default_factory=dict)
     load_over: Callable[[], bool] = lambda: False
+    new: Callable[[Any, dict[str, Any]], Any] = lambda kind, properties: kind(properties)
 
 
 class KafkaClient:
@@ -231,7 +233,8 @@ class KafkaClient:
         name = f"{self._setup.prefix}{kind}-{number}"
         if name not in self._topics and name not in self._setup.existing:
             module = importlib.import_module("confluent_kafka.admin")
-            admin, topic = module.AdminClient(self._settings), module.NewTopic(name, 1, **self._setup.topic)
+            admin = self._setup.new(module.AdminClient, self._settings)
+            topic = module.NewTopic(name, 1, **self._setup.topic)
             try:
                 admin.create_topics([topic], request_timeout=self._timeout_s)[name].result()
             except self._kafka.KafkaException as error:
@@ -245,7 +248,7 @@ class KafkaClient:
             plain = {"": self._setup.producer, BARRIER: {}}
             own = plain.get(name, {**self._setup.transactional, "transactional.id": name})
             safe = {"enable.idempotence": True, "linger.ms": 0}
-            self._producers[name] = self._kafka.Producer({**self._settings, **safe, **own})
+            self._producers[name] = self._setup.new(self._kafka.Producer, {**self._settings, **safe, **own})
             if name not in plain:
                 self._producers[name].init_transactions(self._timeout_s)
         return self._producers[name]
@@ -260,5 +263,5 @@ class KafkaClient:
                 "auto.offset.reset": "error",
                 "fetch.wait.max.ms": 10,
             }
-            self._consumers[isolation] = self._kafka.Consumer(self._settings | own)
+            self._consumers[isolation] = self._setup.new(self._kafka.Consumer, self._settings | own)
         return self._consumers[isolation]

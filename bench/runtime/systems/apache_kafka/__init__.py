@@ -6,6 +6,7 @@ from protocols.requests.log import Consume, Counts, Process, Produce, Transact
 from protocols.risks import ANYTHING, FAILOVER, POWER_LOSS, Happened, Promise
 
 from ..declared import Capabilities, Declared
+from ..existing.kafka import ExistingKafka
 from .cluster import KafkaCluster, roles
 from .settings import KafkaSettings
 
@@ -59,4 +60,5 @@ APACHE_KAFKA: Declared[KafkaSettings, KafkaCluster] = Declared(
     roles=roles,
     client=KafkaCluster.new_client,
     leader=KafkaCluster.first_leader,
+    existing=ExistingKafka,
 )

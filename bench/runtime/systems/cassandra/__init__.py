@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 
 from ..declared import Capabilities, Declared, Role, adapter_of
+from ..existing.cassandra import ExistingCassandra
 from ..programs.cassandra import CASSANDRA, STORAGE
 from . import promises
 from .client import MEMBER
@@ -51,5 +52,6 @@ DECLARED: Declared[CassandraSettings, CassandraCluster] = Declared(
     cluster=CassandraCluster,
     roles=_roles,
     client=CassandraCluster.new_client,
+    existing=ExistingCassandra,
 )
 Cassandra = adapter_of(DECLARED)

@@ -6,7 +6,7 @@ No message here repeats what was typed: text that is not understood may hold a p
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from ipaddress import ip_address
 from urllib.parse import parse_qsl, unquote, urlsplit
@@ -80,7 +80,12 @@ class Syntax:
 
 @dataclass(frozen=True, kw_only=True)
 class Address:
-    """A parsed URL; ``url`` is its text, which is known to hold no password."""
+    """A parsed URL.
+
+    Attributes:
+        url: Its text, which is known to hold no password.
+        remote_allowed: Whether the user has consented to a load on other machines.
+    """
 
     url: str
     scheme: str
@@ -88,6 +93,7 @@ class Address:
     user: str
     path: str
     options: Mapping[str, str]
+    remote_allowed: bool = False
 
 
 def parse(url: str, syntax: Syntax, password_variable: str) -> Address:
@@ -162,3 +168,13 @@ def check_local(address: Address) -> None:
                 f"--connect names {each}, which is not a loopback address: give --allow-remote too if you may load "
                 "that server and write to it"
             )
+
+
+def check_advertised(address: Address, hosts: Iterable[str]) -> None:
+    """Raise :class:`UsageError` if a member of the cluster may be on another machine, and that is not allowed."""
+    remote = sorted(host for host in hosts if host.startswith("/") or not Endpoint("", host, 0).local)
+    if remote and not address.remote_allowed:
+        raise UsageError(
+            f"the cluster at {address.url} advertises {remote[0]!r}, which is not a loopback address: give "
+            "--allow-remote too if you may load that server and write to it"
+        )

@@ -17,7 +17,7 @@ LARGEST = 2**20
 
 
 class Variables(NamedTuple):
-    """The names of a system's variables. ``mode`` says whether TLS is used, where the URL's scheme does not."""
+    """The names of a system's variables. ``mode`` is PostgreSQL's choice of TLS, or Kafka's of a SASL mechanism."""
 
     user: str
     password: str

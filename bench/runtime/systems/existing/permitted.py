@@ -53,12 +53,13 @@ def check(trial: Trial, family: Family, system: Running[Any]) -> None:
             f"{name} takes {', '.join(server.workloads)}"
         )
     make_load(trial.workload, trial.seed, trial.duration, family)
+    server.check_keys(trial.workload.keys)
     allowed = dict.fromkeys((*server.of_clients, *server.compared))
     if stray := next((each for each in trial.params if each not in allowed), None):
         raise UsageError(f"parameter {stray} cannot be set with --connect: {name} then takes {', '.join(allowed)}")
     _check_faults(trial, system)
     if importlib.util.find_spec(server.library) is None:
-        raise UsageError(f"the client of {name} is not installed: pip install {server.library}")
+        raise UsageError(f"the client of {name} is not installed: pip install {server.package or server.library}")
 
 
 def _check_faults(trial: Trial, system: Running[Any]) -> None:

@@ -21,6 +21,7 @@ from ..pgtransactions import TABLES, transact
 from ..programs.postgres import CONNECT_S, ERRORS
 from .address import Address, Endpoint, Syntax
 from .attached import Attached
+from .bounded import Bounded
 from .credentials import Credentials, Variables
 from .server import ANSWER_S, Findings, Server, open_ended
 
@@ -39,8 +40,6 @@ QUESTIONS = {
     "server_version": "SHOW server_version",
     "product": "SELECT pg_catalog.version()",
 }
-CONNECTIONS = 2
-"""The most that a client opens. An open loop would otherwise use up those of a server that is slow."""
 LOCK_WAIT = 0.2
 """The share of the request timeout for which a row's lock is awaited. Only a superuser may shorten
 ``deadlock_timeout``, and at its default a deadlock between two of our transfers would look like an outage."""
@@ -173,7 +172,7 @@ class ExistingPostgres(Server["PostgresSettings"]):
         """A client with a pool of its own."""
         client = _Client(self, attached, number)
         await client.pool.early(self.endpoint)
-        return client
+        return Bounded(client, attached.settings.request_timeout_s)
 
 
 def findings(url: str, said: Mapping[str, str]) -> Findings:
@@ -238,8 +237,6 @@ class _Client:
         self._first = f"SET LOCAL lock_timeout = {wait_ms}"
         self._schema = server.schema
         self._router = Router(attached, number, "", ANY_ERROR)
-        self._free = asyncio.Semaphore(CONNECTIONS)
-        self._closed = False
 
     async def ask(self, request: Any) -> Any:
         within_s = self._settings.request_timeout_s
@@ -248,19 +245,8 @@ class _Client:
             async with asyncio.timeout(within_s):
                 return await transact(connection, request, self._settings.isolation, self._first, self._schema)
 
-        try:
-            async with asyncio.timeout(within_s):
-                await self._free.acquire()
-        except TimeoutError:
-            raise Refused("all connections of the client are in use") from None
-        try:
-            if self._closed:
-                raise Refused("the client is closed")
-            reads = isinstance(request, Read | Balances)
-            return await self._router.ask(lambda endpoint: self.pool.use(endpoint, in_time), reads=reads)
-        finally:
-            self._free.release()
+        reads = isinstance(request, Read | Balances)
+        return await self._router.ask(lambda endpoint: self.pool.use(endpoint, in_time), reads=reads)
 
     async def close(self) -> None:
-        self._closed = True
         self.pool.close()

@@ -54,20 +54,24 @@ class Server(ABC, Generic[S]):
         syntax: Of its URLs.
         variables: That hold its credentials.
         library: The Python package that talks to it. The server's program need not be installed.
+        package: Its name for pip, if that differs.
         workloads: The kinds of workload that stay within the prefix.
         of_clients: The settings that only concern our clients.
         compared: The settings that are compared with :attr:`Findings.settings`. All others are refused.
         lossy: The settings with which the declaration promises what is left if acknowledged writes can be lost.
+        changed: What it means if :meth:`inspect` refuses it only after the load, as a clause.
         token: The random part of the prefix.
     """
 
     syntax: ClassVar[Syntax]
     variables: ClassVar[Variables]
     library: ClassVar[str]
+    package: ClassVar[str] = ""
     workloads: ClassVar[tuple[str, ...]]
     of_clients: ClassVar[tuple[str, ...]] = ("request_timeout_s",)
     compared: ClassVar[tuple[str, ...]] = ()
     lossy: ClassVar[Mapping[str, object]] = {}
+    changed: ClassVar[str] = "it was no longer a primary"
 
     def __init__(self, address: Address, credentials: Credentials, settings: S) -> None:
         self.address = address
@@ -79,6 +83,9 @@ class Server(ABC, Generic[S]):
     @abstractmethod
     def space(self) -> str:
         """What the trial may touch, such as "the schema quorumbench_1f"."""
+
+    def check_keys(self, keys: int) -> None:
+        """Raise :class:`UsageError` if it should not be given so many keys."""
 
     @abstractmethod
     async def inspect(self) -> Findings:

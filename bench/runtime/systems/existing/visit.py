@@ -143,7 +143,7 @@ class Visit:
             try:
                 risks = _wait(self._server.inspect()).risks
             except UsageError:
-                risks = ("it was no longer a primary",)
+                risks = (self._server.changed,)
         new = [f"after the load {each}" for each in risks if each not in self._found.risks]
         return self._promising(self.trial, replace(self._found, risks=(*self._found.risks, *new)))
 

@@ -47,6 +47,7 @@ class Own(ABC):
     user: ClassVar[str] = ""
     names: ClassVar[tuple[str, str, str, str]]
     """The variables of the password, the authority, the certificate and the key."""
+    start_s: ClassVar[float] = 60.0
 
     def __init__(self, *options: str, secure: bool = False) -> None:
         self.options, self.secure = options, secure
@@ -96,7 +97,7 @@ class Own(ABC):
                 stdout=log,
                 stderr=log,
             )
-        until(self._answers)
+        until(self._answers, self.start_s)
 
     def _answers(self) -> bool:
         assert self.process is not None

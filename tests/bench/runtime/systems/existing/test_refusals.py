@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import socket
+from dataclasses import replace
 from pathlib import Path
 
 import msgspec
@@ -13,13 +14,16 @@ from click.testing import CliRunner
 import bench
 from bench.cli import main, store
 from bench.errors import UsageError
-from bench.runtime.systems.existing import postgres, redis
-from bench.runtime.systems.existing.address import Endpoint
+from bench.runtime.systems.apache_kafka.settings import KafkaSettings
+from bench.runtime.systems.cassandra.settings import CassandraSettings
+from bench.runtime.systems.existing import cassandra, kafka, postgres, redis
+from bench.runtime.systems.existing.address import Endpoint, parse
 from bench.runtime.systems.existing.credentials import credentials_of
 from bench.trial import Trial
 from bench.trial.existing import Existing
 
 REDIS, POSTGRES, ETCD = "redis://127.0.0.1:1", "postgresql://me@127.0.0.1:1/db", "http://127.0.0.1:1,http://127.0.0.1:2"
+KAFKA, CASSANDRA = "kafka://127.0.0.1:1", "cassandra://127.0.0.1:1"
 
 
 @pytest.fixture(autouse=True)
@@ -50,6 +54,8 @@ def refusal(*words: str) -> str:
         ("redis", "rediss://localhost.invalid:6379"),
         ("postgres", "postgresql://me@[2001:db8::1]:5432/db"),
         ("etcd", "http://127.0.0.1:1,http://etcd.invalid:2379"),
+        ("apache-kafka", f"{KAFKA},kafka://kafka.invalid:9092"),
+        ("cassandra", "cassandras://192.0.2.1:9042"),
     ],
 )
 def test_another_machine_is_refused_before_any_lookup(system: str, url: str) -> None:
@@ -77,6 +83,7 @@ def test_only_what_is_certainly_on_this_machine_is_local() -> None:
         ("postgres", f"{POSTGRES}?sslmode=hunter2"),
         ("postgres", "host=127.0.0.1 password=hunter2"),
         ("etcd", "http://127.0.0.1:1,http://root:hunter2@127.0.0.1:2"),
+        ("apache-kafka", "kafka://me:hunter2@127.0.0.1:1"),
     ],
 )
 def test_a_password_in_the_url_is_refused_and_not_repeated(system: str, url: str) -> None:
@@ -90,7 +97,7 @@ def test_a_url_without_its_option_is_not_repeated() -> None:
 @pytest.mark.parametrize(
     ("words", "sentence"),
     [
-        (("raft", REDIS), "these systems do: etcd, postgres, redis"),
+        (("raft", REDIS), "these systems do: apache-kafka, cassandra, etcd, postgres, redis"),
         (("xa", POSTGRES), "xa does not take --connect"),
         (("redis", ""), "must begin with redis://"),
         (("redis", "redis://:1"), "names no host"),
@@ -113,6 +120,8 @@ def test_a_url_without_its_option_is_not_repeated() -> None:
         (("redis", REDIS, "--address", "127.0.0.1:1"), "no scenario or --address"),
         (("etcd", ETCD, "--nodes", "3"), "number of endpoints"),
         (("etcd", ETCD, "--param", "election_timeout_s=2"), "cannot be set with --connect"),
+        (("cassandra", CASSANDRA, "--param", "num_tokens=4"), "cannot be set with --connect"),
+        (("apache-kafka", KAFKA, "--keys", "500"), "at most the parameter topics, 16"),
     ],
 )
 def test_refusals(words: tuple[str, ...], sentence: str) -> None:
@@ -183,3 +192,45 @@ def test_a_relative_is_stored_under_its_own_name_and_version() -> None:
     assert redis.findings(REDIS, {"redis_version": "7.2.4", "valkey_version": "9.1.0"}, {}).version == "Valkey 9.1.0"
     said = {"server_version": "13.0.0", "product": "CockroachDB CCL v25.1.2 (x86_64-pc-linux-gnu)"}
     assert postgres.findings(POSTGRES, said).version == "CockroachDB 25.1.2"
+
+
+SAFE_KAFKA = dict(zip(kafka.CONFIG, ("3", "2", "false", kafka.NEVER, "3", "2"), strict=True))
+
+
+@pytest.mark.parametrize(
+    ("config", "settings", "risk"),
+    [
+        ({kafka.MINIMUM: "1"}, {}, "min.insync.replicas=1"),
+        ({kafka.REPLICAS: "1"}, {}, "default.replication.factor=1"),
+        ({"transaction.state.log.min.isr": "1"}, {}, "transaction.state.log.min.isr=1"),
+        ({kafka.UNCLEAN: "true"}, {}, "may be elected"),
+        ({}, {"replication_factor": 1}, "(replication_factor=1"),
+        ({}, {"acks": "1"}, "acks=1"),
+    ],
+)
+def test_each_way_in_which_one_broker_can_lose_a_record_is_a_risk(config, settings, risk: str) -> None:
+    assert not kafka.findings([SAFE_KAFKA, SAFE_KAFKA], KafkaSettings()).risks
+    (found,) = kafka.findings([SAFE_KAFKA, SAFE_KAFKA | config], KafkaSettings(**settings)).risks
+    assert risk in found
+    assert kafka.findings([SAFE_KAFKA, {}], KafkaSettings()).risks
+
+
+def test_what_follows_from_the_views_of_a_ring() -> None:
+    address, serial = (
+        parse(CASSANDRA, cassandra.ExistingCassandra.syntax, ""),
+        CassandraSettings(lightweight_transactions=True),
+    )
+    a, b = (cassandra.Node(name, "dc1", ("127.0.0.1",)) for name in "ab")
+    first, second = cassandra.View(a, (b,), "5.0.9", "batch"), cassandra.View(b, (a,), "5.0.9", "group")
+    assert not cassandra.findings(address, [first, second], serial).risks
+    for views in ([first], *([first, second._replace(commitlog_sync=mode)] for mode in ("periodic", ""))):
+        assert cassandra.findings(address, views, serial).risks
+    weak = cassandra.findings(address, [first, second], CassandraSettings(read_level="ONE", write_level="ONE"))
+    assert weak.stale_reads and weak.reported["replicas"] == "2"
+    with pytest.raises(UsageError, match="different clusters"):
+        cassandra.findings(address, [first._replace(peers=()), second], serial)
+
+    far = first._replace(peers=(cassandra.Node("c", "dc2", ("192.0.2.1",)),))
+    with pytest.raises(UsageError, match="--allow-remote"):
+        cassandra.findings(address, [far], serial)
+    assert cassandra.findings(replace(address, remote_allowed=True), [far], serial).reported["replicas"] == "1"
