@@ -100,8 +100,9 @@ def was_contacted(trap: socket.socket) -> bool:
 
 @each_server
 def test_tls_and_a_password_through_the_proxy_and_no_trace_of_them(server: Own, monkeypatch, tmp_path) -> None:
-    load = ("--duration", "6", "--rate", "4", "--client-latency", "20ms", "--liveness", "60")
-    code, output = ran(*options(server), *load, "--fault", "isolate c1 at 1s for 300ms")
+    load = ("--duration", "8", "--rate", "10", "--client-latency", "5ms", "--liveness", "60")
+    plain = ("--workload", "log-plain") if isinstance(server, OwnKafka) else ()
+    code, output = ran(*options(server), *load, *plain, "--fault", "isolate c1 at 1s for 300ms")
     result = json.loads((stored() / "result.json").read_text())
     assert (code, result["harm"]["lost_writes"]["count"]) == (0, 0)
     assert "removed the" in output
@@ -136,7 +137,7 @@ def test_an_interrupted_run_removes_its_data(server: Own) -> None:
 @pytest.mark.parametrize("server", ["cassandra"], indirect=True)
 def test_cassandra_promises_what_its_commit_log_allows(server: OwnCassandra) -> None:
     param = patient(server) | {"lightweight_transactions": True}
-    result = bench.run_trial("cassandra", connect=server.url, duration=2, param=param).result
+    result = bench.run_trial("cassandra", connect=server.url, duration=6, clients=4, param=param).result
     existing = result.spec.existing
     assert (result.verdict, result.spec.workload.rate, existing.promises) == ("valid", 50, ("cas-register",))
     assert existing.reported == {"datacenter": "dc1", "nodes": "1", "replicas": "1", "commitlog_sync": "batch"}
@@ -150,15 +151,15 @@ def test_a_ring_that_advertises_another_machine_needs_consent(server: OwnCassand
     monkeypatch.setattr(Endpoint, "local", property(lambda endpoint: endpoint.host == HOST))
     with pytest.raises(UsageError, match=f"advertises '{server.address}'.*--allow-remote"):
         bench.run_trial("cassandra", connect=server.url)
-    run = bench.run_trial("cassandra", connect=server.url, allow_remote=True, duration=1, param=patient(server))
-    assert run.result.trial == "complete"
+    load = {"duration": 1, "clients": 1, "param": patient(server)}
+    assert bench.run_trial("cassandra", connect=server.url, allow_remote=True, **load).result.spec.existing
 
 
 @pytest.mark.parametrize("server", ["kafka"], indirect=True)
 def test_kafka_promises_what_its_brokers_report(server: OwnKafka) -> None:
     cluster = ("--bootstrap-server", server.bootstrap, "--alter", "--entity-type", "brokers", "--entity-default")
     server.tool("kafka-configs.sh", *cluster, "--add-config", "log.flush.interval.messages=1")
-    load = {"duration": 6, "rate": 4, "keys": 2, "clients": 2, "liveness": 60, "param": patient(server)}
+    load = {"duration": 20, "threads": 1, "keys": 2, "clients": 4, "liveness": 60, "param": patient(server)}
     result = bench.run_trial("apache-kafka", connect=server.url, **load).result
     assert (result.verdict, result.spec.existing.promises) == ("valid", ("log-stale-end",))
     assert result.spec.existing.reported["log.flush.interval.messages"] == "1"

@@ -58,7 +58,8 @@ def default_signals() -> None:
 
 @contextmanager
 def command(*words: str, variables: Mapping[str, str] | None = None) -> Iterator[subprocess.Popen[str]]:
-    environment = {**os.environ, "PYTHONPATH": str(ROOT), **(variables or {})}
+    path = os.pathsep.join(filter(None, (str(ROOT), os.environ.get("PYTHONPATH"))))  # clients may be installed there
+    environment = {**os.environ, "PYTHONPATH": path, **(variables or {})}
     with subprocess.Popen(
         [sys.executable, "-m", "bench", *words],
         env=environment,
