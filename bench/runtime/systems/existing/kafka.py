@@ -30,7 +30,7 @@ NEVER = str(2**63 - 1)
 RETENTION = {"cleanup.policy": "delete", "retention.ms": str(7 * 86_400_000), "retention.bytes": "-1"}
 """Kafka's defaults. With those of the cluster, records that it deletes on purpose could look lost."""
 TOPICS_S = 20.0
-"""The time for creating or deleting all topics."""
+"""The time for creating or deleting all topics, or for deleting the group."""
 
 
 class ExistingKafka(Server[KafkaSettings]):
@@ -98,14 +98,15 @@ class ExistingKafka(Server[KafkaSettings]):
         errors: list[Any] = []
         resolver = Resolver(_route({each.where: each.where for each in address.endpoints}, others))
         settings = {**connection(bootstrap), **self._common, "error_cb": errors.append}
-        admin = resolver.client(importlib.import_module("confluent_kafka.admin").AdminClient, settings)
-        try:
-            yield admin
-        except kafka.KafkaException as error:
-            check_brokers(address, tuple(others))
-            admin.poll(0)  # a request only times out; why it had no connection is reported apart
-            causes = [each for each in errors if each.code() != kafka.KafkaError._ALL_BROKERS_DOWN]
-            raise OSError((causes or error.args)[-1].str()) from None
+        # Left to the garbage collector, it would go on connecting to the brokers.
+        with resolver.client(importlib.import_module("confluent_kafka.admin").AdminClient, settings) as admin:
+            try:
+                yield admin
+            except kafka.KafkaException as error:
+                check_brokers(address, tuple(others))
+                admin.poll(0)  # a request only times out; why it had no connection is reported apart
+                causes = [each for each in errors if each.code() != kafka.KafkaError._ALL_BROKERS_DOWN]
+                raise OSError((causes or error.args)[-1].str()) from None
 
     async def inspect(self) -> Findings:
         """The defaults of each broker, which the topics of the run will have."""
@@ -153,7 +154,7 @@ class ExistingKafka(Server[KafkaSettings]):
                 # Its offsets went with the topics, so Kafka deletes it by itself if we may not.
                 with suppress(importlib.import_module("confluent_kafka").KafkaException):
                     (deleted,) = admin.delete_consumer_groups(
-                        [f"{self.prefix}count"], request_timeout=ANSWER_S
+                        [f"{self.prefix}count"], request_timeout=TOPICS_S
                     ).values()
                     deleted.result()
 
