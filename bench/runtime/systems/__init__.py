@@ -15,6 +15,8 @@ from ...plugins import system as plugged_system
 from ...plugins import unknown_product
 from .cassandra import Cassandra
 from .apache_kafka import APACHE_KAFKA
+from .apache_kafka import APACHE_KAFKA
+from .cassandra import Cassandra
 from .consul import Consul
 from .consul_gossip import ConsulGossip
 from .declared import adapter_of
@@ -46,6 +48,8 @@ from .zookeeper import ZooKeeper
 OURS: dict[str, type[System]] = {
     "cassandra": Cassandra,
     "apache-kafka": adapter_of(APACHE_KAFKA),
+    "apache-kafka": adapter_of(APACHE_KAFKA),
+    "cassandra": Cassandra,
     "consul": Consul,
     "consul-gossip": ConsulGossip,
     "etcd": Etcd,
