@@ -13,8 +13,6 @@ from typing import Any
 from ...plugins import names as plugged
 from ...plugins import system as plugged_system
 from ...plugins import unknown_product
-from .cassandra import Cassandra
-from .apache_kafka import APACHE_KAFKA
 from .apache_kafka import APACHE_KAFKA
 from .cassandra import Cassandra
 from .consul import Consul
@@ -46,8 +44,6 @@ from .xa import Xa
 from .zookeeper import ZooKeeper
 
 OURS: dict[str, type[System]] = {
-    "cassandra": Cassandra,
-    "apache-kafka": adapter_of(APACHE_KAFKA),
     "apache-kafka": adapter_of(APACHE_KAFKA),
     "cassandra": Cassandra,
     "consul": Consul,
