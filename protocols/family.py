@@ -167,10 +167,12 @@ class Opinions:
     Attributes:
         down: names of the servers that are suspected, from a server's view.
         settles: (server config, servers) -> seconds without faults after which every server knows who is up.
+        incidental: whether the servers have another job, so that a trial in which none was suspected is not void.
     """
 
     down: Callable[[Any], Collection[str]]
     settles: Callable[[Any, int], float]
+    incidental: bool = False
 
 
 @dataclass(frozen=True)

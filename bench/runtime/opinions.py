@@ -211,7 +211,7 @@ def calm(record: RunRecord, settles: int) -> bool:
 
 def vacuous(record: RunRecord, family: Family) -> str | None:
     """Why no failure was detected in this run, in one sentence; None if one was, or the protocol detects none."""
-    if family.opinions is None or any(mark.name == DEEMED_DOWN for mark in record.marks):
+    if family.opinions is None or family.opinions.incidental or any(mark.name == DEEMED_DOWN for mark in record.marks):
         return None
     return "no server suspected another, so nothing was detected, rightly or wrongly: let one crash"
 

@@ -48,6 +48,7 @@ def run(load: Workload, seconds: int, params: dict[str, Any], *faults: str, **fi
         )
     )
     assert record is not None
+    print(result.void_reason, result.checks, result.operations, result.harm)
     return result, record
 
 
