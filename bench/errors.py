@@ -23,6 +23,14 @@ class UsageError(Exception):
     """The input is wrong: the command ends with this one sentence and exit code 2, and nothing is written."""
 
 
+class ProgramError(UsageError):
+    """A user's program did not become a node. ``lines`` quote the end of its stderr."""
+
+    def __init__(self, sentence: str, lines: Iterable[str] = ()) -> None:
+        self.sentence, self.lines = sentence, tuple(lines)
+        super().__init__("\n".join((sentence, *self.lines)))
+
+
 class HarnessError(Exception):
     """The harness, not the protocol under test, failed: exit code 70.
 

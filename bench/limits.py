@@ -164,11 +164,12 @@ COMBINATIONS: Final = Limit(
 )
 CANDIDATES: Final = Limit("candidates", 100_000, "candidates", "Candidates of a study.")
 TRIALS: Final = Limit("trials", 10_000_000, "trials", "Trials of a sweep or study: cells or candidates times seeds.")
+PROGRAM_BYTES: Final = Limit("program_bytes", GIB, "bytes", "Size of the files of `--bin` and `--with` together.")
 PROCESSES: Final = Limit("processes", 1_024, "processes", "`--jobs`, load generators, and node actors of a live trial.")
 
 GROUPS: Final = {
     "Files": (FILE_BYTES, CONFIGURATION_BYTES, REVIEWED, CASES, LINE_BYTES, LINES, NESTING, TABLE_BYTES, OPERATIONS),
-    "Trials": (NODES, CLIENTS, LINKS, THREADS, KEYS, VALUE_BYTES, DATA_BYTES, RATE, DURATION, FAULTS),
+    "Trials": (NODES, CLIENTS, LINKS, THREADS, KEYS, VALUE_BYTES, DATA_BYTES, RATE, DURATION, FAULTS, PROGRAM_BYTES),
     "Sweeps and studies": (CELLS, COMBINATIONS, CANDIDATES, TRIALS, PROCESSES),
 }
 """Every limit, under its heading in the reference."""

@@ -221,6 +221,9 @@ def kind(name: str) -> KindOfWorkload:
     Raises:
         UsageError: there is none.
     """
+    of_programs: dict[str, KindOfWorkload] = importlib.import_module("bench.workload.maelstrom").KINDS
+    if name in of_programs:
+        return of_programs[name]
     if name not in kinds():
         raise unknown_name("kind of workload", name, kinds())
     found: KindOfWorkload = importlib.import_module(f"bench.workload.{name}").KIND
@@ -279,7 +282,10 @@ def real_names() -> tuple[str, ...]:
 
 
 def real_family(name: str) -> Family | None:
-    """A real system as a family; None if there is none of that name."""
+    """A real system as a family, or the family that stands for a user's program; None for any other name."""
+    if name == "program":
+        found: Family = importlib.import_module("bench.runtime.maelstrom.family").family
+        return found
     if name not in real_names():
         return None
     system = importlib.import_module("bench.runtime.systems").system_named(name)

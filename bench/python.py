@@ -33,7 +33,7 @@ if TYPE_CHECKING:
     from .trial import Result, Trial
 
 _TIMES = ("duration", "warmup", "liveness", "nemesis_interval", "nemesis_length", "clock_offset")
-_REPEATED = ("fault", "faults", "param")
+_REPEATED = ("fault", "faults", "param", "env", "files")
 
 
 @dataclass(frozen=True)
@@ -83,6 +83,7 @@ def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
 
     Args:
         protocol: its name (see ``bench list``), a ``.py`` file that declares a ``Family``, or an imported ``Family``.
+            ``"program"`` is the one that the option ``bin`` names, which runs live; ``files`` stands for ``--with``.
         options: those of ``bench run``. ``param`` may be a dictionary, ``fault`` one text or several.
 
     Raises:
@@ -90,6 +91,7 @@ def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
     """
     from .cli.build import RunOptions, build_trial
     from .plugins import protocol_names, protocol_of
+    from .trial.programs import is_program
 
     protocol = protocol_of(protocol)
     known = {field.name for field in fields(RunOptions)}
@@ -98,7 +100,7 @@ def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
         if name not in known:
             raise unknown_name("option", name, sorted(known))
         written[name] = _written(name, value)
-    given = RunOptions(protocol=protocol, **written)
+    given = RunOptions(protocol=protocol, **({"runtime": "ray"} if is_program(protocol) else {}) | written)
     if protocol not in protocol_names():
         from .cli.systems import for_program
 
@@ -109,10 +111,12 @@ def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
 def _written(name: str, value: Any) -> Any:
     """A value as it would be typed."""
     limits.check_depth(value, name)
-    if name == "param" and isinstance(value, Mapping):
+    if name in ("param", "env") and isinstance(value, Mapping):
         return tuple(f"{key}={_param(each)}" for key, each in value.items())
     if name in _REPEATED:
-        return (value,) if isinstance(value, str) else tuple(value)
+        return tuple(map(str, (value,) if isinstance(value, str | Path) else value))
+    if isinstance(value, Path):
+        return str(value)
     if name in _TIMES and isinstance(value, (int, float)):
         return f"{value!r}"
     if name in ("latency", "client_latency") and isinstance(value, (int, float)):

@@ -27,6 +27,7 @@ from .trial.collecting import collected
 from .trial.harness import Cpus
 from .trial.mutation import load_family
 from .trial.params import build_configs
+from .trial.programs import is_program, server_names
 from .trial.record import RunRecord
 from .trial.timing import timing_of
 
@@ -51,6 +52,10 @@ def prepare(trial: Trial) -> tuple[Family, Any, Any]:
     server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
     if trial.link == "packets" and real_system(trial.protocol) is None:
         raise UsageError(f"link 'packets' is for real systems, and {trial.protocol} is a protocol: use tcp or ray")
+    if is_program(trial.protocol):
+        from .runtime.maelstrom import refusals
+
+        refusals.check(trial)
     for fault in trial.faults:
         check_lie(fault, family, trial.runtime)
         if isinstance(fault, Action):
@@ -73,10 +78,10 @@ def check_schedule(trial: Trial, faults: Sequence[AnyFault], remedy: str) -> Non
     ``remedy`` says what to do about one that comes after the load.
     """
     family = load_family(trial.protocol, trial.mutant)
-    servers = [f"n{index + 1}" for index in range(trial.nodes)]
+    servers = server_names(trial)
     zones = zones_of(trial.network, servers, [f"c{index + 1}" for index in range(trial.workload.clients)])
     roles: tuple[str, ...] = ()
-    if faults and trial.protocol not in protocol_names():  # roles and shards of a real system are targets too
+    if faults and real_system(trial.protocol) is not None:  # roles and shards of a real system are targets too
         from .runtime.systems import description_of
 
         settings = build_configs(family, trial.params, trial.nodes)[0]
@@ -248,6 +253,8 @@ def run_trial(
             "give its address to bench run --connect"
         )
 
+    programs = [trial.params] if is_program(trial.protocol) else []
+
     def judge(record: RunRecord, cpus: Cpus | None = None) -> Result:
         record.figures |= {f"derived.{name}": value for name, value in timing_of(trial, family).derived(trial).items()}
         if family.leader is None and real_system(trial.protocol) is None:
@@ -255,8 +262,12 @@ def run_trial(
         where: dict[str, Any] = {"workers": record.workers} if record.workers else {}
         where |= families.paths(trial.protocol)
         if not local.has(trial.protocol):
-            where["code_version"] = collect([trial.protocol]).version
+            where["code_version"] = collect([trial.protocol], programs=programs).version
         result = assess(trial, record, family, provenance(None if visit is None else visit.command) | where)
+        if programs:
+            from .runtime.maelstrom.figures import explained
+
+            result = explained(result)
         return msgspec.structs.replace(result, cpus=cpus)
 
     cpus = None

@@ -259,6 +259,8 @@ class Family:
         risky_marks: the marks that ``in_run`` finds among what happened, if a node made them.
         excludes: faults outside the protocol's failure model, which the torture and ``--nemesis`` leave out:
             kinds such as ``lose-disk`` or ``clock-jump``, and ``one-way`` for links that work in one direction only.
+        expects_absence: whether a compare-and-set can expect that a key is absent. If not, the load expects 0 in its
+            place, which it never writes.
     """
 
     name: str
@@ -313,6 +315,7 @@ class Family:
     in_run: Callable[[Any, Any, int, str, Happened], Promise | None] | None = None
     risky_marks: tuple[str, ...] = ()
     excludes: tuple[str, ...] = ()
+    expects_absence: bool = True
 
     def __post_init__(self) -> None:
         if self.server_config is Parameters:

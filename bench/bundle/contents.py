@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import functools
 import importlib
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from importlib.metadata import EntryPoint
 from typing import Any
 
@@ -20,6 +20,7 @@ from ..errors import UsageError
 from ..provenance import code_version
 from . import local, pickling
 from .functions import Walk, find, home, late_imports
+from .programs import manifest_of
 from .sources import Source, below, closure, mentions, named
 
 
@@ -40,6 +41,7 @@ class Packed(msgspec.Struct, frozen=True):
         protocols: name -> its module, and the attribute that holds it.
         points: the kind, name and value of each entry point.
         functions: name -> its pickle.
+        programs: see :class:`Bundle`.
     """
 
     version: str
@@ -47,6 +49,7 @@ class Packed(msgspec.Struct, frozen=True):
     protocols: dict[str, tuple[str, str]]
     points: list[tuple[plugins.Kind, str, str]]
     functions: dict[str, bytes]
+    programs: dict[str, str] = {}
 
 
 def version_of(files: Iterable[tuple[str, bytes]], functions: Iterable[str]) -> str:
@@ -66,17 +69,20 @@ class Bundle:
         protocols: the names of those that are not built in.
         points: the plug-ins that are used, by kind and name.
         functions: names from :func:`.functions.name_of`.
+        programs: each program with its files, as they were typed -> their digest. Their trials send the files.
     """
 
     texts: dict[Source, bytes]
     protocols: tuple[str, ...]
     points: dict[tuple[plugins.Kind, str], EntryPoint]
     functions: tuple[str, ...]
+    programs: Mapping[str, str] = field(default_factory=dict)
 
     @functools.cached_property
     def version(self) -> str:
         """The code version of its trials."""
-        return version_of(((source.file, text) for source, text in self.texts.items()), self.functions)
+        files = ((source.file, text) for source, text in self.texts.items())
+        return version_of(files, (*self.functions, *self.programs.values()))
 
     @functools.cached_property
     def packed(self) -> bytes:
@@ -94,7 +100,7 @@ class Bundle:
         }
         points = [(kind, name, point.value) for (kind, name), point in self.points.items()]
         functions = {name: pickling.dumps(find(name), self.texts) for name in self.functions}
-        return msgspec.msgpack.encode(Packed(self.version, folders, protocols, points, functions))
+        return msgspec.msgpack.encode(Packed(self.version, folders, protocols, points, functions, dict(self.programs)))
 
     def needs(self) -> list[str]:
         """The modules that its code imports only during a trial."""
@@ -108,6 +114,7 @@ def collect(
     functions: Collection[str] = (),
     modules: Iterable[str] = (),
     scripts_of: Iterable[Callable[..., Any] | None] = (),
+    programs: Iterable[Mapping[str, Any]] = (),
 ) -> Bundle:
     """The bundle for some trials.
 
@@ -116,6 +123,7 @@ def collect(
         functions: that workers call, from :func:`.functions.name_of`.
         modules: that workers import.
         scripts_of: functions that only the driver calls. Their files count, but not the values that they refer to.
+        programs: the parameters of those trials that run a user's program.
 
     Raises:
         UsageError: a protocol exists only in this process.
@@ -143,7 +151,9 @@ def collect(
         sources += [*found, *(below(found[0].folder, found[0].folder / found[0].top) if found else ())]
     texts = {source: source.text() for source in (closure(sources, own) if points else sources)}
     _check_names(texts)
-    return Bundle(texts, tuple(protocols), points, tuple(functions))
+    distinct = {tuple(each.get(name) for name in ("bin", "args", "files")): each for each in programs}
+    digests = {each.typed: each.digest for each in map(manifest_of, distinct.values())}
+    return Bundle(texts, tuple(protocols), points, tuple(functions), digests)
 
 
 def _check_names(texts: dict[Source, bytes]) -> None:

@@ -19,6 +19,7 @@ from types import CodeType, ModuleType
 
 from ..errors import UsageError
 from ..provenance import ROOT, SOURCES
+from . import programs
 from .sources import Source, closure
 
 MUTANT = "__mutant_"
@@ -92,7 +93,8 @@ def unchanging() -> Iterator[None]:
     mine: set[Source] = set()
     _held.append(mine)
     try:
-        yield
+        with programs.unchanged():
+            yield
     finally:
         _held[:] = [each for each in _held if each is not mine]
         for source in mine:

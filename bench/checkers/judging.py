@@ -225,7 +225,7 @@ def _run(history: Any, model: Model, budget_s: float, options: Options) -> list[
         return [model.check(history, budget_s, **{name: getattr(options, name) for name in model.options})]
     match model.kind:
         case "isolation":
-            return [_isolated(history, model.name, budget_s, options.level, options)]
+            return [_isolated(history, model.name, budget_s, options.level or next(iter(model.asked), None), options)]
         case "level":
             return [_isolated(history, _kind(history), budget_s, model.name, options)]
         case "session":

@@ -34,7 +34,7 @@ class Model:
             that nodes promise about the events that they emit.
         takes: what its checks work on.
         options: those of :class:`.judging.Options` that say something to it.
-        asked: (events) the properties that are checked; empty: those that the model has by default.
+        asked: (events) the properties that are checked; (isolation) the level. Empty: the model's default.
         functions: what the argument and the result of each function must be; other functions are refused.
         check: (objects and workloads) called with the history, the budget in seconds, and each option by its name.
         signs: by which it is detected; without any, it has to be named.
@@ -167,6 +167,8 @@ _MODELS = (
     Model("unique-ids", "generate: no id is given out twice", "workload", "operations",
           functions={"generate": (ANY, THING)}, check=_check("object.jepsen:check_unique_ids"),
           signs=(only("generate"),)),
+    Model("echo", "Maelstrom's: every echo returns what it was given", "workload", "operations",
+          functions={"echo": (ANY, ANY)}, check=_check("object.echo:check"), signs=(only("echo"),)),
     Model("query", "scan, find, join: each row is a read of its record, all pairs are there", "workload", "operations",
           functions=shapes.QUERY, check=_check("object.query:check"), signs=(only(*shapes.QUERY),)),
     Model("query-complete", "put, find: no look-up misses a record", "workload", "operations",
@@ -258,7 +260,7 @@ MODELS: Final[dict[str, Model]] = {model.name: model for model in _MODELS}
 
 
 def model_named(name: str) -> Model:
-    """The model of that name; after the name of one of events, a colon and the properties that are asked of it.
+    """The model of that name. A colon may follow, with the properties asked of events, or a level of isolation.
 
     Raises:
         UsageError: there is none.
@@ -266,7 +268,7 @@ def model_named(name: str) -> Model:
     if name in MODELS:
         return MODELS[name]
     plain, _, asked = name.partition(":")
-    if asked and plain in MODELS and MODELS[plain].kind == "events":
+    if asked and plain in MODELS and MODELS[plain].kind in ("events", "isolation"):
         return replace(MODELS[plain], asked=tuple(each.strip() for each in asked.split(",")))
     check = plugins.checker(name)
     if check is None:

@@ -15,7 +15,7 @@ from typing import Any
 
 import click
 
-from ..errors import EXIT_HARNESS, EXIT_USAGE, HarnessError, UsageError, storage_failure, unknown_name
+from ..errors import EXIT_HARNESS, EXIT_USAGE, HarnessError, ProgramError, UsageError, storage_failure, unknown_name
 from ..literal import escaped_output, one_line
 from ..uris import redacted
 from ..version import __version__
@@ -27,6 +27,7 @@ VERBS: dict[str, tuple[str, str]] = {
     "list": ("listing", "List protocols, parameters, faults and more."),
     "systems": ("available", "List the real servers, installed or missing."),
     "run": ("run", "Run one trial and check it."),
+    "maelstrom": ("maelstrom", "Test your own program with Maelstrom's command line."),
     "incident": ("incident", "Replay a public incident, with or without its fix."),
     "sweep": ("sweep", "Sweep parameters on Ray actors, or run an experiment."),
     "tune": ("tune", "Search for the best parameters under constraints."),
@@ -116,6 +117,8 @@ class Bench(click.Group):
     def _exit_code(self, args: Sequence[str] | None, prog_name: str, extra: dict[str, Any]) -> Any:
         try:
             code = super().main(args, prog_name, **extra)
+        except ProgramError as error:
+            code = _say("\n".join(map(one_line, (error.sentence, *error.lines))), EXIT_USAGE)
         except UsageError as error:
             code = _say(one_line(str(error)), EXIT_USAGE)
         except click.exceptions.NoArgsIsHelpError as error:

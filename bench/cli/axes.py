@@ -15,7 +15,9 @@ from ..report.results.grid import UNUSED
 from ..trial import Trial
 from ..trial.mutation import load_family
 from ..trial.params import Parameter, check_units, describe, format_value, parse_param
+from ..trial.programs import is_program
 from ..units import seconds
+from . import programs
 from .build import RunOptions, build_trial, duration_of
 from .systems import DURATION, for_system, is_system, random_faults
 from .trial_options import OPTIONS, converted
@@ -45,7 +47,7 @@ def assignments(texts: Sequence[str]) -> dict[str, str]:
     found: dict[str, str] = {}
     for text in texts:
         name, _, values = (part.strip() for part in text.partition("="))
-        name = name.replace("-", "_")
+        name = name if programs.is_axis(name) else name.replace("-", "_")
         if not name or not values:
             raise UsageError(f"{text!r} is malformed: write NAME=VALUE,VALUE, as in nodes=3,5")
         if name in found:
@@ -101,6 +103,8 @@ class Subject:
 
     def applies(self, name: str, protocol: str) -> bool:
         """Whether an axis means something to one of the protocols."""
+        if programs.is_axis(name):
+            return is_program(protocol)
         return name not in self.parameters or protocol in self.parameters[name]
 
     def value(self, name: str, text: str) -> Any:
@@ -109,6 +113,8 @@ class Subject:
         Raises:
             UsageError: there is no such axis, or this is not one of its values.
         """
+        if programs.is_axis(name) and any(map(is_program, self.protocols)):
+            return programs.axis_value(name, text)
         if name in self.parameters:
             protocol = next(iter(self.parameters[name]))
             family = self._families[protocol]
@@ -166,7 +172,9 @@ class Subject:
         for name, value in point.items():
             if value == UNUSED or not self.applies(name, protocol):
                 continue
-            if name in self.parameters:
+            if programs.is_axis(name):
+                given = programs.with_axis(given, name, value)
+            elif name in self.parameters:
                 params.append(f"{name}={_typed(name, self._widened(name, protocol, value))}")
             elif (option := self._option(name)) in given:
                 raise UsageError(f"{option} is given twice: leave out {name}= or {OPTIONS[option].opts[0]}")
@@ -184,12 +192,14 @@ class Subject:
         real = [name for name in self.protocols if is_system(name)]
         if real and self.runtime != "ray":
             raise UsageError(f"{real[0]} is a real server, which cannot be simulated: use --runtime ray")
+        if any(map(is_program, self.protocols)) and len(self.protocols) > 1:
+            given = programs.beside(given | {"nemesis": programs.random_faults(given["nemesis"])}, self.protocols)
         if real:  # protocols beside them get the same random faults and the same length of load
             given = given | {"nemesis": random_faults(given["nemesis"], real)}
             if given["protocol"] in real:
                 given = for_system(given)
             given["duration"] = given["duration"] or DURATION
-        return build_trial(RunOptions(**given))
+        return programs.alike(build_trial(RunOptions(**given)), self.protocols)
 
 
 def _typed(name: str, value: Any) -> str:

@@ -6,12 +6,15 @@ from collections.abc import Sequence
 from typing import Any
 
 from rich.table import Table
+from rich.text import Text
 
 from ..errors import UsageError, worst_exit
 from ..report.outages import outages_text
 from ..run import run_trial
 from ..trial import Result, Trial
 from ..trial.outages import writes_back
+from ..trial.programs import PROGRAM, is_program, subject
+from . import programs
 from .build import RunOptions, build_trial
 from .execute import Output
 from .progress import progress
@@ -29,16 +32,18 @@ def trials(names: Sequence[str], given: dict[str, Any]) -> list[Trial]:
         UsageError: one of them cannot be given these options.
     """
     real = [name for name in names if is_system(name)]
+    if any(map(is_program, names)):
+        given = {**programs.live({**given, "protocol": PROGRAM}), "nemesis": programs.random_faults(given["nemesis"])}
     if real:
         given = {**given, "nemesis": random_faults(given["nemesis"], real)}
     found = []
     for name in names:
-        options = {**given, "protocol": name}
+        options = programs.beside({**given, "protocol": name}, names)
         if name in real:
             options = for_system(options)
         elif real:
             options |= {"runtime": "ray", "duration": given["duration"] or DURATION}
-        found.append(build_trial(RunOptions(**options)))
+        found.append(programs.alike(build_trial(RunOptions(**options)), names))
     return found
 
 
@@ -70,13 +75,15 @@ def run_beside(
     out, table = console(), _table(results)
     out.width = max(out.width, out.measure(table, options=out.options.update_width(1000)).maximum)  # cut no verdict off
     out.print(table)
+    if any(map(is_program, names)):
+        out.print(programs.ALIKE)
     for result, _ in results:
         if longer := outages_text(result, duration):
-            out.print(f"{result.protocol}: longest outage of one client: {longer}", markup=False)
+            out.print(f"{subject(result.spec)}: longest outage of one client: {longer}", markup=False)
         for violation in result.violations:
-            out.print(f"{result.protocol}: {violation.name}: {violation.reason}", markup=False)
+            out.print(f"{subject(result.spec)}: {violation.name}: {violation.reason}", markup=False)
         if result.harmful and result.verdict != "invalid":
-            out.print(f"{result.protocol}: {closing_line(result).plain}", markup=False)
+            out.print(f"{subject(result.spec)}: {closing_line(result).plain}", markup=False)
     return worst_exit([result.exit_code(output.fail_on_harm) for result, _ in results])
 
 
@@ -88,7 +95,7 @@ def _table(results: Sequence[tuple[Result, float | None]]) -> Table:
     for result, back in results:
         outage = duration(result.unavailable_s) + (" or more" if result.unavailable_censored else "")
         table.add_row(
-            result.protocol,
+            Text(subject(result.spec)),
             number(result.throughput_ops_s),
             duration(result.latency_s.p50),
             duration(result.latency_s.p99),

@@ -24,16 +24,18 @@ from ..network.latency import Latency, parse_latency
 from ..network.measured import is_file, network_of, read_latency
 from ..network.spec import Network
 from ..network.telling import shortest_round_trip
-from ..run import check_schedule
+from ..run import check_schedule, prepare
 from ..runtime.calibration import check_service, kept
 from ..trial import ServiceTimes, Trial, check_duration, check_nodes
 from ..trial.clockbound import sparing_clocks
 from ..trial.durations import durations
 from ..trial.mutation import find_mutant, load_family
 from ..trial.params import build_configs, check_units, parse_params
+from ..trial.programs import is_program, server_names
 from ..units import NS_PER, check_seconds, format_duration, parse_duration
 from ..workload.loads import REGISTER, kind_of, other_mixes, served, with_functions
 from ..workload.spec import FUNCTIONS, PRESETS, Workload
+from . import programs
 
 DURATION = {"sim": NS_PER["s"], "ray": 10 * NS_PER["s"]}
 """ns of load where nothing is said: enough for the percentiles, and back at the prompt soon."""
@@ -105,6 +107,10 @@ class RunOptions:
     torture: bool = False
     spans: bool = False
     extremes: str | None = None
+    bin: str | None = None
+    args: str | None = None
+    env: tuple[str, ...] = ()
+    files: tuple[str, ...] = ()
 
 
 def duration_of(text: str, what: str) -> int:
@@ -161,6 +167,8 @@ def _named(name: str, family: Family) -> Workload:
     Raises:
         UsageError: there is none.
     """
+    if is_program(family.name) and name not in PRESETS:
+        return programs.workload_named(name)
     if name in PRESETS:
         return Workload(mix=PRESETS[name], kind="" if family.kind == REGISTER else REGISTER)
     others = other_mixes()
@@ -253,7 +261,7 @@ def _network(options: RunOptions) -> Network:
 
 
 def _faults(options: RunOptions, family: Family, duration: int) -> tuple[AnyFault, ...]:
-    servers = [f"n{index + 1}" for index in range(_nodes(options))]
+    servers = server_names(Trial(protocol=options.protocol, nodes=_nodes(options)))
     faults = [parse_fault(text) for text in options.fault]
     for name in options.faults:
         if " at " in name:
@@ -273,7 +281,7 @@ def _nemesis(options: RunOptions, family: Family, default: Nemesis | None) -> Ne
     kinds = tuple(kind.strip() for kind in named.split(",") if kind.strip())
     check_kinds(kinds, options.runtime)
     for kind in kinds:
-        if kind in family.excludes:
+        if kind in family.excludes and not is_program(family.name):  # that of a program cannot be scheduled either
             raise UsageError(f"--nemesis {kind}: {family.name} excludes it (Family.excludes); schedule it with --fault")
     for name, text in (("interval", options.nemesis_interval), ("length", options.nemesis_length)):
         check_seconds(f"--nemesis-{name}", text or "", getattr(Nemesis(), name) / 1e9)
@@ -298,6 +306,7 @@ def build_trial(options: RunOptions) -> Trial:
     Raises:
         UsageError: with one sentence for the first option that is wrong.
     """
+    options = programs.completed(options)
     family = load_family(options.protocol, options.mutant)
     check_units(family, options.param)
     if options.torture:
@@ -355,6 +364,9 @@ def build_trial(options: RunOptions) -> Trial:
         params = {**find_mutant(family, options.mutant).params, **params}
     build_configs(family, params, trial.nodes)
     _check_reach(trial, family, params)
+    if is_program(trial.protocol):
+        trial = programs.with_timeout(trial)
+        prepare(trial)
     return sparing_clocks(trial, family)
 
 

@@ -21,10 +21,13 @@ from ..network.spec import Network
 from ..trial import Trial
 from ..trial.mutation import load_family
 from ..trial.params import format_value
+from ..trial.programs import is_program
 from ..trial.timing import timing_of
 from ..units import seconds
 from ..workload.loads import REGISTER, other_mixes
+from ..workload.maelstrom import PREFIX
 from ..workload.spec import Workload
+from . import programs
 from .build import GENERAL, NO_NEMESIS, SKEWED, RunOptions, duration_of
 
 
@@ -68,7 +71,7 @@ def _files(typed: RunOptions | None) -> dict[str, str]:
 def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
     """Every option that differs from its default."""
     files = _files(typed)
-    workload, network, usual, plain = trial.workload, trial.network, Trial(protocol=trial.protocol), Network()
+    workload, network, usual, plain = trial.workload, trial.network, programs.defaults_of(trial), Network()
 
     def option(name: str, value: Any, default: Any) -> Iterable[str]:
         return () if value == default else (f"--{name}", format_value(value))
@@ -78,8 +81,9 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
 
     if trial.existing is not None:  # never with --allow-remote, which is for the user to say each time
         yield from ("--connect", trial.existing.url)
-        if workload.rate is None and workload.threads == usual.workload.threads:
-            yield from ("--threads", str(workload.threads))
+    rate_by_default = trial.existing is not None or usual.workload.rate is not None
+    if rate_by_default and workload.rate is None and workload.threads == usual.workload.threads:
+        yield from ("--threads", str(workload.threads))
     yield from ("--runtime", trial.runtime)
     yield from option("nodes", trial.nodes, usual.nodes if trial.existing is None else trial.nodes)
     yield from option("clients", workload.clients, usual.workload.clients)
@@ -127,7 +131,8 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
         yield from ("--nemesis", NO_NEMESIS)
     yield from ("--seed", str(trial.seed))
     for name, value in trial.params.items():
-        yield from ("--param", f"{name}={_typed(name, value)}")
+        own = programs.as_options(name, value) if is_program(trial.protocol) else None
+        yield from ("--param", f"{name}={_typed(name, value)}") if own is None else own
     yield from option("mutant", trial.mutant, None)
     if trial.runtime == "sim":  # each world's own options are refused in the other, where they do nothing
         yield from span("clock-offset", trial.clock_offset, usual.clock_offset)
@@ -145,6 +150,8 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
 
 def _asked(workload: Workload) -> Iterable[str]:
     """What the load asks for: a named mix, or the shares."""
+    if workload.kind.startswith(PREFIX):
+        return ("--workload", workload.kind.removeprefix(PREFIX))
     if workload.kind not in ("", REGISTER):
         for name, (kind, mix) in other_mixes().items():
             if kind.name == workload.kind and workload.functions in ((), mix):
@@ -167,4 +174,5 @@ def command_of(trial: Trial, typed: RunOptions | None = None) -> str:
     for extremes, said in ((None, ()), ((), ("--extremes", NONE))) if trial.runtime == "sim" else ():
         if same_trial(trial, torture(trial.protocol, trial.seed, trial.mutant, extremes=extremes)):
             return shlex.join(("bench", "run", protocol, "--torture", *said, *mutant, "--seed", str(trial.seed)))
-    return shlex.join(("bench", "run", protocol, *_arguments(trial, typed)))
+    named = () if is_program(trial.protocol) else (protocol,)
+    return shlex.join(("bench", "run", *named, *_arguments(trial, typed)))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -22,10 +23,11 @@ from ..runtime.conventions import is_users
 from ..trial import Result, Trial
 from ..trial.claims import caveats, stated
 from ..trial.mutation import load_family
+from ..trial.programs import is_program
 from ..trial.remedies import notes
 from ..units import format_duration
 from ..workload.loads import kind_of
-from . import Interrupted
+from . import Interrupted, programs
 from .build import RunOptions
 from .hunt import Found, hunt, wanted
 from .progress import progress
@@ -44,6 +46,7 @@ class Output:
 
     ``baseline``: to compare with, on other machines too if ``force``; a metric may be worse by what is ``tolerated``.
     ``shrink``: a violation is made small at once. ``fail_on_harm``: a valid run that did harm exits with code 4.
+    ``logs``: the log of each server of a program is printed.
     """
 
     json_to: str | None = None
@@ -54,6 +57,7 @@ class Output:
     force: bool = False
     shrink: bool = False
     fail_on_harm: bool = False
+    logs: bool = False
 
     @property
     def json_path(self) -> Path | None:
@@ -65,7 +69,7 @@ def doubts(trial: Trial) -> Iterator[str]:
     """Parameters in seconds that outlast the trial, as milliseconds do that were given as seconds."""
     for name, value in trial.params.items():
         numbers = [each for each in (value if isinstance(value, tuple | list) else (value,)) if type(each) is float]
-        if name.endswith("_s") and numbers and min(numbers) * 1e9 > trial.duration:
+        if name.endswith("_s") and not is_program(trial.protocol) and numbers and min(numbers) * 1e9 > trial.duration:
             given = "..".join(f"{each:g}" for each in numbers)
             yield (
                 f"{name}={given} is in seconds and longer than the trial ({format_duration(trial.duration)}); "
@@ -119,6 +123,7 @@ def execute(
     if not output.quiet:
         family = load_family(trial.protocol, trial.mutant)
         derived = (*notes(trial, family), *caveats(trial, family), *stated(trial, family), *_of_system(trial))
+        derived += programs.notes(trial)
         for doubt in (*told(trial.network), *_places(options), *_long(options), *doubts(trial), *derived):
             console(to_stderr=True).print(f"note: {doubt}", soft_wrap=True, highlight=False)
     folder: Path | None = None
@@ -143,6 +148,9 @@ def execute(
         if folder is not None:
             keep_partial(folder, None)
         raise
+    for name, log in record.logs.items() if output.logs else ():
+        for line in log.decode(errors="replace").splitlines():
+            print(f"{name}: {line}", file=sys.stderr)
     stored = None
     try:
         if output.store:

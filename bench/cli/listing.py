@@ -112,6 +112,7 @@ def _faults() -> None:
 
 def _workloads() -> None:
     from .. import plugins
+    from ..workload.maelstrom import KINDS, LIN_KV, PREFIX
     from ..workload.spec import DISTRIBUTIONS, PRESETS
 
     def rows(mixes: Mapping[str, Iterable[tuple[str, float]]]) -> list[tuple[str, str]]:
@@ -122,6 +123,8 @@ def _workloads() -> None:
         kind = plugins.kind(name)
         if kind.mixes is not PRESETS:
             table(f"{name}: {kind.about}", rows(kind.mixes))
+    others = [(name.removeprefix(PREFIX), kind.about) for name, kind in KINDS.items()]
+    table("Workloads of a program (--bin)", [(LIN_KV, "linearizable registers, as the workload register"), *others])
     click.echo(f"Keys (--distribution): {', '.join(DISTRIBUTIONS)}.")
 
 
@@ -226,7 +229,7 @@ def command(what: str | None) -> int:
         click.echo("'bench list PROTOCOL' shows its parameters and mutants, as in 'bench list raft'.")
     elif what in TOPICS:
         TOPICS[what][1]()
-    elif what in protocol_names():
+    elif what in protocol_names() or what == "program":
         _protocol(what)
     else:
         raise unknown_name("thing to list", what, (*TOPICS, *protocol_names()))

@@ -36,6 +36,9 @@ PROTOCOL may also be a .py file that declares a Family, the script of a scenario
 faults of links reach its clients as they reach a protocol's. Several names run one after the other, under the same load
 and faults, and end in one table: bench run etcd pysyncobj raft.
 
+With --bin, the servers are your own program, in any language, which speaks Maelstrom's protocol on stdin and stdout.
+It needs no PROTOCOL, and runs beside those that are named: bench run raft etcd --bin ./node --workload lin-kv.
+
 With --connect, a Cassandra, etcd, Kafka, PostgreSQL or Redis that you already run is loaded instead, by default with 50
 operations per second. The run writes only to a fresh prefix or schema, which it prints and removes. It injects no fault
 into the server; you may, by hand. Credentials come from the environment (REDISCLI_AUTH, PGPASSWORD, ETCDCTL_USER and
@@ -44,6 +47,7 @@ others) or from --credentials, never from the URL: bench run redis --connect red
 'bench list' shows the protocols, their parameters and mutants, and how faults are written.
 """
 TRIAL, LOAD, NETWORK, FAULTS, OUTPUT = "Trial", "Load", "Network", "Faults", "Output"
+PROGRAM = "Your own program"
 EXISTING = "A server that you already run"
 DISTRIBUTION = (
     "Key distribution: uniform, zipfian, hotspot, latest or sequential.  [default: uniform; latest for ycsb-d]"
@@ -51,7 +55,7 @@ DISTRIBUTION = (
 
 
 @verb("run", HELP)
-@click.argument("protocol")
+@click.argument("protocol", required=False)
 @click.argument("others", nargs=-1)
 @option(
     TRIAL,
@@ -185,6 +189,17 @@ DISTRIBUTION = (
 @option(OUTPUT, "--spans", is_flag=True, help="Store spans of operations with the run, as an OpenTelemetry file (ray).")
 @option(OUTPUT, "--codec", is_flag=True, help="Encode and decode every message, as live runs do (sim).")
 @option(
+    PROGRAM,
+    "--bin",
+    metavar="FILE",
+    help="A Maelstrom node to run as each server. --workload then takes Maelstrom's names.  [default: none]",
+)
+@option(PROGRAM, "--args", metavar="TEXT", help="Its arguments, as in a shell.  [default: none]")
+@option(PROGRAM, "--env", multiple=True, metavar="NAME=VALUE", help="An environment variable for it; repeatable.")
+@option(
+    PROGRAM, "--with", "files", multiple=True, metavar="PATH", help="A file or folder that it needs; repeatable."
+)
+@option(
     EXISTING,
     "--connect",
     metavar="URL",
@@ -243,6 +258,12 @@ def command(
     **given: Any,
 ) -> int:
     """Validate everything, run, keep, show."""
+    from . import programs
+
+    names = programs.among([given["protocol"], *others] if given["protocol"] else [], given)
+    if not names:
+        raise click.UsageError("Missing argument 'PROTOCOL'.", click.get_current_context())
+    given["protocol"], others = names[0], tuple(names[1:])
     if any("://" in each for each in (given["protocol"], *others)):  # it may hold a password, so it is not repeated
         raise click.UsageError("a URL belongs after --connect, as in bench run redis --connect redis://127.0.0.1:6379")
     connecting = None
@@ -274,6 +295,7 @@ def command(
         return run_beside((given["protocol"], *others), given, shown, address, wait)
     if is_system(given["protocol"]):
         given = for_system(given)
+    given = programs.live(given)
     from ..errors import UsageError
     from ..runtime.address import probe
     from .build import RunOptions, build_trial

@@ -20,6 +20,8 @@ from ..sweep.scripts import discover, find
 from ..trial import Trial
 from ..trial.params import format_value
 from ..trial.presets import axis_preset
+from ..trial.programs import is_program
+from . import programs
 from .axes import PROTOCOL, Subject, split
 from .systems import is_system
 from .trial_options import OPTIONS, arguments
@@ -30,7 +32,7 @@ LIVE, SEEDS = 3, 20
 
 def is_protocol(name: str) -> bool:
     """Whether this is the name of a protocol or of a real system."""
-    return name in plugins.protocol_names() or is_system(name)
+    return name in plugins.protocol_names() or is_program(name) or is_system(name)
 
 
 def script_of(name: str | Path, what: str = "sweep") -> Path | None:
@@ -90,7 +92,7 @@ def protocol_sweep(
     """
     if not names:
         raise UsageError("the list of protocols is empty: name at least one")
-    protocols = tuple(map(plugins.protocol_of, names))
+    protocols = tuple(programs.among(list(map(plugins.protocol_of, names)), trial_options))
     torture = bool(trial_options.get("torture"))
     runtime = _runtime(options, torture)
     subject = Subject(protocols, trial_options, runtime or "ray")
@@ -98,7 +100,7 @@ def protocol_sweep(
 
     def trial(**point: Any) -> Trial:
         made = subject.trial(**point)
-        both = runtime is None and not is_system(made.protocol)
+        both = runtime is None and not (is_system(made.protocol) or is_program(made.protocol))
         return msgspec.structs.replace(made, runtime="sim") if both else made
 
     def drawn(seed: int, **point: Any) -> Trial:
@@ -111,17 +113,19 @@ def protocol_sweep(
     typed = [name.name if isinstance(name, Family) else str(name) for name in names]
     if any(script.path.stem == typed[0] for script in discover()):
         typed.insert(0, "--protocol")
+    titles = [Path(trial_options.get("bin") or name).name if is_program(name) else name for name in protocols]
     fixed = arguments(dict(trial_options))
     sweep = Sweep(
         name="-".join(protocols),
-        question=_question(protocols, [name for name in axes if len(set(grid[name]) - {UNUSED}) > 1]),
+        question=_question(titles, [name for name in axes if len(set(grid[name]) - {UNUSED}) > 1]),
         grid=grid,
         trial=drawn if torture else trial,
         where=is_cell if len(protocols) > 1 else None,
         seeds=SEEDS,
         live=LIVE,
         metric="p99_s",
-        stated=[sentence for name in numeric for sentence in subject.lower_end(name)],
+        stated=[sentence for name in numeric for sentence in subject.lower_end(name)]
+        + [programs.ALIKE] * (len(protocols) > 1 and any(map(is_program, protocols))),
         command=shlex.join(["bench", "sweep", *typed, *(f"{name}={text}" for name, text in axes.items()), *fixed]),
         fixed=shlex.join([*(f"{name}=..." for name in sorted(axes)), *fixed]),
     )

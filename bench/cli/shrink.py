@@ -43,6 +43,7 @@ def command(run: str, out: Path | None, check: str | None, budget: float, quiet:
     from ..history.storage import read_history
     from ..hunt.scenario import is_script
     from ..hunt.shrink.shrink import exported, failed_check
+    from ..trial.programs import NOT_SIMULATED, is_program
     from . import store
     from .shrinking import shrink_and_write, shrink_script
     from .systems import is_system
@@ -62,6 +63,8 @@ def command(run: str, out: Path | None, check: str | None, budget: float, quiet:
     if live:
         if is_system(trial.protocol):
             raise UsageError(f"{trial.protocol} is a real server, which cannot be simulated: its runs cannot be shrunk")
+        if is_program(trial.protocol):
+            raise UsageError(NOT_SIMULATED)
         path = recorded.path.parent / recorded.result.history
         kept = recorded.result.history and path.is_file()
         trial = exported(trial, recorded.result, read_history(path) if kept else None)

@@ -100,11 +100,12 @@ def keep(
 ) -> tuple[Result, Path]:
     """Store a run, in the ``folder`` with which it began if it has one; the result says where its history is.
 
-    Of the ``record``, what nodes emitted and their spans are stored beside it.
+    Of the ``record``, what nodes emitted, their spans and the logs of programs are stored beside it.
     """
     from ..history import spans
     from ..history.emitted import STORED, write_events
     from ..history.storage import UNFINISHED, write_history
+    from ..report.logs import write_logs
     from ..trial.record import events_of, spans_of
 
     folder = folder or begin(result.spec)
@@ -115,6 +116,8 @@ def keep(
         write_events(events_of(record).rows, folder / STORED)
     if record is not None and (traced := spans_of(record)):
         spans.write_spans(traced, folder / spans.STORED)
+    if record is not None:
+        write_logs(record.logs, folder)
     _write_whole(folder / OBSERVED, msgspec.json.encode(observed(result)) + b"\n")
     _write_whole(folder / RESULT, encode(result))
     (folder / (HISTORY + UNFINISHED)).unlink(missing_ok=True)

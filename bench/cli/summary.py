@@ -12,14 +12,17 @@ from rich.text import Text
 from ..checkers import harm
 from ..console import Console
 from ..faults.notation import exact_duration
+from ..report.logs import LOGS
 from ..report.matters import beyond_clock_bound, matters
 from ..report.outages import outages_text
 from ..run import real_system
 from ..stats.bias import doubts
 from ..trial import ClockReport, Latency, Result, Trial
 from ..trial.mutation import brought, load_family
+from ..trial.programs import is_program, subject
 from ..trial.promises import caveat
 from ..units import NS_PER, format_duration
+from ..workload.maelstrom import LIN_KV, PREFIX
 from .command import param_options
 
 _WORD_STYLE = {"invalid": "bold red", "unknown": "yellow", "valid": "green"}
@@ -60,7 +63,8 @@ def title(trial: Trial) -> str:
     nodes = f"{trial.nodes} node{'s' if trial.nodes > 1 else ''}"
     return " · ".join(
         (
-            f"{trial.protocol}{mutant}",
+            f"{subject(trial)}{mutant}",
+            *([workload.kind.removeprefix(PREFIX) or LIN_KV] if is_program(trial.protocol) else []),
             nodes,
             "real servers" if trial.runtime == "ray" and real_system(trial.protocol) else trial.runtime,
             f"seed {trial.seed}",
@@ -241,7 +245,8 @@ def print_summary(out: Console, result: Result, kept: str | None) -> None:
     if result.trace_hash is not None:
         out.print(_line("trace", f"{result.trace_hash} ({number(result.events)} events in {duration(result.took_s)})"))
     if kept is not None:
-        out.print(_line("kept in", kept))
+        logs = f", with the log of each server in {LOGS}/" * is_program(result.protocol)
+        out.print(_line("kept in", kept + logs))
     out.print(closing_line(result))
 
 

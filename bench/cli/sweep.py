@@ -24,6 +24,9 @@ an axis: a parameter, nodes, or an option of the load or the network. 'bench swe
 options of 'bench run' apply to every trial. By default each cell gets 3 trials on actors. --seeds changes that number,
 --runtime sim simulates instead, and --seeds together with --live does both.
 
+With --bin, your own program is swept. arg.NAME=V1,V2 replaces {NAME} in its --args, or else adds --NAME=V1, and
+env.NAME=V1,V2 sets an environment variable.
+
 SCRIPT is a file, or a name from the list. KEY=V1,V2 replaces the values of an axis of its grid. Of the options of
 'bench run' it takes --fault.
 
@@ -124,6 +127,8 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
     words = [] if script is None else [script, *overrides]
     axes = [word for word in words if "=" in word and not os.path.isfile(word)]
     names = [*given["protocol"], *(word for word in words if word not in axes)]
+    if not names and ("bin" in of_trials or any(word.startswith("bin=") for word in axes)):
+        names = ["program"]
     if not names:
         if given["explain"]:
             click.echo(click.get_current_context().get_help())

@@ -11,7 +11,7 @@ from ..errors import UsageError
 from ..options import SectionedOption
 from . import run
 
-SECTIONS = (run.TRIAL, run.LOAD, run.NETWORK, run.FAULTS, "Cluster")
+SECTIONS = (run.TRIAL, run.LOAD, run.NETWORK, run.FAULTS, run.PROGRAM, "Cluster")
 CHECKS = ("check_budget", "invariants", "codec")
 OF_THE_VERB = ("runtime", "seed", "service", "address", "wait")
 """A sweep or a study decides these for all of its trials."""

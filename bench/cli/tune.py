@@ -20,6 +20,8 @@ parameter that is itself a range, the lower end is searched. Trials run on Ray a
 but by default they last only 2 s, or until 1.5 s after the last --fault (5 s with --faults or --nemesis). --want names
 columns of a sweep, such as throughput, p99, outage, harm, stale_reads or needless_elections.
 
+With --bin, your own program is tuned, by arg.NAME and env.NAME as in bench sweep.
+
 STUDY is a file, or a name from the list. NAME=VALUE changes one of its settings, such as the network; with --for,
 current= is what the system is set to now.
 
@@ -53,6 +55,8 @@ def command(study: str | None, settings: tuple[str, ...], **given: Any) -> int:
     """List, or hand over to the study."""
     from . import listing
 
+    if (study is None or "=" in study) and given["bin"]:
+        study, settings = "program", (*filter(None, [study]), *settings)
     if study is None:
         listing.studies()
         return 0

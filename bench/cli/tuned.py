@@ -15,6 +15,7 @@ from ..tune import Study, StudyResult, TuneOptions
 from ..tune.outcome import FILE
 from ..tune.runtimes import RUNTIMES
 from ..tune.scripts import load
+from . import programs
 from .protocol_study import study_of
 from .scriptless import script_of
 from .trial_options import OPTIONS
@@ -53,5 +54,5 @@ def _of_protocols(names: Sequence[Any], trial_options: Mapping[str, Any], option
     if runtime and runtime not in RUNTIMES:
         raise unknown_name("runtime", runtime, RUNTIMES)
     typed = [name.name if isinstance(name, Family) else str(name) for name in names]
-    protocols = list(dict.fromkeys(map(plugins.protocol_of, names)))
+    protocols = programs.among(list(dict.fromkeys(map(plugins.protocol_of, names))), trial_options)
     return study_of(typed, protocols, options.settings, trial_options, runtime or "ray")

@@ -12,6 +12,7 @@ from ..console import Console
 from ..hunt.blame import needed_faults
 from ..run import run_trial
 from ..trial import Result
+from ..trial.programs import is_program
 from ..trial.record import RunRecord, moment
 from .build import RunOptions
 from .command import command_of
@@ -35,6 +36,8 @@ def print_violation(
     """
     for violation in result.violations:
         out.print(Text.assemble((f"{violation.name}: ", "bold red"), violation.reason or "violated"))
+        for line in violation.explanations if violation.name == "node-protocol" else ():  # the end of its stderr
+            out.print(Text(line))
     if result.runtime == "sim" and result.spec.mutant is None:
         for sentence in needed_faults(result):
             out.print(Text(sentence))
@@ -47,7 +50,7 @@ def print_violation(
         return
     if folder is not None and result.runtime == "sim":
         out.print(_command("replay with", f"bench replay {shlex.quote(str(folder))}"))
-    if folder is not None and not is_system(result.protocol):
+    if folder is not None and not (is_system(result.protocol) or is_program(result.protocol)):
         out.print(_command("shrink with", f"bench shrink {shlex.quote(str(folder))}"))
     out.print(_command("run again with", command_of(result.spec, typed)))
     if folder is not None:

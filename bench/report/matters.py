@@ -21,6 +21,7 @@ _TOLD = (
     "fencing",
     "lock",
     "effects",
+    "program",
 )
 """Checks whose figures have sentences of their own."""
 
@@ -29,6 +30,7 @@ def matters(result: Result) -> list[tuple[str, str]]:
     """(name, text) of each thing that the protocol is about and that was measured."""
     beyond = {model: word for model, word in result.measured.items() if _says_something(model, word, result)}
     found = [
+        *_program(result.figures),
         ("detection", _detection(result.detection)),
         ("clock skew", _skew(result.figures)),
         ("stale reads", _staleness(result.figures)),
@@ -56,6 +58,18 @@ def _time(seconds: float) -> str:
 
 def _count(value: float, what: str) -> str:
     return f"{value:,.0f} {what}{'' if value == 1 else 's'}"
+
+
+def _program(figures: Mapping[str, float]) -> Iterable[tuple[str, str]]:
+    """In Maelstrom's terms."""
+    of = {name.removeprefix("program."): value for name, value in figures.items() if name.startswith("program.")}
+    if "availability" in of:
+        yield "availability", f"{of['availability']:.2%} of the requests succeeded"
+        between, every = of["server_messages_per_request"], of["messages_per_request"]
+        yield "msgs-per-op", f"{between:,.2f} between servers and {every:,.2f} in all, over all requests"
+    if "stable_latency_max_s" in of:
+        names = ("min", "p50", "p95", "p99", "max")
+        yield "stable latency", "  ".join(f"{name} {_time(of[f'stable_latency_{name}_s'])}" for name in names)
 
 
 def _detection(found: Detection | None) -> str:

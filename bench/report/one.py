@@ -7,6 +7,7 @@ from pathlib import Path
 from ..history.emitted import STORED, Events
 from ..history.history import History
 from ..trial import Result, promises
+from ..trial.programs import subject
 from .matters import matters
 from .model import Cell, Column, Table, figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
 from .outages import longer_outages, outages_text
@@ -54,7 +55,7 @@ def stored_events(folder: Path) -> Events | None:
 def answer(result: Result) -> str:
     """The first sentence of a trial's report, computed from its figures."""
     nodes = f"{result.nodes} node{'s' if result.nodes != 1 else ''}"
-    who = f"{result.protocol} on {nodes}, {world(result.runtime)}"
+    who = f"{subject(result.spec)} on {nodes}, {world(result.runtime)}"
     if result.error is not None:
         return f"The trial of {who}, failed: {result.error}"
     if result.verdict == "invalid":

@@ -13,7 +13,8 @@ import msgspec
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..trial import Result
-from . import clocks, downloads, flagged, harm, live, mislead, model, one, setup, violations
+from ..trial.programs import subject
+from . import clocks, downloads, flagged, harm, live, logs, mislead, model, one, setup, violations
 from .benchmark import plots as benchmark
 from .benchmark.conditions import disturbances
 from .labels import draw_as_typed
@@ -111,7 +112,7 @@ def single(result: Result, folder: Path) -> SweepResult:
     nodes = f"{result.nodes} node{'s' if result.nodes > 1 else ''}"
     description = Description(
         name=result.protocol,
-        question=f"One trial of {result.protocol} on {nodes}, seed {result.seed}",
+        question=f"One trial of {subject(result.spec)} on {nodes}, seed {result.seed}",
         points=(point,),
         stated=result.stated,
         code_version=code,
@@ -233,6 +234,7 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
             keys=one.key_figures(trial) if trial is not None and trial.error is None else None,
             recovered=one.recovery_table(trial) if trial is not None else None,
             fired=one.fault_table(trial) if trial is not None else None,
+            logs=logs.shown(result.folder, trial.spec) if trial is not None else None,
             fired_total=len(trial.faults) if trial is not None else 0,
             cells=model.cell_table(result) if result.rows and trial is None else None,
             trials=model.trial_table(result, listed) if listed else None,

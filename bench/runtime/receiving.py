@@ -13,7 +13,7 @@ import msgspec
 from protocols.registry import ATTRIBUTES, MODULES, load
 
 from .. import plugins
-from ..bundle import families, functions, loading, pickling, sources
+from ..bundle import families, functions, loading, pickling, programs, sources
 from ..bundle.contents import File, Packed, version_of
 from ..bundle.sources import Source
 from ..errors import HarnessError
@@ -51,9 +51,9 @@ def install(packed: bytes) -> None:
 
 def _load(bundle: Packed) -> str:
     sent: dict[Source, bytes] = {}
-    for origin, files in bundle.folders.items():
-        folder = _folder_with(files, origin)
-        sent |= {Source(folder, each.file, each.module): each.text for each in files}
+    for origin, there in bundle.folders.items():
+        folder = _folder_with(there, origin)
+        sent |= {Source(folder, each.file, each.module): each.text for each in there}
     sources.SENT.update(sent)
     loading.provide(sent)
     for kind, name, value in bundle.points:
@@ -65,7 +65,9 @@ def _load(bundle: Packed) -> str:
     for name in bundle.protocols:
         load(name)
     functions.KNOWN.update({name: pickling.loads(content) for name, content in bundle.functions.items()})
-    return version_of(((source.file, source.text()) for source in sent), bundle.functions)
+    programs.expect(bundle.programs)
+    files = ((source.file, source.text()) for source in sent)
+    return version_of(files, (*bundle.functions, *bundle.programs.values()))
 
 
 def _folder_with(files: Sequence[File], origin: str) -> Path:

@@ -25,6 +25,7 @@ from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
 from ..trial.outages import client_outages
+from ..trial.programs import is_program, settings_of
 from ..trial.record import RunRecord, events_of
 from ..units import seconds, were
 from ..workload.loads import answered, beyond, figures, kind_of
@@ -217,7 +218,7 @@ def all_verdicts(
 def _run_checks(trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None) -> list[Verdict]:
     if checks is not None:
         return [verdict for check in checks for verdict in timed(_alone(check, record.history, trial.check_budget_s))]
-    models = promised(trial, family, happened_in(trial, record, family))
+    models = () if record.cut_short else promised(trial, family, happened_in(trial, record, family))
     return [verdict for model in models for verdict in judged(record, model, trial.check_budget_s)]
 
 
@@ -277,6 +278,10 @@ def void_reason(
     A system that had not recovered when the load ended, or never served, is no reason: if its trials were left out,
     only those that it survived would remain. They are complete, and their outage lasts at least until that end.
     """
+    if record.cut_short:
+        return record.cut_short
+    if is_program(trial.protocol) and not settings_of(trial).failover:  # Maelstrom's rule: its tutorials ask for little
+        return vacuous(record.history, family, trial.workload)
     if record.bound_by_generator and not trial.workload.closed:
         return f"the load generator was the bottleneck: {record.bound_by_generator}"
     if missed := unfired(trial, record):

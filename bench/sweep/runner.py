@@ -11,7 +11,7 @@ from dataclasses import replace
 
 import msgspec
 
-from ..bundle import families, loading
+from ..bundle import families, loading, programs
 from ..errors import UsageError
 from ..provenance import provenance
 from ..report.results.grid import Build, Cell, Point, same
@@ -98,6 +98,7 @@ class Runner:
         """
         with loading.unchanging(), ExitStack() as stack:
             loading.hold(self.bundle.texts)
+            programs.expect(self.bundle.programs)
             stack.callback(self._close_pool)
             self._check_hosts()
             with alone(self.folder.path):

@@ -21,6 +21,7 @@ from ..errors import UsageError
 from ..runtime import receiving
 from ..stats.assess import failed
 from ..trial import Result, Trial
+from ..trial.programs import is_program
 
 ENTRY = "bench.run:run_trial"
 """The function that runs a trial, by name, so that a worker imports it itself."""
@@ -40,8 +41,10 @@ def load_entry(entry: str) -> Callable[..., tuple[Result, Any]]:
 def bundle_of(entry: str, trials: Iterable[Trial] = (), scripts_of: Iterable[Callable[..., Any] | None] = ()) -> Bundle:
     """The user's code that runs trials such as these; ``scripts_of`` are the functions that made them."""
     runs, _, measure = entry.partition(THEN)
+    trials = list(trials)
     names = {name for trial in trials for name in (trial.protocol, *trial.measure)}
-    return collect(names, [measure] if measure else [], [runs.partition(":")[0]], scripts_of)
+    programs = (trial.params for trial in trials if is_program(trial.protocol))
+    return collect(names, [measure] if measure else [], [runs.partition(":")[0]], scripts_of, programs)
 
 
 def run_one(trial: Trial, entry: str = ENTRY, **keywords: Any) -> Result:

@@ -41,7 +41,7 @@ def told(safety: int, liveness: int) -> str:
 
 def safety_checked(checks: Iterable[str]) -> bool:
     """Whether any of these checks is about a safety property. That no handler raised an exception is not one."""
-    return any(name not in LIVENESS and name != "no_handler_crash" for name in checks)
+    return not LIVENESS.union(("no_handler_crash", "node-protocol", "availability")).issuperset(checks)
 
 
 def caveat(harm: Mapping[str, harms.Harm], reason: str, checks: Iterable[str]) -> str:

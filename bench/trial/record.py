@@ -77,6 +77,8 @@ class RunRecord:
             servers meanwhile. They are left out of the messages per operation, which are about the workload.
         suspected: (real systems) the risks of :mod:`protocols.risks` that only the run itself can tell or suspect.
         discarded: (sim) the values of all writes that the servers undid; None if no invariant tracks them.
+        logs: (programs) the stderr of each server.
+        cut_short: (programs) why the run ended before its history could be judged; empty if it did not.
     """
 
     history: History
@@ -111,6 +113,8 @@ class RunRecord:
     final_messages: int = 0
     suspected: tuple[str, ...] = ()
     discarded: set[bytes] | None = None
+    logs: dict[str, bytes] = field(default_factory=dict)
+    cut_short: str = ""
 
 
 QUIET = 500_000_000

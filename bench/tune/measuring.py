@@ -11,7 +11,7 @@ from typing import Any
 import msgspec
 import xxhash
 
-from ..bundle import families, loading
+from ..bundle import families, loading, programs
 from ..errors import UsageError, unknown_name
 from ..provenance import code_version
 from ..report.results.figure import figure_of
@@ -64,6 +64,7 @@ class Measuring:
         self.finished, self.keep = finished, keep
         self.bundle = bundle_for(study)
         loading.hold(self.bundle.texts)
+        programs.expect(self.bundle.programs)
         # The names from the bundle, since a function that keeps state gets another name once it has run.
         self.entry = THEN.join([study.entry] * (study.function is None) + list(self.bundle.functions))
         self.identity = f"{code_version()} {script_hash(study, self.bundle)}"

@@ -46,6 +46,7 @@ def script_hash(study: Study, bundle: Bundle | None = None) -> str:
     bundle = bundle or bundle_for(study)
     files = {(source.file, _without_layout(text)) for source, text in bundle.texts.items()}
     digest = xxhash.xxh3_128(repr((sorted(files), bundle.functions)).encode())
+    digest.update("".join(sorted(bundle.programs.values())).encode())
     for value in study.settings.values():
         if isinstance(value, str) and Path(value).is_file():
             digest.update(Path(value).read_bytes())

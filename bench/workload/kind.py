@@ -34,6 +34,7 @@ class Draws:
         fresh: a number that nobody else in the trial writes.
         keys: the number of keys.
         memory: the kind's own, for as long as the load goes.
+        params: the parameters that the trial sets.
     """
 
     rng: Random
@@ -41,6 +42,7 @@ class Draws:
     fresh: Callable[[], int]
     keys: int
     memory: dict[Any, Any] = field(default_factory=dict)
+    params: Mapping[str, Any] = field(default_factory=dict)
 
 
 class Kind:

@@ -19,11 +19,12 @@ from protocols.node import Ok, Outcome
 from .. import plugins
 from ..checkers.table import model_named
 from ..errors import UsageError, unknown_name
-from ..history import NOTHING, OK, History
+from ..history import NIL, NOTHING, OK, History
 from ..history.details import frozen, packed
 from ..history.history import READ, Detail
 from ..history.operations import MISSING
 from ..history.readers.columns import operations_of
+from . import maelstrom
 from .choosing import effective_mix
 from .closed import ClosedLoad, can_draw_ahead
 from .generator import MAX_OPEN, Load, OpenRow, Part
@@ -178,7 +179,7 @@ def writes_of(history: History) -> NDArray[np.bool_]:
 
 def _kind_with(code: int, function: str) -> Kind:
     """A history does not name its kind of workload. It is the one that has this function under this code."""
-    for kind in map(plugins.kind, plugins.kinds()):
+    for kind in (*map(plugins.kind, plugins.kinds()), *maelstrom.KINDS.values()):
         if [kind.names.get(each, each) for each in kind.requests][code : code + 1] == [function]:
             return kind
     return Kind()
@@ -200,14 +201,26 @@ def make_load(
     max_open: int = MAX_OPEN,
     part: Part | None = None,
     ahead: bool = False,
+    params: Mapping[str, Any] | None = None,
 ) -> Load:
     """The load of a trial; arguments as those of :class:`Load`. ``ahead``: a :class:`ClosedLoad` if possible."""
     kind = kind_of(workload, family)
     functions = served(kind, family)
     if kind.name == REGISTER:
         made = ClosedLoad if ahead and can_draw_ahead(workload) else Load
+        made = made if family.expects_absence else PresentLoad
         return made(workload, seed, duration, functions, max_open=max_open, part=part)
-    return KindLoad(workload, seed, duration, functions, max_open=max_open, part=part, kind=kind)
+    return KindLoad(workload, seed, duration, functions, max_open=max_open, part=part, kind=kind, params=params)
+
+
+class PresentLoad(Load):
+    """Registers whose compare-and-sets always expect a value."""
+
+    __slots__ = ()
+
+    def _expected(self, key: int) -> int:
+        expected = super()._expected(key)
+        return 0 if expected == NIL else expected
 
 
 class KindLoad(Load):
@@ -225,6 +238,7 @@ class KindLoad(Load):
         kind: Kind,
         max_open: int = MAX_OPEN,
         part: Part | None = None,
+        params: Mapping[str, Any] | None = None,
     ) -> None:
         self._kind = kind
         self._round = 0
@@ -237,7 +251,7 @@ class KindLoad(Load):
         self._builder.details = self.details
         other = f"/{part.number}" if part is not None and part.number else ""
         rng = Random(f"{seed}/load/{kind.name}{other}")
-        self._draws = Draws(rng, lambda: self._draw_key(1), self._fresh, workload.keys)
+        self._draws = Draws(rng, lambda: self._draw_key(1), self._fresh, workload.keys, params=params or {})
 
     def _mix(self, workload: Workload, functions: tuple[str, ...]) -> None:
         mix = mix_of(workload, self._kind, functions)
@@ -257,15 +271,16 @@ class KindLoad(Load):
 
     def _call(self, call: Call, client: int, intended: int, now: int) -> tuple[int, Any]:
         key = None if call.key < 0 else call.key
-        return self._begin(call.function, key, frozen(call.argument), client, intended, now)
+        return self.begin(call.function, key, frozen(call.argument), client, intended, now)
 
     def _make(self, code: int, client: int, intended: int, now: int) -> tuple[int, Any]:
         function = self._functions[code]
-        return self._begin(function, *self._kind.draw(function, self._draws), client, intended, now)
+        return self.begin(function, *self._kind.draw(function, self._draws), client, intended, now)
 
-    def _begin(
+    def begin(
         self, function: str, key: int | None, argument: Any, client: int, intended: int, now: int
     ) -> tuple[int, Any]:
+        """Begin this very operation: (operation id, request)."""
         number, code = self._fresh(), self._functions.index(function)
         place = NOTHING if key is None else key
         self.details[number] = Detail(self._kind.names.get(function, function), argument, MISSING)
@@ -284,7 +299,7 @@ class KindLoad(Load):
         key, argument = self._kind.draw(function, self._draws)
         if self._kind.writes(function, argument):
             key = self._draws.keys
-        begun = self._begin(function, key, argument, client, now, now)
+        begun = self.begin(function, key, argument, client, now, now)
         self._unread.difference_update(self._kind.final_reads(function, key, argument))
         self._probing[begun[0]] = client
         return begun
@@ -304,7 +319,7 @@ class KindLoad(Load):
         key, argument = self._kind.final_read(function, number, self._draws.keys)
         if self._kind.everywhere:
             argument = ("final", self._round)
-        return self._begin(function, key, argument, client, now, now)
+        return self.begin(function, key, argument, client, now, now)
 
     def has_more(self, value: Any) -> bool:
         """See :meth:`Kind.has_more`."""

@@ -113,8 +113,8 @@ class Transactions(Kind):
         return tuple((name, key, next(seen) if name == "r" else written) for name, key, written in argument)
 
     def writes(self, function: str, argument: Any) -> bool:
-        """A transaction over lists writes if one of its steps appends."""
-        return has_append(argument) if function == "txn" else super().writes(function, argument)
+        """A transaction writes if one of its steps is no read."""
+        return any(step[0] != "r" for step in argument) if function == "txn" else super().writes(function, argument)
 
     def models(self, functions: tuple[str, ...], promised: tuple[str, ...]) -> tuple[str, ...]:
         """Lists are held to the level that is promised; totals and the last balances, if it has snapshots; a shop to

@@ -24,7 +24,7 @@ from .finals import Object, answer, concluded, end, note_divergence, objects
 def change(update: Operation) -> int:
     """What an update adds to its counter if it takes effect."""
     amount: int = 1 if update.argument is None else update.argument
-    return amount if update.function == "increment" else -amount
+    return amount if update.function in ("increment", "add") else -amount
 
 
 class Running:

@@ -14,20 +14,12 @@ from typing import Any
 
 from ...history.history import FAIL, NEVER, OK
 from ...history.operations import MISSING, Operation
-from ...history.readers.names import is_marked
 from ...units import plural
 from ..object.cells import say, where
 from ..object.findings import Findings
+from ..rounds import round_of as round_of
 from ..truth import Truth
 from ..verdict import Verdict
-
-
-def round_of(read: Operation) -> int:
-    """The round of a final read, from 1; 0 for another read."""
-    match read.argument:
-        case ("final", int(number)):
-            return number
-    return int(is_marked(read, "final"))
 
 
 def answer(update: Operation) -> bool | None:

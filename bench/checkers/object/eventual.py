@@ -10,8 +10,8 @@ from typing import Any
 
 from ...history.history import FAIL, INFO, OK
 from ...history.operations import Operation
-from ...history.readers.names import is_marked
 from ...units import plural
+from ..rounds import round_of
 from ..verdict import Verdict
 from .checks import start_of_counter
 from .findings import Findings
@@ -58,8 +58,8 @@ def _final_reads(history: Sequence[Operation], adds: list[Operation], quiescence
         for row, each in enumerate(history)
         if each.function == "read" and each.outcome == OK and type(each.result) is int
     ]
-    if quiescence is None and any(is_marked(each, "final") for each in history):
-        return [row for row in reads if is_marked(history[row], "final")]
+    if quiescence is None and (last_round := max(map(round_of, history), default=0)):
+        return [row for row in reads if round_of(history[row]) == last_round]
     quiet = max((each.completed if each.outcome == OK else each.invoked for each in adds), default=-1)
     if quiescence is not None:
         return [row for row in reads if history[row].invoked >= quiet + quiescence * 1e9]

@@ -97,6 +97,8 @@ class Plan(msgspec.Struct, frozen=True):
         part: the part of the load that it drives; None: all of it.
         early: use a broken runtime that sends before writes are durable; tests prove with it that this is noticed.
         unchecked: with ``early``, switch off the assertion that would notice it at once.
+        services: nodes that are neither servers nor clients. Their links have the latency of servers.
+        command: starts a user's program on this host's machine.
     """
 
     trial: Trial
@@ -115,6 +117,13 @@ class Plan(msgspec.Struct, frozen=True):
     part: Part | None = None
     early: bool = False
     unchecked: bool = False
+    services: tuple[str, ...] = ()
+    command: tuple[str, ...] = ()
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        """All nodes of the trial, by number."""
+        return (*self.servers, *self.clients, *self.services)
 
 
 class Started(msgspec.Struct, frozen=True):
@@ -165,6 +174,15 @@ class LoadCost(msgspec.Struct, frozen=True):
     fsyncs: int
 
 
+class ProgramReport(msgspec.Struct, frozen=True):
+    """The report on a user's program: its log, the end of its stderr, and the lines and the actor's ns of the load."""
+
+    log: bytes
+    last_lines: tuple[str, ...]
+    lines: int
+    cpu: int
+
+
 class NodeReport(msgspec.Struct, frozen=True):
     """The report on one node, over all its lives.
 
@@ -197,6 +215,7 @@ class NodeReport(msgspec.Struct, frozen=True):
     overflowed: int = 0
     load: LoadCost | None = None
     emitted: tuple[MarkNote, ...] = ()
+    program: ProgramReport | None = None
 
 
 class HostReport(msgspec.Struct, frozen=True):

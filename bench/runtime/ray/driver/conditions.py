@@ -31,7 +31,7 @@ class ConditionFaults(Schedule):
         self._cut(fault, [], list(fault.links), fault.length)
 
     def _fire_partition(self, fault: spec.Partition) -> None:
-        self._split(fault, self.supervisor.clients)
+        self._split(fault, self.supervisor.exposed)
 
     def split_servers(self, fault: spec.Partition) -> None:
         """A partition among the servers only; clients still reach all of them."""
@@ -39,6 +39,7 @@ class ConditionFaults(Schedule):
 
     def _split(self, fault: spec.Partition, clients: tuple[str, ...]) -> None:
         names = self._names(fault.target)
+        clients = clients or tuple(name for name in names if name in self.supervisor.clients)
         pairs = partition_groups(fault.shape, names, list(self.supervisor.servers), list(clients), self.rng)
         self._cut(fault, names, sorted(pairs), fault.length)
 
@@ -48,7 +49,7 @@ class ConditionFaults(Schedule):
         self._cut(fault, list(clients), pairs, fault.length)
 
     def _links_of(self, names: list[str]) -> list[Pair]:
-        return links_of(names, self.supervisor.servers, self.supervisor.clients)
+        return links_of(names, self.supervisor.servers, self.supervisor.exposed)
 
     def _fire_slow_link(self, fault: spec.SlowLink) -> None:
         names = self._names(fault.target)

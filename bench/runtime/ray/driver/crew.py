@@ -15,6 +15,8 @@ from protocols.family import Family
 
 from ....errors import HarnessError
 from ....trial import Trial
+from ....trial.programs import is_program, server_names, settings_of
+from ...maelstrom.lines import SERVICES
 from ..machine.hostclock import monotonic_ns
 from ..orders import Event, NodeStatus
 from ..workers.calls import answers
@@ -29,6 +31,7 @@ class Crew:
     """The placements of one trial.
 
     Attributes:
+        exposed: the clients whose links the faults of a server's links hit too.
         placements: all hosts by name; ``where``: by node.
         generators: those that drive the load; ``generator`` is the first.
         down: nodes that are dead.
@@ -41,8 +44,11 @@ class Crew:
         self.trial = trial
         self.family = family
         self.pool = pool
-        self.servers = tuple(f"n{number + 1}" for number in range(trial.nodes))
+        self.servers = server_names(trial)
         self.clients = tuple(f"c{number + 1}" for number in range(trial.workload.clients))
+        self.runs_programs = is_program(trial.protocol)
+        self.services = (SERVICES,) if self.runs_programs else ()
+        self.exposed = () if self.runs_programs and not settings_of(trial).client_faults else self.clients
         self.placements = placements_of(trial)
         self.generators = [placement for placement in self.placements.values() if placement.generator]
         self.generator = self.generators[0]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager, suppress
 from typing import Any
 
@@ -10,6 +10,7 @@ import msgspec
 
 from protocols.family import Family
 
+from ....checkers.verdict import Verdict
 from ....errors import HarnessError
 from ....faults import spec
 from ....faults.excluding import admitted
@@ -39,7 +40,7 @@ from ...phases import (
     settling,
 )
 from ..machine.hostclock import monotonic_ns
-from ..orders import HostReport, LoadReport
+from ..orders import HostReport, LoadReport, NodeReport
 from ..workers.calls import answered, answers
 from .faults import Injector
 from .following import saved_history
@@ -291,25 +292,22 @@ class LiveRun:
             for at, note in zip(self._moved(name, [each.at for each in node.emitted]), node.emitted, strict=True)
         ]
         servers = [nodes[name] for name in supervisor.servers if name in nodes]
-        crashes = [text for node in nodes.values() for text in node.crashes]
+        senders = [*servers, *(nodes[name] for name in supervisor.services)]
         history = supervisor.recorders.merge(loads)
         record = RunRecord(
             history=history,
             marks=marks,
             emitted=sorted(emitted, key=lambda each: each.at),
             faults=self.injector.results(start),
-            verdicts=[
-                handler_verdict(crashes, len(nodes)),
-                liveness_verdict(self.trial, dead),
-            ],
+            verdicts=self._verdicts(nodes, dead),
             offered=load.offered,
             shed=load.shed,
             load_end=load_end,
             run_end=run_end,
             lives=[(at - start, node, up) for at, node, up in supervisor.lives],
             leaders=[(mark.at, mark.node) for mark in marks if mark.name == self.family.recovery[1]],
-            messages_server=sum(node.to_servers for node in servers),
-            messages_client=sum(node.to_clients for node in servers)
+            messages_server=sum(node.to_servers for node in senders),
+            messages_client=sum(node.to_clients for node in senders)
             + sum(nodes[name].to_servers for name in supervisor.clients if name in nodes),
             messages_dropped=sum(node.dropped for node in nodes.values()),
             messages_overflowed=sum(node.overflowed for node in nodes.values()),
@@ -324,7 +322,16 @@ class LiveRun:
         record.quiet = [
             (agreed(record, self.trial.nodes, since - start, at - start), granted) for since, at, granted in self._quiet
         ]
+        self._complete(record, nodes.values())
         return record
+
+    def _verdicts(self, nodes: Mapping[str, NodeReport], dead: str) -> list[Verdict]:
+        """What the runtime itself has judged."""
+        crashes = [text for node in nodes.values() for text in node.crashes]
+        return [handler_verdict(crashes, len(nodes)), liveness_verdict(self.trial, dead)]
+
+    def _complete(self, record: RunRecord, nodes: Collection[NodeReport]) -> None:
+        """Add what only a subclass knows to the record."""
 
     def _moved(self, node: str, times: list[int]) -> list[int]:
         """Times of a node's clock, as ns from the start of the load by ours."""

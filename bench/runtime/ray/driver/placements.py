@@ -8,7 +8,9 @@ from typing import Any, Literal, NamedTuple
 
 from ....faults.targets import zones_of
 from ....trial import NODES_PER_ACTOR, Trial
+from ....trial.programs import is_program, server_names
 from ....workload.generator import Part, split
+from ...maelstrom.lines import SERVICES
 from ..orders import Conditions
 from ..workers.worker import Worker
 
@@ -27,18 +29,23 @@ class Placement:
         up: whether its nodes have been booted in this process.
         part: the part of the load that its generator drives.
         alone: one server has the process to itself, so crashes and pauses are signals.
+        relays: its nodes are a user's programs, or their services. Faults send their signals to the programs, and
+            never to this process.
         killed: nodes that died with the last process and wait for the next.
         orders: crashes of single nodes that the process has not carried out yet.
         conditions: the faults in force that its process was last sent.
         pids: of all processes that have filled it, in order.
     """
 
-    def __init__(self, name: str, nodes: tuple[str, ...], *, generator: bool, part: Part | None = None) -> None:
+    def __init__(
+        self, name: str, nodes: tuple[str, ...], *, generator: bool, part: Part | None = None, relays: bool = False
+    ) -> None:
         self.name = name
         self.part = part
         self.nodes = nodes
         self.generator = generator
-        self.alone = len(nodes) == 1 and not generator
+        self.relays = relays
+        self.alone = len(nodes) == 1 and not (generator or relays)
         self.worker: Worker | None = None
         self.heir: Worker | None = None
         self.killed: set[str] = set()
@@ -72,18 +79,20 @@ class Placement:
 
     def within(self, nodes: Collection[str]) -> bool:
         """Whether a fault that hits these nodes hits the whole process. The load's process is never hit."""
-        return not self.generator and set(nodes).issuperset(self.nodes)
+        return not (self.generator or self.relays) and set(nodes).issuperset(self.nodes)
 
 
 def placements_of(trial: Trial) -> dict[str, Placement]:
-    """The processes of a trial by name: those of its servers, then those of its load."""
-    servers = [f"n{number + 1}" for number in range(trial.nodes)]
+    """The processes of a trial by name: those of its servers, that of any services, then those of its load."""
+    servers, program = server_names(trial), is_program(trial.protocol)
     clients = [f"c{number + 1}" for number in range(trial.workload.clients)]
     found: dict[str, Placement] = {}
     per_host = trial.actor_nodes or (1 if trial.nodes <= ALONE_UP_TO else NODES_PER_ACTOR)
     for first in range(0, trial.nodes, per_host):
         name = f"h{len(found) + 1}"
-        found[name] = Placement(name, tuple(servers[first : first + per_host]), generator=False)
+        found[name] = Placement(name, servers[first : first + per_host], generator=False, relays=program)
+    if program:
+        found[SERVICES] = Placement(SERVICES, (SERVICES,), generator=False, relays=True)
     for part in split(len(clients), trial.generators or 1):
         name = f"g{part.number + 1}"
         found[name] = Placement(name, tuple(clients[part.first : part.first + part.clients]), generator=True, part=part)

@@ -72,13 +72,17 @@ class Schedule:
                 start=record["start"] - start,
                 end=None if record["end"] is None else record["end"] - start,
                 detail=record["detail"],
-                how=record["how"],
+                how="process" if record["how"] and self._of_programs(record["targets"]) else record["how"],
                 note=record["note"],
                 respawned=None if record["respawned"] is None else record["respawned"] - start,
                 links=record["links"],
             )
             for record in self.records
         ]
+
+    def _of_programs(self, targets: tuple[str, ...]) -> bool:
+        """A program is a process of its own, although its actor goes on."""
+        return all(self.supervisor.where[name].relays for name in targets)
 
     # --- firing ------------------------------------------------------------------------------------------------------
 

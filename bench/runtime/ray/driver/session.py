@@ -24,6 +24,7 @@ from .gauge import present_load
 from .liverun import LiveRun, rescue
 from .placements import demand_of, placements_of
 from .pool import Pool
+from .programrun import ProgramRun
 from .reserving import Demand, Reservations
 from .supervisor import Supervisor
 from .watch import ray_processes
@@ -179,7 +180,8 @@ class RaySession:
         supervisor = Supervisor(shipped, family, self.pool, early=early, unchecked=unchecked, corrected=corrected)
         say = progress or (lambda text: None)
         promised = family.models(server_config, client_config, trial.nodes, kind_of(trial.workload, family).name)
-        run = LiveRun(trial, family, server_config, supervisor, say, promised)
+        run_type = ProgramRun if supervisor.runs_programs else LiveRun
+        run = run_type(trial, family, server_config, supervisor, say, promised)
         follower: Follower | None = None
         try:
             with run.watched():

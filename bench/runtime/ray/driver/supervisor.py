@@ -24,6 +24,7 @@ from ..workers.calls import answers
 from ..workers.worker import Worker
 from .clocks import Clocks
 from .crew import Crew
+from .delivery import deliver
 from .effects import latest, took_effect
 from .placements import Hit, Placement, apart, demand_of, enumeration
 from .pool import CREATE_S, Pool
@@ -43,6 +44,7 @@ class Supervisor(Crew):
         by_ray: whether Ray restarts the servers' processes.
         troubles: the faults in force on links, nodes, disks and clocks; :meth:`impose` sends each host its part.
         recovered: node -> records found on its disk at its last boot.
+        sent_files: whether a machine runs a copy of a user's program.
     """
 
     def __init__(
@@ -61,9 +63,11 @@ class Supervisor(Crew):
         self._token = secrets.token_bytes(16)
         self.clocks = Clocks(self._token, corrected=corrected)
         self.recorders = Recorders((), self.clocks)
-        self._signing, self._verifying = make_keys((*self.servers, *self.clients))
+        self._signing, self._verifying = make_keys((*self.servers, *self.clients, *self.services))
         self._version = 1
         self._spares = 0
+        self._commands: dict[str, tuple[str, ...]] = {}  # of a user's program, by Ray node
+        self.sent_files = False
         bundle = collect([trial.protocol])
         self._bundle = bundle.packed if bundle.protocols else b""
         self._early, self._unchecked = early, unchecked
@@ -79,7 +83,7 @@ class Supervisor(Crew):
         Raises:
             HarnessError: a process does not start.
         """
-        self._spares = spares
+        self._spares = 0 if self.runs_programs else spares
         # the spares too: creating one during the load would disturb what is measured
         trial = self.trial
         machines = self.pool.plan(demand_of(trial))
@@ -99,9 +103,12 @@ class Supervisor(Crew):
             f"process {worker.pid}": worker.actor.warm.remote(trial.protocol, trial.mutant or "", self._bundle)
             for worker in workers
         }
-        self.pool.signals.reach(workers[:count], CREATE_S)
+        self.pool.signals.reach(() if self.runs_programs else workers[:count], CREATE_S)
         answers(warm, ANSWER_S, f"to import {trial.protocol}")
         self.pool.give_back(workers[len(self.placements) :])
+        if self.runs_programs:
+            cache, hosts = self.pool.cluster.folder / "programs", workers[: count - len(self.services)]
+            self._commands, self.sent_files = deliver(trial, hosts, lambda worker: self.pool.folder(worker, cache))
         for placement, worker in zip(self.placements.values(), workers, strict=False):
             self._worker(placement, worker)
         answers({name: placement.prepared for name, placement in self.placements.items()}, ANSWER_S, "to prepare")
@@ -142,6 +149,8 @@ class Supervisor(Crew):
             part=placement.part,
             early=self._early,
             unchecked=self._unchecked,
+            services=self.services,
+            command=self._commands.get(worker.place.node, ()),
         )
         placement.prepared = worker.actor.prepare.remote(_encode(plan), self._bundle)
 

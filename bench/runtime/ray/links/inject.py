@@ -29,6 +29,7 @@ class Injector:
         plain: whether messages pass at once and untouched: the fast path.
         dropped: number of messages lost here.
         held: bytes of the messages under way, approximately.
+        once: whether no message is duplicated here, whatever the network and the faults say.
     """
 
     __slots__ = (
@@ -47,6 +48,7 @@ class Injector:
         "_usual_loss",
         "dropped",
         "held",
+        "once",
         "plain",
     )
 
@@ -63,6 +65,7 @@ class Injector:
         self._free_at = 0
         self.dropped = 0
         self.held = 0
+        self.once = False
         self.settle(None)
 
     def settle(self, trouble: LinkTrouble | None) -> None:
@@ -87,7 +90,7 @@ class Injector:
         if self._network.bandwidth:
             sent = self._free_at = max(sent, self._free_at) + int(size * 1e9 / self._network.bandwidth)
         first = self._arrive(sent)
-        if self._duplication and self._rng.random() < self._duplication:
+        if self._duplication and not self.once and self._rng.random() < self._duplication:
             return first, self._arrive(sent)
         return (first,)
 

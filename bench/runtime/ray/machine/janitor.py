@@ -3,6 +3,7 @@
 It is a script that needs nothing but the standard library. It reads orders from its standard input, one per line, and
 acts when that ends without ``done``: it kills the processes, stopped or not, and removes the folders that it was told
 of. For a ``home`` it also kills whatever runs there: a server's children, or one started at the moment of the kill.
+A ``group`` of processes is killed as a whole, and so is whatever runs in the folder of a ``resident``, which stays.
 A ``mount`` is unmounted first, or its folder could not be removed.
 With ``apart`` it is no child of the process that started it, because Ray kills the children of a process that it ends.
 """
@@ -48,6 +49,12 @@ def kill(pid: int) -> None:
             os.kill(pid, number)
 
 
+def evict(home: str) -> None:
+    """Kill the :func:`inhabitants` of a folder."""
+    for pid in inhabitants(home):
+        kill(pid)
+
+
 def unmount(folder: str) -> None:
     """Detach what is mounted there, if anything; the kernel releases it once no process uses it."""
     import ctypes  # few runs mount anything, and all of them start this script
@@ -64,6 +71,8 @@ def main() -> None:
     folders: list[str] = []
     homes: list[str] = []
     mounts: list[str] = []
+    groups: set[int] = set()
+    residences: set[str] = set()
     for line in sys.stdin:
         order, _, what = line.rstrip("\n").partition(" ")
         if order == "done":
@@ -72,6 +81,11 @@ def main() -> None:
             processes[int(what)] = started(int(what))
         elif order == "forget":
             processes.pop(int(what), None)
+            groups.discard(int(what))
+        elif order == "group":
+            groups.add(int(what))
+        elif order == "resident":
+            residences.add(os.path.realpath(what))
         elif order == "mount":
             mounts.append(what)
         elif order in ("folder", "home"):
@@ -80,11 +94,14 @@ def main() -> None:
     for pid, when in processes.items():
         if when and started(pid) == when:
             kill(pid)
+    for group in groups:
+        kill(-group)
+    for home in residences:
+        evict(home)
     deadline = time.monotonic() + PATIENCE_S
     while any(map(os.path.exists, folders)) and time.monotonic() < deadline:
         for home in homes:
-            for pid in inhabitants(home):
-                kill(pid)
+            evict(home)
         for mount in mounts:
             unmount(mount)
         for folder in folders:  # again, while processes that are about to die still write there

@@ -51,7 +51,8 @@ class Generator:
         part: Part | None = None,
     ) -> None:
         most = MAX_OPEN // (part.of if part is not None else 1)
-        self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, part=part, ahead=True)
+        how: dict[str, Any] = {"max_open": most, "part": part, "ahead": True, "params": trial.params}
+        self.load = make_load(trial.workload, trial.seed, trial.duration, family, **how)
         self._ahead = self.load if isinstance(self.load, ClosedLoad) else None
         self._kind = kind_of(trial.workload, family)
         self._closed_loop = trial.workload.closed
@@ -216,7 +217,7 @@ class Generator:
 
     async def read_back(self, order: Order) -> Seen:
         """Have the clients read everything that they have written."""
-        if (final := final_read(self.load, order.copies)) is None:
+        if (final := self._final_read(order)) is None:
             return "answers"
         await self._probe(order.limit, final)
         # A read that is stuck keeps retrying, and a run that does not end quietly cannot show what it is stuck on.
@@ -226,6 +227,9 @@ class Generator:
                     self._served.clear()
                     await self._served.wait()
         return final.seen(order, self._kind, self._duration)
+
+    def _final_read(self, order: Order) -> FinalRead | None:
+        return final_read(self.load, order.copies)
 
     async def _probe(self, limit: int, final: FinalRead | None) -> list[str]:
         self._final = final

@@ -21,8 +21,10 @@ import msgspec
 from protocols.consensus.logview import shown
 from protocols.node import Drain
 
+from ....bundle import programs
 from ....provenance import code_version
 from ....trial.mutation import load_family
+from ....trial.programs import is_program
 from ....workload.final import Order, Seen
 from ... import receiving
 from ..links.interface import Hub, Nobody
@@ -111,13 +113,27 @@ class Host:
             gc.collect()
             gc.freeze()
 
+    async def find_program(self, order: bytes, cache: str, contents: Any = None) -> str:
+        """The folder in which this machine has the files of a :class:`bench.bundle.programs.Manifest`, or nothing.
+
+        If it lacks them and their ``contents`` are given, they are written below ``cache``.
+        """
+        manifest = _decode(order, type=programs.Manifest)
+        found = programs.found_in(manifest, Path(cache))
+        return found if found or contents is None else programs.unpack(manifest, contents, Path(cache))
+
     async def prepare(self, order: bytes, bundle: bytes = b"") -> None:
         """Prepare this host's part in a trial: all but opening the streams and booting the nodes."""
         if bundle:  # a process that replaces a crashed one may not have been warmed
             receiving.install(bundle)
         plan = _decode(order, type=Plan)
         await self.end(False)
-        self._stage = Stage(plan, self._alarm, self._machine)
+        if is_program(plan.trial.protocol):
+            from .program_stage import ProgramStage
+
+            self._stage = ProgramStage(plan, self._alarm, self._machine)
+        else:
+            self._stage = Stage(plan, self._alarm, self._machine)
         self._cpu_began = process_time_ns()
         gc.collect()  # of the last trial
         self._gc_pause = self._gc_total = self._late_before = 0
@@ -347,7 +363,7 @@ class Host:
     def _save_cpu(self, stage: Stage) -> None:
         share = (process_time_ns() - self._cpu_began) // len(stage.nodes)
         for node in stage.nodes.values():
-            node.counters[CPU] = node.cpu_before + share
+            node.counters[CPU] = node.cpu_before + share + node.other_cpu()
 
     async def bare(self, name: str, order: bytes) -> bytes:
         """Run a measurement without a protocol; it uses this process, but nothing else of this class."""

@@ -26,6 +26,9 @@ class Inbox:
     def __bool__(self) -> bool:
         return bool(self._arrivals)
 
+    def __len__(self) -> int:
+        return len(self._arrivals)
+
     def put(self, node: LocalNode, kind: int, a: Any, b: Any) -> None:
         """Something arrived for a node: it is handled in the next tick, together with whatever else arrives by then."""
         self._arrivals.append((self._numbers[a], node.number, b) if kind == MESSAGE else (-kind, node, (a, b)))

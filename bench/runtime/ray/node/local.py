@@ -29,7 +29,7 @@ from ..links.codec import message_decoder, size_received
 from ..links.interface import BUFFER_LIMIT
 from ..machine.alarm import Alarm
 from ..machine.hostclock import monotonic_ns
-from ..orders import LoadCost, MarkNote, NodeReport, NodeTrouble
+from ..orders import LoadCost, MarkNote, NodeReport, NodeTrouble, ProgramReport
 from .records import thaw
 from .routes import Way
 from .storage import Wal, append_note, read_notes
@@ -367,7 +367,16 @@ class LocalNode:
             sync_times=tuple(times[::step]),
             load=self.load_cost(),
             emitted=tuple(_read_mark(note) for note in read_notes(self.folder / "emitted")),
+            program=self.program_report(),
         )
+
+    def program_report(self) -> ProgramReport | None:
+        """The report on the node's own process, if it has one."""
+        return None
+
+    def other_cpu(self) -> int:
+        """ns of CPU time that the node has used outside this process."""
+        return 0
 
     def open_sealed(self, path: str, content: msgspec.Raw) -> Any:
         """A child's message, decoded with the types of the child's class; None if there is no such child.

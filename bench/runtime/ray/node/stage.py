@@ -7,12 +7,13 @@ link, and one sync for all writes. A stage is created for a trial and discarded 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
+from functools import partial
 from itertools import groupby
 from operator import itemgetter
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar
 
 from protocols.family import Family
 from protocols.node import Node
@@ -23,6 +24,7 @@ from ....workload.closed import Reply
 from ...child import Scoped
 from ...engine import DiskFull, Engine
 from ...leadership import server_of
+from ...maelstrom.lines import Misbehaved
 from ...root import EMIT, FENCE, REPLY
 from ..links.codec import Sealed
 from ..machine.alarm import Alarm
@@ -57,6 +59,8 @@ class Stage:
         events: events for the supervisor.
     """
 
+    generator_type: ClassVar[type[Generator]] = Generator
+
     def __init__(self, plan: Plan, alarm: Alarm, machine: str) -> None:
         """Prepare all but the streams and the boot of the nodes."""
         self.plan = plan
@@ -75,15 +79,28 @@ class Stage:
         self._clients: Clients | None = None
         self._replies: list[Reply] = []
         self.family, kind = self._make_nodes()
-        self._inbox = Inbox((*plan.servers, *plan.clients), self.nodes.values(), self._wake)
+        self._inbox = Inbox(plan.names, self.nodes.values(), self._wake)
         self.wires = Wires(plan, machine, alarm, kind, self.nodes, self._inbox.put, self._inbox.put_all)
         if plan.generate:
             clients = list(self.nodes.values())
-            self.generator = Generator(plan.trial, self.family, alarm, clients, self.hand_over, plan.part)
+            self.generator = self.generator_type(plan.trial, self.family, alarm, clients, self.hand_over, plan.part)
             if not plan.trial.trace:
                 paths = self._handle, self._finish, self._failed
                 self._clients = Clients(kind, self._replies, self._inbox, self.generator, *paths)
+        self._wired()
         self.apply_conditions(plan.conditions)
+
+    def _node_type(self) -> type[LocalNode]:
+        return LocalNode
+
+    def _role(self, family: Family, server_config: Any, client_config: Any) -> tuple[type[Node], Callable[[str], Node]]:
+        """The class of the nodes here, and what makes the one with a name."""
+        is_server = not set(self.plan.servers).isdisjoint(self.plan.nodes)
+        kind, config = (server_of(family), server_config) if is_server else (family.client, client_config)
+        return kind, lambda name: kind(config)
+
+    def _wired(self) -> None:
+        """Called once the nodes, the inbox and the wires exist."""
 
     def _make_nodes(self) -> tuple[Family, type[Node]]:
         plan, trial = self.plan, self.plan.trial
@@ -91,15 +108,13 @@ class Stage:
         params = dict(trial.params)
         if trial.mutant is not None:
             params = {**find_mutant(load_family(trial.protocol), trial.mutant).params, **params}
-        server_config, client_config = build_configs(family, params, trial.nodes)
-        is_server = not set(plan.servers).isdisjoint(plan.nodes)
-        kind, config = (server_of(family), server_config) if is_server else (family.client, client_config)
-        numbers = {name: number for number, name in enumerate((*plan.servers, *plan.clients))}
+        kind, make = self._role(family, *build_configs(family, params, trial.nodes))
+        numbers = {name: number for number, name in enumerate(plan.names)}
         for name in plan.nodes:
-            node = self.nodes[name] = LocalNode(
+            node = self.nodes[name] = self._node_type()(
                 name,
                 numbers[name],
-                lambda: kind(config),
+                partial(make, name),
                 trial.seed,
                 plan.servers,
                 Path(plan.folder) / name,
@@ -375,7 +390,9 @@ class Stage:
 
     def _failed(self, node: LocalNode, error: BaseException) -> None:
         """Crash the node. A handler that raised is the protocol's fault; a disk that failed or is full is not."""
-        if not isinstance(error, DiskFull | OSError):
+        if isinstance(error, Misbehaved):
+            node.crashed(str(error))
+        elif not isinstance(error, DiskFull | OSError):
             place = error.__traceback__
             while place is not None and place.tb_next is not None:
                 place = place.tb_next

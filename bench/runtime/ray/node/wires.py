@@ -15,6 +15,7 @@ from protocols.node import Node
 
 from ....network.replay import Replays
 from ....network.spec import latency_between
+from ....trial.programs import is_program
 from ..links.codec import (
     GONE,
     MAX_FRAME,
@@ -107,9 +108,9 @@ class Wires:
         self._arrive_all = arrive_all
         self._decoder = Decoder(kind)
         self._hello = Hello(plan.token, plan.host, plan.life, machine)
-        self._names = (*plan.servers, *plan.clients)
+        self._names = plan.names
         self._numbers = {name: number for number, name in enumerate(self._names)}
-        self._servers = frozenset(plan.servers)
+        self._servers = frozenset((*plan.servers, *plan.services))
         self._local = {node.number: node for node in nodes.values()}
         self._scoped = False  # whether a node here has had children
         # No table here has an entry per pair of nodes in advance: a cluster of 1,000 has a million, and uses few.
@@ -146,6 +147,7 @@ class Wires:
         latency = latency_between(trial.network, here, there, to_client)
         rng = Random(f"{trial.seed}/link/{source}/{target}")
         injector = self._injectors[here, there] = Injector(latency, trial.network, rng, self._replays.of(latency))
+        injector.once = to_client and is_program(trial.protocol)  # programs rely on that, and TCP would see to it
         injector.settle(self._trouble(source, target))
         return injector
 

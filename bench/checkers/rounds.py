@@ -1,0 +1,14 @@
+"""The rounds in which a run of this bench does its final reads; see :mod:`.convergent.finals`."""
+
+from __future__ import annotations
+
+from ..history.operations import Operation
+from ..history.readers.names import is_marked
+
+
+def round_of(read: Operation) -> int:
+    """The round of a final read, from 1; 0 for another read."""
+    match read.argument:
+        case ("final", int(number)):
+            return number
+    return int(is_marked(read, "final"))

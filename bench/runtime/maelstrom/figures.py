@@ -1,0 +1,82 @@
+"""What Maelstrom's users look for in a result: availability, messages per operation, and stable latency."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Sequence
+
+import numpy as np
+from msgspec.structs import replace
+
+from ...checkers.verdict import Verdict
+from ...history import NEVER, OK
+from ...history.operations import Operation
+from ...history.readers.columns import operations_of
+from ...trial import Result, Trial
+from ...trial.programs import settings_of
+from ...trial.record import RunRecord
+from ...workload.maelstrom import KINDS, GrowOnlySet
+
+QUANTILES = {"min": 0.0, "p50": 0.5, "p95": 0.95, "p99": 0.99, "max": 1.0}
+STRICTER = "errors 20 and 22 count as reads of the register here, which is stricter than Maelstrom"
+
+
+def figures(trial: Trial, record: RunRecord) -> dict[str, float]:
+    """Those of the whole run. Messages are divided by all requests, whatever became of them."""
+    history = record.history
+    if not (of_load := history.intended < record.load_end).any():
+        return {}
+    found = {
+        "availability": float((history.outcome[of_load] == OK).mean()),
+        "server_messages_per_request": record.messages_server / len(history),
+        "messages_per_request": (record.messages_server + record.messages_client) / len(history),
+    }
+    if isinstance(KINDS.get(trial.workload.kind), GrowOnlySet) and (times := stable_latencies(operations_of(history))):
+        ordered = np.sort(times) / 1e9
+        for name, share in QUANTILES.items():
+            found[f"stable_latency_{name}_s"] = float(ordered[min(len(ordered) - 1, int(share * len(ordered)))])
+    return {f"program.{name}": value for name, value in found.items()}
+
+
+def stable_latencies(operations: Sequence[Operation]) -> list[int]:
+    """For each element that stayed, the ns from when it was first known to exist until the last read that lacked it."""
+    reads = sorted((each for each in operations if each.function == "read" and each.outcome == OK), key=_invoked)
+    known = {
+        each.argument: each.completed if each.outcome == OK else NEVER for each in operations if each.function == "add"
+    }
+    last_absent: dict[Hashable, int] = {}
+    present = set(known)  # in every read after the one at hand
+    for read in reversed(reads):
+        missing = present.difference(read.result)
+        last_absent.update(dict.fromkeys(missing, read.invoked))
+        present -= missing
+    unseen = set(known)
+    for read in sorted(reads, key=lambda each: each.completed):
+        for element in (first := unseen.intersection(read.result)):
+            known[element] = min(known[element], read.completed)
+        unseen -= first
+    stayed = known.keys() & reads[-1].result if reads else ()
+    return [max(0, last_absent.get(element, 0) - known[element]) for element in stayed]
+
+
+def _invoked(operation: Operation) -> int:
+    return operation.invoked
+
+
+def availability(trial: Trial, record: RunRecord) -> list[Verdict]:
+    """The verdict on the share of requests that succeeded, if one was asked for."""
+    wanted, found = settings_of(trial).availability, record.figures.get("program.availability")
+    if not wanted or found is None:
+        return []
+    requests = int((record.history.intended < record.load_end).sum())
+    reason = f"{round(found * requests):,} of {requests:,} requests succeeded, and {100 * wanted:g}% must"
+    word = "valid" if found >= wanted else "invalid"
+    return [Verdict(name="availability", verdict=word, reason=reason, examined=requests)]  # type: ignore[arg-type]
+
+
+def explained(result: Result) -> Result:
+    """The result, whose violation of linearizability says where it may differ from Maelstrom's verdict."""
+    violations = tuple(
+        replace(each, reason=f"{each.reason} ({STRICTER})") if each.name == "linearizable" else each
+        for each in result.violations
+    )
+    return replace(result, violations=violations)

@@ -1,0 +1,39 @@
+"""What cannot be done with a user's program, each said in one sentence before anything starts."""
+
+from __future__ import annotations
+
+from ...bundle.programs import manifest_of
+from ...errors import UsageError
+from ...faults.notation import format_fault, tag_of
+from ...trial import Trial
+from ...trial.programs import NOT_SIMULATED
+from ...workload.maelstrom import PREFIX
+from .family import OWN_DISK_OR_CLOCK
+
+KAFKA = PREFIX + "kafka"
+
+
+def check(trial: Trial) -> None:
+    """Raise :class:`UsageError` for the first thing in the trial that does not apply, or if a file is missing."""
+    if trial.runtime != "ray":
+        raise UsageError(f"{NOT_SIMULATED}: use --runtime ray")
+    if trial.trace:
+        raise UsageError("--spans does not apply to a program: --param log_messages=all logs its messages")
+    if trial.restart == "ray":
+        raise UsageError("--restart ray does not apply to a program, which its actor restarts")
+    for fault in trial.faults:
+        if (kind := tag_of(fault)) in OWN_DISK_OR_CLOCK:
+            raise UsageError(f"fault '{format_fault(fault)}' does not apply: {own(kind)}")
+        if trial.workload.kind == KAFKA and kind in ("crash", "drain") and getattr(fault, "target", "")[:1] == "c":
+            raise UsageError(f"fault '{format_fault(fault)}' does not apply: the workload replaces clients itself")
+    for kind in trial.nemesis.kinds if trial.nemesis else ():
+        if kind in OWN_DISK_OR_CLOCK:
+            raise UsageError(f"--nemesis {kind} does not apply: {own(kind)}")
+    if trial.workload.kind == KAFKA and trial.workload.threads > 1:
+        raise UsageError("--threads does not apply to the workload kafka, whose consumers take one step at a time")
+    manifest_of(trial.params)
+
+
+def own(kind: str) -> str:
+    """Why a kind of fault cannot reach a program."""
+    return f"a program uses the host's own {'clock' if kind.startswith('clock') else 'disk'}"

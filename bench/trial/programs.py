@@ -1,0 +1,109 @@
+"""Trials of a user's program that speaks Maelstrom's protocol: its settings, and the names of its nodes."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from pathlib import PurePath
+from typing import Annotated, Literal
+
+from protocols.parameters import Parameters, Seconds, Share, Within
+from protocols.registry import MODULES
+
+from ..checkers.transactions.levels import IMPLIES
+from ..errors import unknown_name
+from ..workload.maelstrom import MAX_TXN_LENGTH, MAX_WRITES_PER_KEY
+from . import Trial
+
+PROGRAM = "program"
+"""The ``Trial.protocol`` of such a trial."""
+NOT_SIMULATED = "a program uses real clocks and threads, so it cannot be simulated, replayed or shrunk"
+VARIABLE = re.compile(r"[A-Za-z_]\w*=.*", re.ASCII | re.DOTALL)
+Topology = Literal["grid", "line", "total", "tree", "tree2", "tree3", "tree4"]
+
+
+class ProgramSettings(Parameters, frozen=True, kw_only=True):
+    """Settings of a program's servers and clients.
+
+    Attributes:
+        bin: The program (``--bin``): a file, or the name of one on each host's PATH.
+        args: Its arguments, split as a shell would (``--args``).
+        env: Further environment variables, as NAME=VALUE with blanks between them (``--env``).
+        files: Files and folders that are sent to other hosts with the program, with blanks between them (``--with``).
+        first_node: The number in the name of the first server.
+        topology: The neighbours that the workload broadcast suggests to each server.
+        consistency_models: The isolation levels that transactions must have, with commas between them.
+        availability: The share of requests that must succeed. 0 turns this check off.
+        max_txn_length: The largest number of steps in a transaction.
+        max_writes_per_key: The number of writes to a key, in transactions and in kafka, after which another key takes
+            its place.
+        request_timeout_s: Time that a client waits for an answer. It never repeats a request.
+        failover: Whether a client moves on to the next server after an error or a timeout, and must be served once all
+            faults are healed. Otherwise it is one of Maelstrom's, which keeps its server and has one request open.
+        client_faults: Whether partitions and faults of a server's links also hit its links to clients.
+        log_messages: Which of a server's messages are written to its log.
+    """
+
+    bin: str = ""
+    args: str = ""
+    env: str = ""
+    files: str = ""
+    first_node: Annotated[int, Within(0, 1_000_000)] = 0
+    topology: Topology = "grid"
+    consistency_models: str = "strict-serializable"
+    availability: Share = 0.0
+    max_txn_length: Annotated[int, Within(1, 1000)] = MAX_TXN_LENGTH
+    max_writes_per_key: Annotated[int, Within(1, 1_000_000)] = MAX_WRITES_PER_KEY
+    request_timeout_s: Seconds = 5.0
+    failover: bool = True
+    client_faults: bool = False
+    log_messages: Literal["none", "sent", "received", "all"] = "none"
+
+    def validate(self, nodes: int) -> None:
+        """Raise ``ValueError`` with one sentence for the first setting that is invalid."""
+        super().validate(nodes)
+        for name in ("bin", "args", "env", "files"):
+            if "\0" in getattr(self, name):
+                raise ValueError(f"{name} has a NUL character, which no command line can have")
+        for name in ("args", "env", "files"):
+            try:
+                shlex.split(getattr(self, name))
+            except ValueError as error:
+                raise ValueError(f"{name} {getattr(self, name)!r} is malformed: {str(error).lower()}") from None
+        for each in shlex.split(self.env):
+            if not VARIABLE.fullmatch(each):
+                raise ValueError(f"env {each!r} is malformed: write NAME=VALUE")
+        for level in self.levels:
+            if level not in IMPLIES:
+                raise unknown_name("consistency model", level, IMPLIES)
+
+    @property
+    def levels(self) -> list[str]:
+        """Those of ``consistency_models``."""
+        return [each.strip() for each in self.consistency_models.split(",")]
+
+    @property
+    def environment(self) -> dict[str, str]:
+        """The variables of ``env``."""
+        return {name: value for name, _, value in (each.partition("=") for each in shlex.split(self.env))}
+
+
+def is_program(protocol: str) -> bool:
+    """Whether this name stands for a user's program, and not for a protocol that a user has given the same name."""
+    return protocol == PROGRAM and protocol not in MODULES
+
+
+def settings_of(trial: Trial) -> ProgramSettings:
+    """The settings of a program's trial that has been validated."""
+    return ProgramSettings(**trial.params)
+
+
+def server_names(trial: Trial) -> tuple[str, ...]:
+    """``n1``, ``n2`` and so on. Those of a program begin at ``n0``, as in Maelstrom."""
+    first = int(trial.params.get("first_node", 0)) if is_program(trial.protocol) else 1
+    return tuple(f"n{number}" for number in range(first, first + trial.nodes))
+
+
+def subject(trial: Trial) -> str:
+    """What is measured, for titles: the protocol, or the file of a program."""
+    return PurePath(trial.params.get("bin") or PROGRAM).name if is_program(trial.protocol) else trial.protocol

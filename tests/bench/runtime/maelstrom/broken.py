@@ -1,0 +1,44 @@
+#!/usr/bin/env -S python3 -S
+"""An echo node that breaks in the way that its argument names."""
+
+import json
+import os
+import subprocess
+import sys
+import time
+
+HOW = sys.argv[1]
+print("about to", HOW, "\x1b[2J<script>", file=sys.stderr)
+sys.stdout = open(1, "w", buffering=1 << 16)  # noqa: SIM115 - buffered, whatever PYTHONUNBUFFERED says
+if HOW == "exit-at-once":
+    sys.exit(3)
+if HOW == "never-read":
+    time.sleep(600)
+if HOW == "spawn":  # one stays in its process group, and one leaves it
+    for alone in (False, True):
+        subprocess.Popen(["sleep", sys.argv[2]], stdin=subprocess.DEVNULL, start_new_session=alone)
+
+for count, line in enumerate(sys.stdin):
+    request = json.loads(line)
+    body = {"type": request["body"]["type"] + "_ok", "in_reply_to": request["body"]["msg_id"]}
+    reply = {"src": request["dest"], "dest": request["src"], "body": body}
+    if count:
+        body["echo"] = request["body"]["echo"]
+    if count == 3:
+        if HOW == "exit":
+            sys.exit(0)
+        if HOW == "chat":
+            print("hello")
+        if HOW == "add-a-field":
+            body["took"] = 1
+        if HOW == "address-nobody":
+            reply["dest"] = "n9"
+        if HOW == "stop-reading":
+            time.sleep(600)
+        while HOW == "write-one-line":
+            sys.stdout.write("x" * 4096)
+        while HOW == "write-messages":
+            sys.stdout.write((json.dumps({**reply, "dest": reply["src"]}) + "\n") * 100)
+        if HOW == "log":
+            os.write(2, b"noise\n" * 500_000 + b"the end\n")
+    print(json.dumps(reply), flush=HOW != "not-flush")
