@@ -72,15 +72,15 @@ def completed(options: RunOptions) -> RunOptions:
             raise UsageError(f"--{name.replace('_', '-')} does not apply: a program uses the host's own clock")
     if options.mutant is not None:
         raise UsageError("--mutant does not apply to a program, whose source we do not have")
-    usual = _default_workload(PREFIX + (options.workload or LIN_KV), options.nodes or Trial(protocol="").nodes)
-    if usual.keys == 1 and options.keys not in (None, 1):
+    default = _default_workload(PREFIX + (options.workload or LIN_KV), options.nodes or Trial(protocol="").nodes)
+    if default.keys == 1 and options.keys not in (None, 1):
         raise UsageError(f"--keys {options.keys} does not apply to the workload {options.workload}, which has no keys")
     texts = {name: shlex.join(value) if isinstance(value, tuple) else value for name, value in own.items()}
     return replace(
         options,
         param=(*(f"{name}={text}" for name, text in texts.items()), *options.param),
-        clients=usual.clients if options.clients is None else options.clients,
-        rate=usual.rate if options.rate is None and options.threads is None else options.rate,
+        clients=default.clients if options.clients is None else options.clients,
+        rate=default.rate if options.rate is None and options.threads is None else options.rate,
         nemesis=random_faults(options.nemesis),
     )
 
@@ -154,10 +154,10 @@ def beside(given: dict[str, Any], names: Sequence[str]) -> dict[str, Any]:
     workload = given["workload"]
     if workload in WORKLOADS and workload not in OURS:
         raise UsageError(f"only a program serves the workload {workload}: compare on {' or '.join(OURS)}")
-    usual = _default_workload(PREFIX + (workload or LIN_KV), given["nodes"] or 1)
-    given = given | {name: getattr(usual, name) for name in ("clients", "keys") if given[name] is None}
+    default = _default_workload(PREFIX + (workload or LIN_KV), given["nodes"] or 1)
+    given = given | {name: getattr(default, name) for name in ("clients", "keys") if given[name] is None}
     if given["rate"] is None and given["threads"] is None:
-        given["rate"] = usual.rate
+        given["rate"] = default.rate
     if is_program(given["protocol"]):
         return given
     return given | {"bin": None, "args": None, "env": (), "files": (), "workload": OURS.get(workload, workload)}

@@ -192,7 +192,8 @@ class Shared(Node):
         def apply(data):
             logs = {key: [[2 * at, each] for at, each in enumerate(log, 1)] for key, log in (data or {}).items()}
             wanted = message["body"]["offsets"].items()
-            return data, {"msgs": {key: [pair for pair in logs.get(key, ()) if pair[0] >= at][:3] for key, at in wanted}}
+            found = {key: [pair for pair in logs.get(key, ()) if pair[0] >= at][:3] for key, at in wanted}
+            return data, {"msgs": found}
 
         return self.change(apply)
 
