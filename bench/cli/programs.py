@@ -171,7 +171,7 @@ def alike(trial: Trial, names: Sequence[str]) -> Trial:
     # A client of ours that retries no sooner than it gives up sends each request once.
     same = {TIMEOUT: seconds, "operation_timeout_s": seconds, "retry_s": seconds, "client_faults": True}
     family = load_family(trial.protocol)
-    known = {each.name for each in describe(family) if each.role != "server" or each.name == TIMEOUT}
+    known = {each.name for each in describe(family) if each.role != "server" or each.name in (TIMEOUT, "client_faults")}
     chosen = {name: value for name, value in same.items() if name in known}
     return msgspec.structs.replace(trial, params={**chosen, **trial.params})
 
