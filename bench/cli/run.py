@@ -196,9 +196,7 @@ DISTRIBUTION = (
 )
 @option(PROGRAM, "--args", metavar="TEXT", help="Its arguments, as in a shell.  [default: none]")
 @option(PROGRAM, "--env", multiple=True, metavar="NAME=VALUE", help="An environment variable for it; repeatable.")
-@option(
-    PROGRAM, "--with", "files", multiple=True, metavar="PATH", help="A file or folder that it needs; repeatable."
-)
+@option(PROGRAM, "--with", "files", multiple=True, metavar="PATH", help="A file or folder that it needs; repeatable.")
 @option(
     EXISTING,
     "--connect",
