@@ -77,7 +77,8 @@ class TestHelp:
         # without one of these, what it would do is not done
         done = {"mutant", "zipf", "nemesis", "json_to", "baseline", "page", "html"}
         valued = [each for each in options if not (each.is_flag or each.multiple or each.name in done)]
-        untold = [each.name for each in valued if not each.show_default and "[default: " not in each.help]
+        optional = [each for each in valued if "[required]" not in each.help]
+        untold = [each.name for each in optional if not each.show_default and "[default: " not in each.help]
         assert untold == []
 
     def test_its_examples_of_sweeps_have_axes_that_are(self, bench):
