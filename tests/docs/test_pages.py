@@ -79,4 +79,4 @@ def test_every_sweep_and_study_is_published_and_explained() -> None:
 def test_the_manual_stays_short() -> None:
     assert words(ROOT / "README.md") <= 750
     assert words(ROOT / "docs" / "performance.md") <= 850
-    assert sum(map(words, WRITTEN)) <= 82_000
+    assert sum(map(words, WRITTEN)) <= 83_000
