@@ -19,8 +19,9 @@ from tests.docs.pages import blocks
 from .running import printed
 
 TOPIC = "orders"
-WORST = "acks=1 replicas=1 min-insync=1 brokers=1 elr=no unclean=yes flush=yes client=librdkafka delivery-timeout=15s"
-"""From here, the answer has every kind of step."""
+WORST = "acks=1 replicas=1 min-insync=1 brokers=1 elr=no unclean=yes client=librdkafka delivery-timeout=15s"
+SLOW_FLUSH = "acks=all replicas=3 min-insync=2 flush=yes fsync=30ms latency=20ms"
+"""The answers to these two have every kind of step between them."""
 
 
 def commands(step: Configuration, broker: OwnKafka) -> list[list[str]]:
@@ -41,7 +42,7 @@ class Operator:
         self.brokers, self.producer = [self.first], {"acks": "1"}
         self.written = [f"record {number}" for number in range(1000)]
         self.first.tool("kafka-topics.sh", "--bootstrap-server", self.first.bootstrap, "--create", "--topic", TOPIC,
-                        "--config", "unclean.leader.election.enable=true", "--config", "flush.messages=1")  # fmt: skip
+                        "--config", "unclean.leader.election.enable=true")  # fmt: skip
         assert not self.first.produce(TOPIC, self.written, self.producer)
 
     def follow(self, step: Configuration) -> None:
@@ -116,7 +117,7 @@ class Operator:
 
 @starts("apache-kafka")
 def test_one_broker_becomes_three_that_acknowledge_together(tmp_path: Path) -> None:
-    steps = printed("kafka-acks", WORST, tmp_path)
+    steps = [step for typed in (WORST, SLOW_FLUSH) for step in printed("kafka-acks", typed, tmp_path)]
     text = "\n".join(line for step in steps for line in step.lines)
     assert all(each in text for each in ("plan.json", "--feature", "--add-config", "timeout.ms", "--delete-config"))
     with ExitStack() as stack:

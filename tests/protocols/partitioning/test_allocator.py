@@ -20,6 +20,8 @@ SIZES = {1: 40, 2: 40, 4: 60, 8: 40, 16: 30, 32: 15, 256: 6}
 """Nodes by tokens per node. A ring is compared after each join."""
 SHAPES = ((1, 1), (2, 1), (3, 1), (5, 1), (2, 2), (3, 3), (2, 3), (3, 4), (3, 5))
 """Replicas and racks."""
+BEFORE_A_TIE = {(1, 2, 1): 3, (1, 2, 3): 8, (1, 3, 4): 22, (2, 2, 1): 19, (4, 2, 1): 22}
+"""Nodes by tokens, replicas and racks. For the next node two places are equally good, and rounding decides."""
 
 
 def fullest(nodes: Sequence[Sequence[int]], replicas: int, racks: int) -> list[float]:
@@ -34,8 +36,8 @@ def fullest(nodes: Sequence[Sequence[int]], replicas: int, racks: int) -> list[f
 def test_every_ring_is_as_even_as_that_of_the_jar(tmp_path: Path) -> None:
     if not (java := CASSANDRA.path()) or not Path(java).resolve().with_name("javac").exists():
         pytest.skip("needs the jars of Cassandra and a JDK that suits it")
-    cases = [(nodes, tokens, *shape) for tokens, nodes in SIZES.items() for shape in SHAPES]
-    cases.remove((SIZES[1], 1, 2, 1))  # two places tie here, and rounding decides by the random first token
+    kinds = [(tokens, *shape) for tokens in SIZES for shape in SHAPES]
+    cases = [(BEFORE_A_TIE.get(kind, SIZES[kind[0]]), *kind) for kind in kinds]
     (logging := tmp_path / "logback.xml").write_text('<configuration><root level="OFF"/></configuration>')
     flags = [*SMALL, "-Dchronicle.analytics.disable=true", f"-Dlogback.configurationFile={logging}"]
     done = subprocess.run(

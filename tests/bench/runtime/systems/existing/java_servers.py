@@ -251,7 +251,6 @@ class OwnCassandra(OwnJava):
             ".config": (self.folder / "cassandra.yaml").as_uri(),
             ".storagedir": self.folder,
             ".auth_bcrypt_gensalt_log2_rounds": 4,
-            ".test.flush_local_schema_changes": "false",  # the commit log has them
             ".superuser_setup_delay_ms": 0,
             ".gossip_settle_min_wait_ms": 2000,
             ".gossip_settle_interval_ms": 100,
