@@ -29,17 +29,19 @@ class Manifest(msgspec.Struct, frozen=True):
         root: the deepest folder that holds all of them.
         files: the path of each below it -> a hash of its contents.
         program: the path of the program below it; empty if each host finds it on its PATH.
+        installed: a hash of what the driver finds on its PATH in that case, which is not sent.
     """
 
     typed: str
     root: str
     files: dict[str, str]
     program: str
+    installed: str = ""
 
     @property
     def digest(self) -> str:
         """A hash of all names and contents."""
-        return xxhash.xxh3_128_hexdigest(msgspec.msgpack.encode(sorted(self.files.items())))
+        return xxhash.xxh3_128_hexdigest(msgspec.msgpack.encode((sorted(self.files.items()), self.installed)))
 
     def command(self, root: str, program: str, arguments: Iterable[str]) -> tuple[str, ...]:
         """The command line on a host that has the files in ``root``. An argument that names one gets its path there."""
@@ -47,7 +49,7 @@ class Manifest(msgspec.Struct, frozen=True):
         def there(word: str) -> str:
             name = os.path.relpath(os.path.abspath(word), self.root) if word else ""
             is_sent = name in self.files or any(each.startswith(f"{name}/") for each in self.files)
-            return os.path.join(root, name) if is_sent else word
+            return os.path.join(root, name) if is_sent and name != self.program else word
 
         return (os.path.join(root, self.program) if self.program else program, *map(there, arguments))
 
@@ -65,12 +67,13 @@ def manifest_of(params: Mapping[str, Any]) -> Manifest:
     """
     program, more = params.get("bin", ""), shlex.split(params.get("files", ""))
     own = _program(program)
-    scripts = [word for word in shlex.split(params.get("args", "")) if own is None and os.path.isfile(word)]
+    scripts = list(filter(os.path.isfile, shlex.split(params.get("args", ""))))
     paths = [*filter(None, [own]), *(path for each in (*scripts, *more) for path in _files_in(each))]
     limits.PROGRAM_BYTES.check_total(sum(path.stat().st_size for path in paths), f"{program} with its files")
     root = os.path.commonpath([path.parent for path in paths]) if paths else os.sep
     files = {os.path.relpath(path, root): _hash(path) for path in paths}
-    found = Manifest(shlex.join([program, *scripts, *more]), root, files, os.path.relpath(own, root) if own else "")
+    inner, installed = (os.path.relpath(own, root), "") if own else ("", _hash(Path(shutil.which(program) or "")))
+    found = Manifest(shlex.join([program, *scripts, *more]), root, files, inner, installed)
     if _expected.get(found.typed, found.digest) != found.digest:
         raise UsageError(f"{found.typed} has changed since the first trial: start again, so that all run the same")
     return found

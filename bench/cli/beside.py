@@ -77,6 +77,8 @@ def run_beside(
     out.print(table)
     if any(map(is_program, names)):
         out.print(programs.ALIKE)
+    if any(result.latency_s.p99 is None for result, _ in results):
+        out.print("A dash stands for a percentile that too many failed requests leave unknown.")
     for result, _ in results:
         if longer := outages_text(result, duration):
             out.print(f"{subject(result.spec)}: longest outage of one client: {longer}", markup=False)

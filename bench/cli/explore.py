@@ -73,9 +73,12 @@ def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **g
     """Validate everything, explore, show."""
     from ..errors import UsageError
     from ..plugins import protocol_of
+    from ..trial.programs import NOT_SIMULATED, is_program
     from .exploring import explore
     from .store import check_runs, check_writable
 
+    if is_program(protocol):
+        raise UsageError(NOT_SIMULATED)
     least = {"nodes": 1, "clients": 0, "states": 1, "depth": 1}
     most = {"nodes": 9, "clients": 9, "operations": 16}
     for name in ("nodes", "clients", "operations", "timeouts", "crashes", "duplicates", "states", "depth"):

@@ -37,8 +37,6 @@ FAULTS = {
 }
 """What each kind of ``--nemesis`` draws from."""
 LIN_KV_MIX = "read=0.5,write=0.17,cas=0.33"
-IDLE = 1e-9
-"""A rate at which no request comes."""
 POSITIVE, WHOLE = click.FloatRange(0.001, 86400), click.IntRange(1)
 
 
@@ -116,7 +114,7 @@ def options_of(given: dict[str, Any], seed: int) -> RunOptions:
         UsageError: one is invalid.
     """
     from ..trial.programs import PROGRAM
-    from ..workload.maelstrom import KINDS, LIN_KV, PREFIX, WORKLOADS
+    from ..workload.maelstrom import IDLE, KINDS, LIN_KV, PREFIX, WORKLOADS
     from .build import RunOptions
 
     workload, mean_ms = given["workload"], given["latency"]

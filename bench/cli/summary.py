@@ -16,13 +16,14 @@ from ..report.logs import LOGS
 from ..report.matters import beyond_clock_bound, matters
 from ..report.outages import outages_text
 from ..run import real_system
+from ..runtime.leadership import ELECTED
 from ..stats.bias import doubts
 from ..trial import ClockReport, Latency, Result, Trial
 from ..trial.mutation import brought, load_family
 from ..trial.programs import is_program, subject
 from ..trial.promises import caveat
 from ..units import NS_PER, format_duration
-from ..workload.maelstrom import LIN_KV, PREFIX
+from ..workload.maelstrom import IDLE, LIN_KV, PREFIX
 from .command import param_options
 
 _WORD_STYLE = {"invalid": "bold red", "unknown": "yellow", "valid": "green"}
@@ -54,6 +55,8 @@ def title(trial: Trial) -> str:
     """The trial in one line."""
     workload = trial.workload
     loop = f"open loop, {workload.rate:g} ops/s" if workload.rate else "closed loop"
+    if workload.rate == IDLE:
+        loop = "no requests"
     mutant = f" [{trial.mutant}]" if trial.mutant else ""
     clients = f"{workload.clients} client{'s' if workload.clients > 1 else ''}"
     clients += f" of {workload.threads} threads" if workload.threads > 1 else ""
@@ -135,6 +138,8 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
     yield "operations", f"{number(counts.ok)} ok, {number(counts.fail)} fail, {number(counts.info)} info"
     yield "throughput", f"{number(result.throughput_ops_s)} ops/s"
     yield "latency", _quantiles(result.latency_s)
+    if is_program(result.protocol) and result.latency_s.max is None and counts.ok:
+        yield "of successes", _quantiles(result.served_s)
     queue, response = result.queue_s.p99, result.latency_s.p99
     if queue is not None and response is not None and queue > 0.1 * response:
         yield "of it queueing", _quantiles(result.queue_s)
@@ -144,7 +149,8 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
     per_operation = result.messages_per_operation
     rate = "-" if per_operation is None else f"{per_operation:.3g}"
     lost = result.messages.overflowed
-    if result.messages.server + result.messages.client:  # nobody counts those of a real system
+    counted = result.messages.server + result.messages.client  # nobody counts those of a real system
+    if counted and (lost or not is_program(result.protocol)):
         yield (
             "messages",
             f"{rate} between servers per operation "
@@ -158,7 +164,8 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
             kinds[kind] = kinds.get(kind, 0) + 1
         listing = ", ".join(f"{kind} x{count}" if count > 1 else kind for kind, count in sorted(kinds.items()))
         changes = f"{result.leader_changes} change{'' if result.leader_changes == 1 else 's'} of leader"
-        yield "faults", f"{len(result.faults)} fired: {listing}; {changes}"
+        known = not is_program(result.protocol) or ELECTED in result.coverage
+        yield "faults", f"{len(result.faults)} fired: {listing}" + f"; {changes}" * known
         for note in sorted({fault.note for fault in result.faults if fault.note}):
             yield "", note
         yield from _liars(result)

@@ -11,6 +11,7 @@ import numpy as np
 from ..checkers import harm as harms
 from ..stats.intervals import FEW
 from ..trial import Result
+from ..trial.programs import is_program
 from ..units import plural
 from . import model, one
 from .matters import matters
@@ -46,6 +47,8 @@ def trial_digest(trial: Result) -> Comparison | None:
     rows += [(name.text, value.text) for name, value, _ in one.key_figures(trial).rows if name.text in OF_A_TRIAL]
     rows += [(name, text) for name, text in matters(trial) if name != "measured"]  # that one holds the leftovers
     known = [Choice(name, (words(text),)) for name, text in rows if text != "–"]
+    if is_program(trial.protocol):  # its users look for these first
+        known.sort(key=lambda each: each.setting not in dict(matters(trial)))
     return Comparison(("value",), tuple(known[:MOST_ROWS]), "metric")
 
 

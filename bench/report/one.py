@@ -7,7 +7,7 @@ from pathlib import Path
 from ..history.emitted import STORED, Events
 from ..history.history import History
 from ..trial import Result, promises
-from ..trial.programs import subject
+from ..trial.programs import is_program, subject
 from .matters import matters
 from .model import Cell, Column, Table, figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
 from .outages import longer_outages, outages_text
@@ -58,15 +58,16 @@ def answer(result: Result) -> str:
     who = f"{subject(result.spec)} on {nodes}, {world(result.runtime)}"
     if result.error is not None:
         return f"The trial of {who}, failed: {result.error}"
+    who = who if is_program(result.protocol) else who[:1].upper() + who[1:]  # a file's name stays as it is
     if result.verdict == "invalid":
         names = " and ".join(dict.fromkeys(verdict.name.replace("_", " ") for verdict in result.violations))
         mutant = f" with the mistake {result.mutant}," if result.mutant else ""
         reason = next((verdict.reason for verdict in result.violations if verdict.reason), "")
-        return f"{who[:1].upper()}{who[1:]},{mutant} violated {names}{f': {reason}' if reason else ''}."
+        return f"{who},{mutant} violated {names}{f': {reason}' if reason else ''}."
     if result.trial == "void":
         return f"The trial is void and its metrics are meaningless: {result.void_reason}."
     latency = result.latency_s
-    served = f"{who[:1].upper()}{who[1:]}, served {number_text(result.throughput_ops_s)} operations per second"
+    served = f"{who}, served {number_text(result.throughput_ops_s)} operations per second"
     if latency.p99 is not None:
         served += f", 99 of 100 within {seconds_text(latency.p99)}"
     elif latency.censored:

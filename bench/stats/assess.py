@@ -77,6 +77,8 @@ def assess(
     counted = summary.operations(history, warmup, end)
     times = summary.latencies(history, warmup, end, record.shed)
     gap = summary.unavailability(history, warmup, end, faults, bursts=bool(Replays(trial.network, trial.seed)))
+    if gap is not None and is_program(trial.protocol):  # Maelstrom's default load is so light that it has long pauses
+        gap = summary.if_a_client_waited(gap, history)
     rate = summary.throughput(history, warmup, end)
     acknowledged = int(np.count_nonzero(history.outcome == OK))
     of_workload = acknowledged - record.final_reads

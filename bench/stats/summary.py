@@ -292,6 +292,16 @@ def unavailability(
     )
 
 
+def if_a_client_waited(gap: Unavailability, history: History) -> Unavailability:
+    """The same, but without an outage unless a request failed within the gap, or waited for a tenth of it."""
+    ends = gap.starts + round(gap.longest * 1e9)
+    within = (history.intended < ends) & (history.completed > gap.starts)
+    waited = history.completed - history.intended > (ends - gap.starts) / 10
+    if (within & (waited | (history.outcome != OK))).any():
+        return gap
+    return replace(gap, unavailable=0.0, censored=False)
+
+
 def followed_to_its_end(
     gap: Unavailability, history: History, load_end: int, faults: Iterable[FaultRecord], boots: Iterable[int] = ()
 ) -> Unavailability:

@@ -20,6 +20,8 @@ from .kind import Draws, Kind, Mix
 PREFIX = "maelstrom:"
 LIN_KV = "lin-kv"
 MAX_TXN_LENGTH, MAX_WRITES_PER_KEY = 4, 16
+IDLE = 1e-9
+"""A rate at which no request comes."""
 
 
 class Rpc(msgspec.Struct, frozen=True):

@@ -22,6 +22,7 @@ from protocols.registry import MODULES
 
 from ...errors import UsageError
 from ...trial.mutation import load_family
+from ...trial.programs import NOT_SIMULATED, is_program
 
 API = tuple(
     f"protocols.{name}"
@@ -59,6 +60,8 @@ def handler_code(protocol: str) -> list[Function]:
         UsageError: there is no such protocol, or it is a real server.
     """
     load_family(protocol)
+    if is_program(protocol):
+        raise UsageError(NOT_SIMULATED)
     if protocol not in MODULES:
         raise UsageError(f"{protocol} is a real server, which cannot be simulated: name a protocol of 'bench list'")
     found, bases = _reachable(protocol)

@@ -25,7 +25,7 @@ from ...trial.programs import ProgramSettings
 from ...workload.generator import ANOTHER
 from ...workload.maelstrom import KINDS, LIN_KV, PREFIX, Consume, Rpc
 from .lines import UNREADABLE, Line, Misbehaved, Undelivered, complaint, encode, line_of, quoted, read_whole
-from .replies import DEFINITE, KEY_DOES_NOT_EXIST, PRECONDITION_FAILED, Body, result_of
+from .replies import DEFINITE, ERRORS, KEY_DOES_NOT_EXIST, PRECONDITION_FAILED, Body, result_of
 
 PAUSE = 10_000_000
 """ns for which a failure is held back, so that a closed loop does not spin on a server that refuses."""
@@ -138,6 +138,8 @@ class Client(Node):
         except UNREADABLE as error:
             raise Misbehaved(f"{source} {complaint(line.text, error)}") from None
         if type(number := body.get("in_reply_to")) is not int:
+            if not str(body.get("type")).endswith(("_ok", "error")):
+                return  # Maelstrom's clients skip what is no reply
             raise Misbehaved(f"{source} sent {ctx.id} a reply without a whole number in_reply_to: {quoted(line.text)}")
         if (request := self.open.pop(number, None)) is None:
             return
@@ -160,6 +162,7 @@ class Client(Node):
         if request.errors is not None and code in request.errors:
             ctx.reply(request.operation, request.errors[code])
             return
+        ctx.mark(f"error_{code}_({ERRORS[code]})" if code in ERRORS else "other_error")
         outcome = (Fail if self.definite and code in DEFINITE else Info)(f"error {code}")
         self._failed(ctx, request, outcome, moves=code not in CONTENTION)
 

@@ -21,6 +21,8 @@ from .refusals import KAFKA
 
 WAITS = (0, 1 / 40, 1 / 20, 1 / 10, 1 / 5, 3 / 10, 1 / 3)
 """Shares of the time for liveness before each round of final reads. By default they add up to Maelstrom's 10 s."""
+LATE_WAITS = (1, 1 / 10)
+"""Those of Maelstrom's clients, which read only at the end, and so also see what a late retry has done."""
 
 
 def ending(ground: Ground, trial: Trial, family: Family) -> str:
@@ -34,7 +36,7 @@ def ending(ground: Ground, trial: Trial, family: Family) -> str:
         told = f"{late} of {trial.workload.clients} clients were not served within {allowed / 1e9:g} s"
         return f"{told} although every node was up and connected"
     if kind.everywhere or kind.name == KAFKA or (failover and not kind.overwrites):
-        for share in WAITS:
+        for share in WAITS if failover else LATE_WAITS:
             ground.rest(round(share * allowed))
             if ground.read_back(Order(allowed, compare=True, promised=claims.promised(trial, family))) != "loss":
                 break

@@ -21,14 +21,20 @@ STRICTER = "errors 20 and 22 count as reads of the register here, which is stric
 
 
 def figures(trial: Trial, record: RunRecord) -> dict[str, float]:
-    """Those of the whole run. Messages are divided by all requests, whatever became of them."""
+    """Those of the whole run. Messages are divided by all requests, whatever became of them.
+
+    Of the requests after the load, one per client counts, as in Maelstrom. Otherwise a program would look the cheaper,
+    the more often it has to be read.
+    """
     history = record.history
     if not (of_load := history.intended < record.load_end).any():
         return {}
+    requests = min(len(history), int(of_load.sum()) + trial.workload.clients)
+    with_clients = record.messages_client / len(history)
     found = {
         "availability": float((history.outcome[of_load] == OK).mean()),
-        "server_messages_per_request": record.messages_server / len(history),
-        "messages_per_request": (record.messages_server + record.messages_client) / len(history),
+        "server_messages_per_request": record.messages_server / requests,
+        "messages_per_request": record.messages_server / requests + with_clients,
     }
     if isinstance(KINDS.get(trial.workload.kind), GrowOnlySet) and (times := stable_latencies(operations_of(history))):
         ordered = np.sort(times) / 1e9
@@ -38,7 +44,7 @@ def figures(trial: Trial, record: RunRecord) -> dict[str, float]:
 
 
 def stable_latencies(operations: Sequence[Operation]) -> list[int]:
-    """For each element that stayed, the ns from when it was first known to exist until the last read that lacked it."""
+    """For each element that stayed everywhere, the ns from its first sighting until the last read that lacked it."""
     reads = sorted((each for each in operations if each.function == "read" and each.outcome == OK), key=_invoked)
     known = {
         each.argument: each.completed if each.outcome == OK else NEVER for each in operations if each.function == "add"
@@ -54,7 +60,8 @@ def stable_latencies(operations: Sequence[Operation]) -> list[int]:
         for element in (first := unseen.intersection(read.result)):
             known[element] = min(known[element], read.completed)
         unseen -= first
-    stayed = known.keys() & reads[-1].result if reads else ()
+    finals = {each.process: each for each in reads if each.argument is not None}
+    stayed = set(known).intersection(*(each.result for each in (*finals.values(), *reads[-1:]))) if reads else ()
     return [max(0, last_absent.get(element, 0) - known[element]) for element in stayed]
 
 

@@ -7,6 +7,11 @@ from typing import Annotated, Any
 
 import msgspec
 
+ERRORS: Mapping[int | None, str] = {
+    0: "timeout", 1: "node-not-found", 10: "not-supported", 11: "temporarily-unavailable", 12: "malformed-request",
+    13: "crash", 14: "abort", 20: "key-does-not-exist", 21: "key-already-exists", 22: "precondition-failed",
+    30: "txn-conflict",
+}  # fmt: skip
 DEFINITE = frozenset({1, 10, 11, 12, 14, 20, 21, 22, 30})
 """Codes of errors after which a request has had no effect, and will have none."""
 KEY_DOES_NOT_EXIST, PRECONDITION_FAILED = 20, 22

@@ -78,6 +78,8 @@ def test_a_command_of_maelstroms_tutorial_and_the_run_that_repeats_it() -> None:
         ("run --bin node --workload g-set --keys 3", "has no keys"),
         ("run --bin node --env NAME", "write NAME=VALUE"),
         ("run raft --bin node --workload kafka", "only a program serves the workload kafka"),
+        ("explore program", "cannot be simulated"),
+        ("coverage program", "a program uses real clocks"),
         ("run raft --env A=1", "--env is for your own program"),
         ("run raft --workload lin-kv", "unknown workload"),
         ("sweep --bin node env.A=1,2 --runtime sim", "cannot be simulated"),
@@ -127,6 +129,22 @@ def test_the_program_and_its_files_are_part_of_the_code_version() -> None:
         Path("lib/more").write_text("rebuilt")
         with pytest.raises(UsageError, match="has changed since the first trial"):
             bench.run_trial(trial)
+
+
+@pytest.mark.parametrize(("program", "args"), [("installed", ""), (sys.executable, "tools/installed")])
+def test_so_is_a_program_on_the_path_or_among_the_arguments(program: str, args: str, monkeypatch) -> None:
+    Path("tools").mkdir()
+    shutil.copy("node", "tools/installed")
+    monkeypatch.setenv("PATH", str(Path("tools").absolute()))
+    trial = bench.make_trial("program", bin=program, args=args)
+    before = bundle_of(ENTRY, [trial]).version
+    Path("tools/installed").write_text("rebuilt")
+    assert bundle_of(ENTRY, [trial]).version != before
+
+
+def test_an_argument_that_is_the_programs_name_stays_as_it_is() -> None:
+    manifest = programs.manifest_of({"bin": "./node", "args": "node"})
+    assert manifest.command("/there", "./node", ["node"]) == ("/there/node", "node")
 
 
 def ran(*words: str) -> subprocess.CompletedProcess[str]:

@@ -15,7 +15,7 @@ from ....faults.targets import aims_at_a_role
 from ....trial.programs import settings_of
 from ....trial.record import RunRecord
 from ...leadership import ELECTED
-from ...maelstrom import figures
+from ...maelstrom import coverage, figures
 from ...maelstrom.ending import ending
 from ...maelstrom.lines import SERVING
 from ...phases import liveness_verdict
@@ -143,7 +143,7 @@ class ProgramRun(LiveRun):
         if lines := sum(each.lines for each in programs.values()):
             record.figures["program.actor_cpu_per_line_s"] = sum(each.cpu for each in programs.values()) / lines / 1e9
         if not self._stopped:
-            record.verdicts += figures.availability(self.trial, record)
+            record.verdicts += figures.availability(self.trial, record) + coverage.verdicts(self.trial, record.history)
 
 
 def _stderr(reason: str, nodes: Mapping[str, NodeReport]) -> Sequence[str]:

@@ -3,7 +3,7 @@
 It is a script that needs nothing but the standard library. It reads orders from its standard input, one per line, and
 acts when that ends without ``done``: it kills the processes, stopped or not, and removes the folders that it was told
 of. For a ``home`` it also kills whatever runs there: a server's children, or one started at the moment of the kill.
-A ``group`` of processes is killed as a whole, and so is whatever runs in the folder of a ``resident``, which stays.
+A ``session`` of processes is killed as a whole, as is whatever runs in the folder of a ``resident``, which stays.
 A ``mount`` is unmounted first, or its folder could not be removed.
 With ``apart`` it is no child of the process that started it, because Ray kills the children of a process that it ends.
 """
@@ -42,6 +42,16 @@ def inhabitants(home: str) -> list[int]:
     return found
 
 
+def members(session: int) -> list[int]:
+    """The processes of a session, in all its process groups."""
+    found = []
+    for pid in map(int, filter(str.isdigit, os.listdir("/proc"))):
+        with contextlib.suppress(OSError):
+            if os.getsid(pid) == session:
+                found.append(pid)
+    return found
+
+
 def kill(pid: int) -> None:
     """Kill a process, whatever it does, also if it is stopped."""
     for number in (signal.SIGKILL, signal.SIGCONT):
@@ -71,7 +81,7 @@ def main() -> None:
     folders: list[str] = []
     homes: list[str] = []
     mounts: list[str] = []
-    groups: set[int] = set()
+    sessions: set[int] = set()
     residences: set[str] = set()
     for line in sys.stdin:
         order, _, what = line.rstrip("\n").partition(" ")
@@ -81,9 +91,9 @@ def main() -> None:
             processes[int(what)] = started(int(what))
         elif order == "forget":
             processes.pop(int(what), None)
-            groups.discard(int(what))
-        elif order == "group":
-            groups.add(int(what))
+            sessions.discard(int(what))
+        elif order == "session":
+            sessions.add(int(what))
         elif order == "resident":
             residences.add(os.path.realpath(what))
         elif order == "mount":
@@ -94,8 +104,9 @@ def main() -> None:
     for pid, when in processes.items():
         if when and started(pid) == when:
             kill(pid)
-    for group in groups:
-        kill(-group)
+    for session in sessions:
+        for pid in (-session, *members(session)):
+            kill(pid)
     for home in residences:
         evict(home)
     deadline = time.monotonic() + PATIENCE_S

@@ -13,6 +13,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 
+from ..machine.janitor import members
 from ..workers.cluster import Janitor
 
 CHUNK = 64 * 1024
@@ -30,7 +31,7 @@ def _janitor() -> Janitor:
 
 
 class Child:
-    """A process group, because a program is often a script that starts the real one.
+    """A session of processes, because a program is often a script that starts the real one.
 
     Attributes:
         stdin, stdout, stderr: our ends of its pipes, which do not block.
@@ -54,7 +55,7 @@ class Child:
             env=environment,
             start_new_session=True,
         )
-        _janitor().tell(f"group {process.pid}")
+        _janitor().tell(f"session {process.pid}")
         assert process.stdin is not None and process.stdout is not None and process.stderr is not None
         self._pipes = process.stdin, process.stdout, process.stderr
         self.stdin, self.stdout, self.stderr = (each.fileno() for each in self._pipes)
@@ -62,12 +63,17 @@ class Child:
             os.set_blocking(descriptor, False)
         self.written = 0
 
-    def write(self, data: bytearray) -> None:
-        """Write as much as fits, and remove that from ``data``. A closed pipe takes nothing."""
-        with suppress(BlockingIOError, BrokenPipeError):
+    def write(self, data: bytearray) -> bool:
+        """Write as much as fits, and remove that from ``data``; returns whether the pipe is still open."""
+        try:
             count = os.write(self.stdin, data)
-            self.written += count
-            del data[:count]
+        except BlockingIOError:
+            return True
+        except BrokenPipeError:
+            return False
+        self.written += count
+        del data[:count]
+        return True
 
     @property
     def consumed(self) -> int:
@@ -77,9 +83,12 @@ class Child:
         return self.written - waiting[0]
 
     def signal(self, number: signal.Signals) -> None:
-        """Send a signal to all its processes."""
+        """Send a signal to all its processes. Some may have a group of their own, as under ``timeout``."""
         with suppress(ProcessLookupError, PermissionError):
             os.killpg(self._process.pid, number)
+        for pid in members(self._process.pid):
+            with suppress(ProcessLookupError, PermissionError):
+                os.kill(pid, number)
 
     def fate(self) -> str:
         """How it ended, as in ``exited with status 1``; empty while it runs. It stays a zombie, which keeps its pid."""

@@ -28,7 +28,7 @@ class Health:
         """Note that an answer to a request of this type is due; empty if none is."""
         self._awaited, self._asked_at = kind, self._now
 
-    def problem(self, elapsed: int, consumed: int, *, waiting: bool, unfinished: bytearray) -> str:
+    def problem(self, elapsed: int, consumed: int, *, waiting: bool, unfinished: bytearray, retries: bool) -> str:
         """What is wrong, as the end of a sentence; empty if nothing is.
 
         Args:
@@ -36,13 +36,14 @@ class Health:
             consumed: bytes that it has read from its stdin.
             waiting: whether more are there for it.
             unfinished: what it has printed since its last line feed.
+            retries: whether it may have reason to repeat its messages.
         """
         self._now += elapsed
         if consumed > self._consumed or not waiting:
             self._consumed, self._consumed_at = consumed, self._now
         began, printed, given = self._window
         printed, given = self.printed - printed, self.given - given
-        if printed >= max(FLOOD, AMPLIFICATION * given):
+        if printed >= max(FLOOD, AMPLIFICATION * given) and not retries:
             return f"writes without end: it printed {printed:,} messages while it got {given:,}"
         if self._now - began >= WINDOW:
             self._window = self._now, self.printed, self.given

@@ -51,6 +51,8 @@ DATA = "QUORUMBENCH_DATA"
 LONGEST_LINE = 8 * 2**20
 BACKLOG = 4096
 """Events that may wait in this host before it stops reading what its programs print."""
+MOST_MARKS = 10_000
+"""Announcements of a program that its result lists."""
 LOOK = 200_000_000
 """ns between two looks at a program's health."""
 INIT, TOPOLOGY, FIRST_READ = 1, 2, 3
@@ -80,7 +82,7 @@ class ProgramNode(LocalNode):
         self._child: Child | None = None
         self._health = Health()
         self._stopped = self.initialised = False
-        self._serves = False
+        self._serves, self._marks = False, 0
         self._cpu_of_earlier = self._cpu = self._lines_of_earlier = 0
         self._load: list[tuple[int, int]] = []  # (lines, the actor's CPU time) at its beginning and at its end
 
@@ -99,6 +101,7 @@ class ProgramNode(LocalNode):
         self._unsent, self._unfinished = bytearray(), bytearray()
         self._waiting: bytearray | None = bytearray()  # lines of clients and peers, until it has answered init
         self._health, self._writing = Health(), False
+        self._announced: tuple[str, int | None] = "follower", None
         data = self.folder / "data"
         data.mkdir(exist_ok=True)
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("RAY_")}
@@ -131,7 +134,7 @@ class ProgramNode(LocalNode):
         super().stop()
 
     def close(self) -> None:
-        """Also kill processes that have left the program's group."""
+        """Also kill processes that have left the program's session."""
         super().close()
         evict(os.path.realpath(self.folder))
 
@@ -155,9 +158,10 @@ class ProgramNode(LocalNode):
             return
         self._cpu = max(self._cpu, self._cpu_of_earlier + child.cpu())
         consumed = child.consumed
-        waiting = consumed < child.written or bool(self._unsent)
+        held_up = len(self._inbox) > BACKLOG  # it may be blocked in a write, because we do not read
+        waiting = (consumed < child.written or bool(self._unsent)) and not held_up
         problem = child.fate() or self._health.problem(
-            0 if self.paused else LOOK, consumed, waiting=waiting, unfinished=self._unfinished
+            0 if self.paused else LOOK, consumed, waiting=waiting, unfinished=self._unfinished, retries=self._retries()
         )
         if problem:
             self._fail(problem)
@@ -165,6 +169,11 @@ class ProgramNode(LocalNode):
         if self.initialised and self._awaits_service():
             self._ask(FIRST_READ + self._health.given, {"type": "read", "key": 0})
         self._alarm.at(monotonic_ns() + LOOK, self._look, child)
+
+    def _retries(self) -> bool:
+        """Whether faults may have kept answers from it, so that it rightly sends far more than it gets."""
+        trial = self._plan.trial
+        return bool(self._load and (trial.faults or trial.nemesis))
 
     def _fail(self, problem: str) -> None:
         self._failed(self, Misbehaved(f"{self.name} {problem}"))
@@ -189,11 +198,8 @@ class ProgramNode(LocalNode):
         """Write what its stdin takes now, and the rest when it can."""
         if (child := self._child) is None:
             return
-        before = child.written
-        if self._unsent:
-            child.write(self._unsent)
         # A closed pipe is always writable, and takes nothing.
-        wanted = bool(self._unsent) and not (self._writing and child.written == before)
+        wanted = bool(self._unsent) and child.write(self._unsent) and bool(self._unsent)
         if wanted and not self._writing:
             self._loop.add_writer(child.stdin, self.flush)
         elif self._writing and not wanted:
@@ -292,9 +298,10 @@ class ProgramNode(LocalNode):
         for role, term in self._log.add_stderr(data or b""):
             # Of several that claim to lead without a term, the latest does.
             standing = Standing(role == "leader", self.clock.wall(monotonic_ns()) if term is None else term)
-            if role != "follower" and standing != self._relay.standing:
+            if role != "follower" and (role, term) != self._announced and self._marks < MOST_MARKS:
+                self._marks += 1
                 self.mark(self.name, ELECTED if standing.leads else SUSPECTED, {} if term is None else {"term": term})
-            self._relay.standing = standing
+            self._relay.standing, self._announced = standing, (role, term)
 
     # --- what is observed --------------------------------------------------------------------------------------------
 

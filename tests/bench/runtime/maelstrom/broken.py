@@ -14,9 +14,9 @@ if HOW == "exit-at-once":
     sys.exit(3)
 if HOW == "never-read":
     time.sleep(600)
-if HOW == "spawn":  # one stays in its process group, and one leaves it
-    for alone in (False, True):
-        subprocess.Popen(["sleep", sys.argv[2]], stdin=subprocess.DEVNULL, start_new_session=alone)
+if HOW == "spawn":  # one stays in its process group, one leaves that and the folder, and one leaves the session
+    for how in ({}, {"process_group": 0, "cwd": "/"}, {"start_new_session": True}):
+        subprocess.Popen(["sleep", sys.argv[2]], stdin=subprocess.DEVNULL, **how)
 
 for count, line in enumerate(sys.stdin):
     request = json.loads(line)
@@ -40,5 +40,7 @@ for count, line in enumerate(sys.stdin):
         while HOW == "write-messages":
             sys.stdout.write((json.dumps({**reply, "dest": reply["src"]}) + "\n") * 100)
         if HOW == "log":
+            os.write(2, b"quorumbench: leader\n" * 100)
+            print(json.dumps({**reply, "body": {"type": "greeting"}}))
             os.write(2, b"noise\n" * 500_000 + b"the end\n")
     print(json.dumps(reply), flush=HOW != "not-flush")

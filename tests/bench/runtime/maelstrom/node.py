@@ -13,6 +13,8 @@ import types
 
 WORKLOAD, WRONG = sys.argv[1], "--wrong" in sys.argv
 GOSSIP_S = float(os.environ.get("GOSSIP_S", "0.1"))
+REFUSED = os.environ.get("REFUSED", "").split(",")
+"""Requests that get an error, as SERVER:TYPE."""
 
 
 class Node:
@@ -24,7 +26,9 @@ class Node:
 
     def handle(self, message):
         body = message["body"]
-        if "in_reply_to" in body:
+        if f"{self.name}:{body['type']}" in REFUSED:
+            self.reply(message, {"type": "error", "code": 11})
+        elif "in_reply_to" in body:
             self.step(*self.calls.pop(body["in_reply_to"]), body)
         elif isinstance(result := getattr(self, body["type"])(message), types.GeneratorType):
             self.step(message, result, None)

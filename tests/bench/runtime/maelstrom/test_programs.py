@@ -68,6 +68,18 @@ def test_a_wrong_node_fails(ray_session: Any, workload: str) -> None:
         assert result.harm["lost_writes"].count or result.harm["stale_reads"].count
 
 
+@pytest.mark.parametrize(
+    ("workload", "refused", "says"),
+    [("lin-kv", "n0:cas,n1:cas,n2:cas", "no cas succeeded"), ("g-set", "n2:read", "n2 answered no final read")],
+)
+def test_a_node_that_refuses_is_not_valid(ray_session: Any, workload: str, refused: str, says: str) -> None:
+    options = {"env": {"REFUSED": refused}, "param": {"failover": False}, "liveness": 0.5}
+    result, record = run(ray_session, NODE, workload, workload, **options)
+    assert result.verdict == "unknown"
+    assert result.coverage["error_11_(temporarily-unavailable)"]
+    assert [each.reason for each in record.verdicts if each.name == "answers"] == [says]
+
+
 @pytest.mark.long
 def test_separate_registers_are_read_committed(ray_session: Any) -> None:
     param = {"consistency_models": "read-committed"}
@@ -75,10 +87,11 @@ def test_separate_registers_are_read_committed(ray_session: Any) -> None:
 
 
 @pytest.mark.long
-def test_the_final_read_waits_for_slow_gossip(ray_session: Any) -> None:
-    result, _ = run(ray_session, NODE, "g-set", "g-set", env={"GOSSIP_S": 8}, param={"failover": False})
+@pytest.mark.parametrize("failover", [True, False])
+def test_the_final_read_waits_for_slow_gossip(ray_session: Any, failover: bool) -> None:
+    result, _ = run(ray_session, NODE, "g-set", "g-set", env={"GOSSIP_S": 8}, param={"failover": failover})
     assert result.verdict == "valid"
-    assert result.figures["program.stable_latency_p50_s"] > 1
+    assert result.harm["stale_reads"].count
 
 
 def test_maelstroms_clients_keep_their_server_through_a_partition_and_wait_out_a_pause(ray_session: Any) -> None:
@@ -98,6 +111,12 @@ def test_a_dead_server_refuses_and_lowers_the_availability(ray_session: Any) -> 
     assert (result.checks["availability"], result.checks["echo"]) == ("invalid", "valid")
     assert result.operations.fail > 5
     assert record.logs["n0"].count(b"n0 starts") == 2
+
+
+@pytest.mark.long
+def test_a_pause_of_a_light_load_is_no_outage(ray_session: Any) -> None:
+    result, _ = run(ray_session, NODE, "broadcast", "broadcast", rate=5, duration=8, clients=5, nodes=5)
+    assert result.unavailable_s == 0
 
 
 def test_the_leader_is_no_target_unless_the_program_announces_it(ray_session: Any, monkeypatch) -> None:
@@ -141,8 +160,10 @@ def test_a_program_that_breaks_ends_its_trial(ray_session: Any, how: str, says: 
     assert result.duration_s < 30
 
 
-def test_a_log_keeps_its_beginning_and_its_end(ray_session: Any) -> None:
-    log = run(ray_session, BROKEN, "log", "echo", nodes=1, duration=0.5)[1].logs["n0"]
+def test_a_talkative_node_is_valid_and_its_log_keeps_its_beginning_and_its_end(ray_session: Any) -> None:
+    result, record = run(ray_session, BROKEN, "log", "echo", nodes=1, duration=0.5)
+    assert (result.verdict, result.coverage["elected"]) == ("valid", 1)
+    log = record.logs["n0"]
     assert log.startswith(b"about to log") and log.endswith(b"the end\n") and b"bytes are left out" in log
     assert len(log) < HEAD + TAIL + 100
 
@@ -163,6 +184,6 @@ def test_no_process_outlives_a_killed_driver_even_if_it_is_stopped(tmp_path: Pat
     options = ["--args", f"spawn {word}", "--workload", "echo", "--nodes", "2", "--fault", "pause n0 at 0s for 50s"]
     command = [sys.executable, "-m", "bench", "run", "--bin", str(BROKEN), *options, "--duration", "60", "--rate", "5"]
     with subprocess.Popen(command, cwd=tmp_path) as driver:
-        until(lambda: sum(each.status() == psutil.STATUS_STOPPED for each in sleepers(word)) == 2, 90)
+        until(lambda: sum(each.status() == psutil.STATUS_STOPPED for each in sleepers(word)) == 3, 90)
         driver.send_signal(signal.SIGKILL)
     until(lambda: not sleepers(word))
