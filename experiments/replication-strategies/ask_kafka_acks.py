@@ -42,14 +42,7 @@ from bench.questions.decisions.kafka_acks import (
 from bench.questions.judgement import MOST_DECIDING
 from bench.questions.subjects.kafka import Setting, steps
 from bench.questions.subjects.kafka_pauses import CLIENT_NAMES, LIBRDKAFKA
-from bench.questions.subjects.kafka_producers import (
-    LEADER_FAULTS,
-    client_limits,
-    drawback,
-    failover,
-    pause_cell,
-    pauses,
-)
+from bench.questions.subjects.kafka_producers import client_limits, drawback, failover
 from bench.questions.wording import listed
 from bench.units import plural
 
@@ -191,7 +184,7 @@ def plot(found: dict[Setting, Found], crashes: str) -> Figure:
 def limits(given: Situation, best: Setting | None) -> list[str]:
     """What can still go wrong with the recommended setting."""
     found = [
-        *failover(given),
+        *failover(given, best or given.now),
         *client_limits(given),
         "Restarting a killed broker does not shorten the pause, because it must wait for the end of its old session. A "
         "leader that reaches the controller but too few followers refuses writes until that ends.",
@@ -227,17 +220,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
         judgement = replace(judgement, but=f"the p99 of a write is above your {shown(given.latency, 's')}")
     crashes = "1 host crashes" if given.crashes == 1 else f"{given.crashes} hosts crash"
     lost = "seconds of writes lost"
-    columns: tuple[str, ...] = (
-        "write p99",
-        f"{lost} if {crashes}",
-        f"{lost} in a power loss",
-        f"refused, {given.down} down",
-    )
-    columns += tuple(f"pause, leader {fault}" for fault in LEADER_FAULTS)
-    rows = tuple(
-        Choice(each.label, (*seen, *map(pause_cell, pauses(given, each).values())), each == now, each == best)
-        for each, seen in found.items()
-    )
+    columns = ("write p99", f"{lost} if {crashes}", f"{lost} in a power loss", f"refused, {given.down} down")
+    rows = tuple(Choice(each.label, tuple(seen), each == now, each == best) for each, seen in found.items())
     assumes = [
         "Before the crash, followers are cut off for up to 50 s. With healthy followers, a crash loses far less.",
         "Losses are the worst of a few trials. A crashed host loses all since its last flush, which may be 30 s ago; "

@@ -122,4 +122,5 @@ def test_the_advice(typed: str, settings: list[str | None], said: str, tmp_path:
 def test_a_smaller_allocated_ring_stands_for_a_large_one(nodes: int, racks: int) -> None:
     assert rings.source(nodes, 3, 8, racks, allocated=True) == "extrapolated"
     whole = TokenRing(allocated_points(nodes, 3, 8, racks), 3, racks).spread()[0]
-    assert rings.ring(nodes, 3, 8, racks, True, 1)["peak"] == pytest.approx(whole, abs=0.015)
+    # It is the worst of several smaller sizes, so it errs on the high side.
+    assert whole - 0.015 <= rings.ring(nodes, 3, 8, racks, True, 1)["peak"] <= whole + 0.03

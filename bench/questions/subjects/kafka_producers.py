@@ -37,14 +37,14 @@ def pause_cell(pause: Pause | str) -> Metric:
     return number(float(f"{pause.typical:.2g}"), "s", "computed", "from" * math.isinf(pause.longest))
 
 
-def failover(given: Situation) -> list[str]:
-    """The ranges of today's pauses, and those in which records fail."""
-    timers = given.timers(given.now)
-    timed = {fault: each for fault, each in pauses(given, given.now).items() if isinstance(each, Pause)}
+def failover(given: Situation, setting: Setting) -> list[str]:
+    """The ranges of the pauses with this setting, and those in which records fail."""
+    timers = given.timers(setting)
+    timed = {fault: each for fault, each in pauses(given, setting).items() if isinstance(each, Pause)}
     ranges = [f"{span(each)} if it is {fault}" for fault, each in timed.items()]
     found = [f"A leader pauses {CLIENT_NAMES[timers.client]} producers for {listed(ranges)}."] if timed else []
     causes = {f"{'an' if fault == 'isolated' else 'a'} {fault} leader": each for fault, each in timed.items()}
-    if given.now.acks == "all" and given.now.replicas > given.now.minimum:
+    if setting.acks == "all" and setting.replicas > setting.minimum:
         causes["a stuck follower"] = timers.stuck_follower
         found.append(f"A follower that is stuck but keeps its session pauses them for {span(timers.stuck_follower)}.")
     if math.isinf(timers.delivery):
