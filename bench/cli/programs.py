@@ -32,7 +32,7 @@ OURS = {LIN_KV: None, "txn-list-append": "list-append"}
 """The workloads of a program that protocols and real systems have too, under our names."""
 TIMEOUT = "request_timeout_s"
 ALIKE = (
-    "All clients have the same latency and timeout. After a timeout they give the request up and turn to another "
+    "All clients have the same latency and timeout. After a timeout or a broken connection they turn to another "
     "server. Those of our protocols also follow redirects."
 )
 

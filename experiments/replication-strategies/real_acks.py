@@ -21,6 +21,8 @@ from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.network.latency import Constant
 from bench.network.spec import Network
+from bench.report.results.answer import shown
+from bench.report.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.trial import Result, Trial
@@ -48,7 +50,7 @@ OWN: dict[str, dict[str, Any]] = {
     "isr": {"preset": "kafka", "operation_timeout_s": TIMEOUT_S},
     REAL: {"topics": 1, "request_timeout_s": TIMEOUT_S},
 }
-WORLDS = {("isr", "sim"): "simulator", ("isr", "ray"): "actors", (REAL, "ray"): "Apache Kafka"}
+WORLDS = {("isr", "sim"): "simulator", ("isr", "ray"): "our actors", (REAL, "ray"): "Apache Kafka"}
 SHOWN = {
     "latency_s": ("without a fault", "median latency [ms]", 1e3),
     "acknowledged": ("followers cut off", "acknowledged [%]", 100),
@@ -135,16 +137,13 @@ def _panel(df: pd.DataFrame) -> Panel:
 
 
 def _answer(df: pd.DataFrame) -> str:
-    """The largest differences between the medians of the simulator and of Kafka. Latencies depend on the machine."""
-    medians = df.groupby(["world", "setting"])[list(SHOWN)].median()
-    if not {"simulator", "Apache Kafka"} <= set(df["world"]):
-        return "A comparison needs simulated trials of isr and live trials of apache-kafka."
-    apart = (medians.loc["Apache Kafka"] - medians.loc["simulator"]).abs().max()
-    return (
-        f"The simulator and Apache Kafka differ by at most {apart['lost']:.0f} in the records that an isolated leader "
-        f"loses, and by {100 * apart['acknowledged']:.0f} percentage points in the writes that are acknowledged "
-        "without followers."
-    )
+    """The records that each world loses with the worst setting. Latencies depend on the machine."""
+    worst = df.groupby("setting")["lost"].median().fillna(0).idxmax()
+    medians = df[df["setting"] == worst].groupby("world", sort=False)["lost"].median()
+    losses = [f"{shown(lost)} ({world})" for world, lost in medians.dropna().items()]
+    if not losses:
+        return "No trial read its records back."
+    return f"With {worst}, the acknowledged records that an isolated leader loses are {listed(losses)}."
 
 
 def conclude(result: SweepResult) -> Conclusion:

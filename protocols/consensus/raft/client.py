@@ -392,6 +392,8 @@ class Client(Node):
         """The process at the other end is probably dead: do not wait for its answers."""
         if self.leader == peer:
             self.leader = ""
+            if self.retry >= self.patience:
+                self.heard = -NEVER  # else its last answers would make us wait for it until the operations time out
         now = ctx.monotonic()
         self._unheard(peer, now, now)
         for operation, pending in self.pending.items():

@@ -261,6 +261,15 @@ def test_a_broken_stream_means_ask_elsewhere_soon() -> None:
     rig.turn(lambda engine: engine.disconnected("n9"))
 
 
+def test_a_client_without_retries_does_not_wait_for_a_dead_leader_that_followers_still_name() -> None:
+    rig, dead = led(ClientConfig(operation_timeout_s=1.0, retry_s=1.0))
+    rig.turn(lambda engine: engine.disconnected(dead))
+    rig.advance(5 * MS)
+    follower, message = ask(rig, 1)
+    assert rig.receive(follower, Refused(1, dead)) == [(dead, message)]
+    assert [server for server, _ in rig.advance(30 * MS) if server != dead]
+
+
 def test_what_one_operation_finds_out_helps_the_others() -> None:
     rig, deposed = led()
     ask(rig, 1)
