@@ -37,6 +37,8 @@ FAULTS = {
 }
 """What each kind of ``--nemesis`` draws from."""
 LIN_KV_MIX = "read=0.5,write=0.17,cas=0.33"
+RECOVERY_MS = 10_000
+"""Maelstrom's wait before the final reads."""
 POSITIVE, WHOLE = click.FloatRange(0.001, 86400), click.IntRange(1)
 
 
@@ -145,6 +147,7 @@ def options_of(given: dict[str, Any], seed: int) -> RunOptions:
         nodes=nodes,
         seed=seed,
         duration=f"{given['time_limit']:f}s",
+        liveness=f"{max(RECOVERY_MS, 10 * mean_ms):f}ms",
         workload=None if is_kv else workload,
         mix=LIN_KV_MIX if is_kv else None,
         keys=(given["key_count"] if has_keys else None) or (max(1, clients // (2 * nodes)) if is_kv else None),

@@ -152,7 +152,7 @@ def test_nothing_that_was_acknowledged_proves_nothing(tmp_path: Path, model: str
     if model == "etcd":  # its requests have a format of their own: test_revisions
         return
     functions = {
-        "counter-eventual": "add", "kafka": "send",
+        "counter-eventual": "add", "kafka": "send", "echo": "echo",
         "set": "add", "set-full": "add", "set-final": "add", "counter": "add", "counter-bounds": "add",
         "log": "produce", "log-at-least-once": "produce",
         "log-stale-end": "produce", "log-stale-end-at-least-once": "produce",

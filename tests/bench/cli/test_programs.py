@@ -58,6 +58,7 @@ def test_a_command_of_maelstroms_tutorial_and_the_run_that_repeats_it() -> None:
     assert (server_names(trial)[0], trial.workload.clients, trial.params["args"]) == ("n0", 50, "--fan-out 'a b'")
     assert (trial.network.latency, trial.network.client_latency) == (Uniform(0, 200 * MS), Constant(0))
     assert len(trial.faults) > 5
+    assert (trial.liveness, trial.derives_liveness) == (10_000 * MS, False)
     assert all(one.at + one.length <= other.at + MS for one, other in pairwise(trial.faults))
     again = options_of(command_of(trial).replace("bench run", "bench run program"))
     assert same_trial(build_trial(again), trial)
