@@ -10,7 +10,6 @@ from typing import Annotated, Literal
 from protocols.parameters import Parameters, Seconds, Share, Within
 from protocols.registry import MODULES
 
-from ..checkers.transactions.levels import IMPLIES
 from ..errors import unknown_name
 from ..workload.maelstrom import MAX_TXN_LENGTH, MAX_WRITES_PER_KEY
 from . import Trial
@@ -61,6 +60,8 @@ class ProgramSettings(Parameters, frozen=True, kw_only=True):
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence for the first setting that is invalid."""
+        from ..checkers.transactions.levels import IMPLIES  # here, because every actor imports this module
+
         super().validate(nodes)
         for name in ("bin", "args", "env", "files"):
             if "\0" in getattr(self, name):

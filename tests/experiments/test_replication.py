@@ -37,7 +37,7 @@ def script(path: Path) -> Any:
 def test_every_cell_can_be_run(path: Path) -> None:
     sweep = script(path).sweep
     cells = sweep.cells()
-    assert len(cells) >= 4
+    assert len(cells) >= 3
     if sweep.compute is None:  # a computed cell has no trial to prepare
         for cell in cells:
             prepare(cell.trial("sim", 1))

@@ -135,5 +135,5 @@ def test_the_count_of_an_etcd_range_includes_keys_beyond_its_limit(tmp_path: Pat
 
 
 def test_a_function_that_no_model_has(tmp_path: Path) -> None:
-    with pytest.raises(UsageError, match="unknown function 'echo'; no model has it"):
-        checked(tmp_path, events((0, "echo", "a", "a")))
+    with pytest.raises(UsageError, match="unknown function 'ping'; no model has it"):
+        checked(tmp_path, events((0, "ping", "a", "a")))

@@ -68,6 +68,7 @@ def test_a_wrong_node_fails(ray_session: Any, workload: str) -> None:
         assert result.harm["lost_writes"].count or result.harm["stale_reads"].count
 
 
+@pytest.mark.representatives(1)
 @pytest.mark.parametrize(
     ("workload", "refused", "says"),
     [("lin-kv", "n0:cas,n1:cas,n2:cas", "no cas succeeded"), ("g-set", "n2:read", "n2 answered no final read")],
