@@ -21,8 +21,8 @@ from .console import Console
 from .errors import EXIT_VALID, HarnessError, UsageError, unknown_name
 from .plugins import protocol_of
 from .python import Run, run_trial
-from .report.results.figure import figure_of
-from .report.results.store import extra
+from .results.figure import figure_of
+from .results.store import extra
 from .run import real_system, session_alive
 from .trial import Result, Trial
 from .tune.metrics import OUTAGE, objective, short_names

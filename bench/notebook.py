@@ -10,12 +10,12 @@ from pathlib import Path
 from .compare import Comparison
 from .compare import words as comparing
 from .report import model
+from .report.first_screen import Opening, opening
 from .report.harm import Headline, headline
-from .report.opening import Opening, opening
 from .report.render import single
-from .report.results.answer import Answer
-from .report.results.result import SweepResult
 from .report.templates import environment
+from .results.answer import Answer
+from .results.result import SweepResult
 from .trial import Result
 from .tune import StudyResult, StudyRun
 from .tune import page as study_page

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from protocols.family import Family
 
     from .checkers.verdict import Verdict
-    from .report.results.answer import Answer
+    from .results.answer import Answer
     from .review.findings import Review
     from .runtime.ray.driver.session import RaySession
     from .stats.knee import Knee
@@ -56,7 +56,7 @@ class Run:
 
     def row(self) -> dict[str, Any]:
         """Its metrics, as :func:`load` has them in a row; times in seconds."""
-        from .report.results.store import flat
+        from .results.store import flat
 
         return flat(self.result)
 
@@ -245,9 +245,9 @@ def run_sweep(
     """
     from dataclasses import replace
 
-    from .cli.scriptless import protocol_sweep, script_faults, script_of
+    from .cli.sweep_from_arguments import protocol_sweep, script_faults, script_of
     from .cli.trial_options import OPTIONS, converted
-    from .report.results.mirror import folder_for
+    from .results.mirror import folder_for
     from .sweep import Options, Sweep, load
 
     for name in options:
@@ -366,7 +366,7 @@ def find_knee(
     Raises:
         UsageError: the trial or the search is invalid.
     """
-    from .report.results.mirror import folder_for, shown
+    from .results.mirror import folder_for, shown
     from .sweep import Options, Saturation, Sweep, knees
 
     if "rate" in options:
@@ -406,8 +406,8 @@ def load(path: str | Path = "runs") -> pd.DataFrame:
     import msgspec
     import pandas as pd
 
-    from .report.results.mirror import fetched
-    from .report.results.store import flat
+    from .results.mirror import fetched
+    from .results.store import flat
     from .sweep import SweepResult
     from .trial import Result
 
@@ -511,7 +511,7 @@ def check_history(
     from .checkers.options import options_from
     from .checkers.recorded import AUTO
     from .checkers.verdict import Verdict
-    from .cli.checking import Request, check
+    from .cli.check.histories import Request, check
 
     told = options_from(options)
     if isinstance(history, History):

@@ -62,7 +62,7 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
     "answers": (
         "Answers, and declaring a question",
         (
-            "bench.report.results.answer",
+            "bench.results.answer",
             "bench.questions.question",
             "bench.questions.inputs",
             "bench.questions.forms",

@@ -53,7 +53,7 @@ def run_study(
         UsageError: the study, a value or an option is invalid.
     """
     from .cli.trial_options import OPTIONS, converted
-    from .cli.tuned import chosen
+    from .cli.tune_target import chosen
     from .sweep.preparing import script_name
     from .tune import StudyRun, TuneOptions, tune
     from .tune.page import render

@@ -25,7 +25,7 @@ EXIT_INTERRUPTED = 130
 VERBS: dict[str, tuple[str, str]] = {
     "ask": ("ask", "Recommend a setting for your own system."),
     "list": ("listing", "List protocols, parameters, faults and more."),
-    "systems": ("available", "List the real servers, installed or missing."),
+    "systems": ("list_systems", "List the real servers, installed or missing."),
     "run": ("run", "Run one trial and check it."),
     "maelstrom": ("maelstrom", "Test your own program with Maelstrom's command line."),
     "incident": ("incident", "Replay a public incident, with or without its fix."),

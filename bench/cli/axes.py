@@ -11,7 +11,7 @@ from typing import Any
 from protocols.family import Family
 
 from ..errors import UsageError, unknown_name
-from ..report.results.grid import UNUSED
+from ..results.grid import UNUSED
 from ..trial import Trial
 from ..trial.mutation import load_family
 from ..trial.params import Parameter, check_units, describe, format_value, parse_param

@@ -84,7 +84,7 @@ def find(name: str) -> Path:
         UsageError: none, or several.
     """
     from ..errors import UsageError, unknown_name
-    from ..report.results.mirror import fetched
+    from ..results.mirror import fetched
     from .store import RUNS, spelled
 
     name = spelled(name)

@@ -81,7 +81,7 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
     from ..hunt.strength import published
     from ..hunt.strength.measure import Settings, measure, plan
     from ..plugins import protocol_of
-    from . import covered
+    from . import coverage_output
     from .progress import progress
     from .store import check_writable
 
@@ -106,17 +106,17 @@ def command(protocols: tuple[str, ...], every: bool, out: str, json_to: str | No
                 say = _throttled(show, f"[{number}/{len(plans)}] " if len(plans) > 1 else "")
                 results.append(measure(planned, settings, folder, jobs, say))
             if not quiet and json_to != "-":
-                click.echo(covered.details(results[-1], settings))
+                click.echo(coverage_output.details(results[-1], settings))
     except KeyboardInterrupt:
         raise Interrupted(f"the finished trials are stored in {folder}; run the same command to resume") from None
     if publish:
         published.publish(results, settings, file)
     if json_to == "-":
-        click.echo(covered.as_json(results, settings), nl=False)
+        click.echo(coverage_output.as_json(results, settings), nl=False)
     else:
         if json_to is not None:
-            Path(json_to).write_bytes(covered.as_json(results, settings))
-        click.echo(covered.summary(results))
+            Path(json_to).write_bytes(coverage_output.as_json(results, settings))
+        click.echo(coverage_output.summary(results))
     endings = [run.ending for result in results for run in result.real_not_valid]
     return worst_exit([EXIT_VALID, *(EXIT_UNKNOWN if each == "unknown" else EXIT_VIOLATION for each in endings)])
 

@@ -8,7 +8,7 @@ import click
 
 from ..options import verb
 from ..units import plural
-from .available import systems
+from .list_systems import systems
 from .tables import Row, table
 
 HELP = """List the protocols, or everything about WHAT.
@@ -160,7 +160,7 @@ def sweeps() -> None:
 
 
 def _presets() -> None:
-    from ..report.results.grid import show
+    from ..results.grid import show
     from ..trial.presets import AXES
 
     rows = []
@@ -180,7 +180,7 @@ def studies() -> None:
 
 def _runs() -> None:
     from ..report.index import STUDY, SWEEP
-    from ..report.results.answer import ANSWER
+    from ..results.answer import ANSWER
     from .store import RESULT, RUNS, load
 
     rows = []

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..errors import UsageError
 from ..faults.notation import parse_fault
-from ..report.results.grid import axis_title
+from ..results.grid import axis_title
 from ..run import prepare
 from ..trial import Trial
 from ..trial.claims import stated

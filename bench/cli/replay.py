@@ -47,7 +47,7 @@ def command(
     """Load, run, compare, show."""
     from ..errors import EXIT_HARNESS, UsageError
     from ..hunt.scenario import is_script
-    from ..report.results.mirror import shown
+    from ..results.mirror import shown
     from ..run import run_trial
     from ..runtime.conventions import is_users
     from ..trial.mutation import load_family
@@ -124,7 +124,7 @@ def trial_of_sweep(run: str, key: str) -> Recorded:
     import msgspec
 
     from ..errors import UsageError
-    from ..report.results.store import RunFolder
+    from ..results.store import RunFolder
     from .compare import find
     from .store import Recorded
 

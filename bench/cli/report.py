@@ -35,7 +35,7 @@ Examples:
 def command(run: str | None, out: Path | None, markdown: bool, index: bool) -> int:
     """Find the run, render it, say where."""
     from ..errors import UsageError
-    from ..report.results import mirror
+    from ..results import mirror
     from . import store
 
     if index:
@@ -100,7 +100,7 @@ def find(run: str) -> Path:
     """
     from ..errors import UsageError
     from ..report.index import is_run
-    from ..report.results.mirror import fetched
+    from ..results.mirror import fetched
     from . import store
 
     run = store.spelled(run)

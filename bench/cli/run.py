@@ -286,8 +286,8 @@ def command(
         raise click.UsageError(f"Got unexpected extra argument ({stray})", click.get_current_context())
     given["protocol"], others = protocol_of(given["protocol"]), tuple(map(protocol_of, others))
     if others:
-        from .beside import run_beside
         from .execute import Output
+        from .run_several import run_beside
 
         shown = Output(json_to=json_to, store=not no_store, quiet=quiet, shrink=shrink, fail_on_harm=fail_on_harm)
         return run_beside((given["protocol"], *others), given, shown, address, wait)

@@ -140,7 +140,7 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
 
     from ..sweep import cli_run, execute
     from .axes import assignments
-    from .scriptless import protocol_sweep, script_faults, script_of
+    from .sweep_from_arguments import protocol_sweep, script_faults, script_of
 
     path = None if given["protocol"] else script_of(names[0])
     if given["explain"]:
@@ -165,7 +165,7 @@ def _options(given: dict[str, Any]) -> Options:
 
         probe(given["address"])
 
-    from ..report.results.mirror import folder_for
+    from ..results.mirror import folder_for
     from ..sweep import Options
     from .compare import find
 

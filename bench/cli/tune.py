@@ -68,7 +68,7 @@ def command(study: str | None, settings: tuple[str, ...], **given: Any) -> int:
     from ..sweep.preparing import script_name
     from ..tune.api import execute
     from ..tune.command import options_of
-    from .tuned import chosen
+    from .tune_target import chosen
 
     of_trials = take(given)
     names = [study, *(word for word in settings if "=" not in word)]

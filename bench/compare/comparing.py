@@ -16,8 +16,8 @@ import numpy as np
 from .. import display
 from ..checkers import harm as harms
 from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VIOLATION, UsageError, unknown_name, worst_exit
-from ..report.results.figure import figure_of
-from ..report.results.harmed import COLUMNS, Harmed
+from ..results.figure import figure_of
+from ..results.harmed import COLUMNS, Harmed
 from ..stats.intervals import difference
 from ..trial import promises
 from ..units import plural
@@ -196,7 +196,7 @@ def compare(
 
     Args:
         before, after: the baseline, and what is judged by it.
-        metrics: columns of :func:`bench.report.results.store.flat`.
+        metrics: columns of :func:`bench.results.store.flat`.
         tolerated: metric -> share by which its median may get worse. Where there are too few trials to test, a metric
             named here is judged by the medians alone.
         alpha: share of comparisons of equal runs in which a difference may be reported.
@@ -307,7 +307,7 @@ def _raw(before: Side, after: Side, cell: str, metric: str) -> Change | None:
 
 
 def _values(side: Side, cell: str, metric: str) -> list[float]:
-    """As :func:`bench.report.results.result.observed`, without what was not observed."""
+    """As :func:`bench.results.result.observed`, without what was not observed."""
     values = [figure_of(each, metric) for each in side.cells[cell] if each.trial == "complete"]
     return [value for value in values if not math.isnan(value)]
 

@@ -11,9 +11,9 @@ import msgspec
 
 from ..errors import UsageError
 from ..history.readers.text import json_text
-from ..report.results.grid import describe
-from ..report.results.mirror import fetched
-from ..report.results.result import SweepResult, Threshold
+from ..results.grid import describe
+from ..results.mirror import fetched
+from ..results.result import SweepResult, Threshold
 from ..trial import Result
 from ..units import plural
 

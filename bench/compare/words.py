@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from ..report.model import number_text, seconds_text
-from ..report.results import answer
-from ..report.results.grid import axis_title
-from ..report.results.harmed import UNCHECKED, harm_in
+from ..results import answer
+from ..results.grid import axis_title
+from ..results.harmed import UNCHECKED, harm_in
 from ..units import plural
 from .comparing import Change, Comparison, Verdicts, size
 

@@ -1,7 +1,7 @@
 """Questions: a user's situation goes in, and a decision comes out. ``docs/extend.md`` shows how to declare one."""
 
 from ..durations.distribution import Distribution, distribution
-from ..report.results.answer import (
+from ..results.answer import (
     Answer,
     Check,
     Choice,
@@ -15,7 +15,7 @@ from ..report.results.answer import (
     shown,
     words,
 )
-from ..report.results.result import Panel
+from ..results.result import Panel
 from . import inputs
 from .catalog import beside
 from .inputs import Links, links

@@ -18,8 +18,8 @@ from ..provenance import provenance
 from ..report.answer import PLOT, load, page
 from ..report.index import is_run
 from ..report.render import draw, draw_png
-from ..report.results.answer import ANSWER, Answer, Given
-from ..report.results.terminal import wrapped_text
+from ..results.answer import ANSWER, Answer, Given
+from ..results.terminal import wrapped_text
 from ..sweep.preparing import default_folder
 from . import catalog, wording
 from .safety import Assessment

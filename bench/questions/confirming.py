@@ -8,8 +8,8 @@ from dataclasses import dataclass
 from typing import Any
 
 from ..errors import HarnessError, UsageError
-from ..report.results.answer import Check, shown
-from ..report.results.grid import Point
+from ..results.answer import Check, shown
+from ..results.grid import Point
 from ..trial import Trial
 from ..units import plural
 from .trials import Trials

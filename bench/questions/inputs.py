@@ -18,7 +18,7 @@ from ..network.measured import is_file
 from ..network.presets import NETWORKS, SIGMA
 from ..network.spec import Network
 from ..network.telling import told, usual_round_trip
-from ..report.results.answer import shown
+from ..results.answer import shown
 from ..units import nanoseconds
 
 Default = str | Mapping[str, str]

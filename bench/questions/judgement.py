@@ -9,7 +9,7 @@ from typing import Literal
 
 from ..durations.distribution import Distribution
 from ..network.latency import Empirical
-from ..report.results.answer import LEVEL, Metric, number, shown
+from ..results.answer import LEVEL, Metric, number, shown
 
 MOST_DECIDING = 3
 TAIL = 1e-9

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from ..report.canvas import BLUE, COLOURS, GREEN, RED
 from ..report.plots import HEIGHT, INK, PAPER, WIDTH
-from ..report.results.answer import Metric, shown
+from ..results.answer import Metric, shown
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

@@ -6,8 +6,8 @@ from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Generic, TypeVar
 
-from ..report.results.answer import Check, Comparison, Configuration, Given
-from ..report.results.result import Panel
+from ..results.answer import Check, Comparison, Configuration, Given
+from ..results.result import Panel
 from . import wording
 from .judgement import Judgement
 from .safety import Assessment, assess

@@ -6,7 +6,7 @@ import math
 
 import msgspec
 
-from ..report.results.answer import Metric, number, shown
+from ..results.answer import Metric, number, shown
 
 
 def rounded_down(seconds: float) -> str:

@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ..errors import UsageError
-from ..report.results.answer import Safety
+from ..results.answer import Safety
 from .inputs import inputs_of
 from .judgement import Judgement, Risk
 

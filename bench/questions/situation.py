@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 
 from ..durations.distribution import Distribution
 from ..errors import UsageError, unknown_name
-from ..report.results.answer import Given
+from ..results.answer import Given
 from .inputs import SYSTEM, Input, inputs_of, plain_name
 from .own_keys import is_foreign, own_unit
 

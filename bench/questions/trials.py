@@ -17,10 +17,10 @@ from typing import TYPE_CHECKING
 import xxhash
 
 from ..errors import HarnessError
-from ..report.results.answer import shown
-from ..report.results.grid import Cell, Point, expand, resolve
-from ..report.results.result import Options, SweepResult
-from ..report.results.store import Description
+from ..results.answer import shown
+from ..results.grid import Cell, Point, expand, resolve
+from ..results.result import Options, SweepResult
+from ..results.store import Description
 from ..run import real_system
 from ..sweep import Sweep
 from ..sweep.computed import trial_of

@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from ..report.results.answer import shown
+from ..results.answer import shown
 from ..units import plural
 from .inputs import PERIODS
 from .judgement import Exposure, Risk

@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 
 from ..errors import UsageError
-from ..report.results.grid import frozen
+from ..results.grid import frozen
 from ..stats import tradeoffs
 from ..sweep import scripts
 from ..sweep.command import parse
@@ -88,8 +88,9 @@ def examine(folder: Path) -> Finding:
 
 
 def _examine_study(folder: Path, record: Published, commit: str) -> Finding:
-    from ..tune import asking, command, log, publishing
+    from ..tune import command, log, publishing
     from ..tune import scripts as studies
+    from ..tune.options import resolve
 
     if not (folder / publishing.REFERENCE).is_file():
         return Finding("unchecked", f"live, measured at {commit}")
@@ -100,7 +101,7 @@ def _examine_study(folder: Path, record: Published, commit: str) -> Finding:
         stored = msgspec.json.decode((folder / publishing.REFERENCE).read_bytes(), type=list[log.Measurement])
     except msgspec.MsgspecError:
         return Finding("stale", f"{publishing.REFERENCE} is damaged")
-    study = asking.resolve(studies.load(script), command.parse(record.words[3:]))
+    study = resolve(studies.load(script), command.parse(record.words[3:]))
     for before, now in zip(stored, publishing.measured_again(study, stored), strict=True):
         if changed := differences(publishing.row_of(before), publishing.row_of(now)):
             return Finding("stale", f"{study.described(before.point)}: {', '.join(changed[:SHOWN])} changed")

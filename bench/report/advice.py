@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+from ..results.grid import axis_title, describe, in_seconds
+from ..results.harmed import UNCHECKED, Harmed
+from ..results.result import SweepResult, more_is_better, observed
 from ..stats.groups import rank
 from ..trial import promises
 from ..units import plural
 from .model import number_text, seconds_text, world
-from .results.grid import axis_title, describe, in_seconds
-from .results.harmed import UNCHECKED, Harmed
-from .results.result import SweepResult, more_is_better, observed
 
 MOST_CELLS = 60
 """Compared with the best one by one; beyond, what is best is left to the table."""
@@ -85,7 +85,7 @@ def _switched(value: object) -> object:
 def _best(result: SweepResult) -> str:
     """The ranking of the cells without a violation, in the world with more trials."""
     if result.description.saturation is not None:
-        from .results.conclusions import answer as knees
+        from .conclusions import answer as knees
 
         return knees(result)
     metric = result.description.metric

@@ -8,8 +8,8 @@ import msgspec
 
 from ..errors import UsageError
 from ..history.readers.text import json_text
-from .results.answer import ANSWER, Answer
-from .results.terminal import typed
+from ..results.answer import ANSWER, Answer
+from ..results.terminal import typed
 from .templates import environment
 
 PLOT = "plot.svg"

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from statistics import median
 
+from ..results.store import Row
 from ..trial import ClockReport, HostClock
 from .live import live, number_cell
 from .model import Cell, Column, Table, number_text, seconds_text
-from .results.store import Row
 
 
 def share_text(value: float | None) -> str:

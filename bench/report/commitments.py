@@ -7,11 +7,11 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from ..history.emitted import Events
+from ..results.result import Panel, SweepResult
 from ..units import plural
 from .model import seconds_text
-from .one import only, stored_events
 from .plots import INK, WIDTH, style
-from .results.result import Panel, SweepResult
+from .single_trial import only, stored_events
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure

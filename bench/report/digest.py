@@ -9,16 +9,16 @@ from typing import Any
 import numpy as np
 
 from ..checkers import harm as harms
+from ..results.answer import Choice, Comparison, Metric, Source, words
+from ..results.grid import UNUSED, axis_title, in_seconds, show
+from ..results.harmed import Harmed
+from ..results.result import SweepResult, observed
 from ..stats.intervals import FEW
 from ..trial import Result
 from ..trial.programs import is_program
 from ..units import plural
-from . import model, one
-from .matters import matters
-from .results.answer import Choice, Comparison, Metric, Source, words
-from .results.grid import UNUSED, axis_title, in_seconds, show
-from .results.harmed import Harmed
-from .results.result import SweepResult, observed
+from . import model, single_trial
+from .protocol_metrics import matters
 
 MOST_ROWS = 8
 """Rows that fit beside the plot on the first screen."""
@@ -44,7 +44,8 @@ def trial_digest(trial: Result) -> Comparison | None:
     if trial.error is not None:
         return None
     rows = [(harms.WORDS[name], f"{each.count:,} of {each.of:,}") for name, each in trial.harm.items() if each.count]
-    rows += [(name.text, value.text) for name, value, _ in one.key_figures(trial).rows if name.text in OF_A_TRIAL]
+    metrics = single_trial.key_figures(trial).rows
+    rows += [(name.text, value.text) for name, value, _ in metrics if name.text in OF_A_TRIAL]
     rows += [(name, text) for name, text in matters(trial) if name != "measured"]  # that one holds the leftovers
     known = [Choice(name, (words(text),)) for name, text in rows if text != "–"]
     if is_program(trial.protocol):  # its users look for these first

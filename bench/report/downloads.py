@@ -11,10 +11,10 @@ import msgspec
 import numpy as np
 
 from ..literal import to_csv
+from ..results.harmed import Harmed
+from ..results.result import SweepResult, observed
 from ..trial import Result
 from .model import groups, interval_of, world
-from .results.harmed import Harmed
-from .results.result import SweepResult, observed
 
 MOST_BYTES = 1_200_000
 """Of one download; what is larger stays in the run's folder."""

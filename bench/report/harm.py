@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 
 from ..checkers import harm as harms
+from ..results.result import SweepResult
 from ..trial import Result, promises
 from .model import Cell, Column, Table
-from .results.result import SweepResult
 
 
 @dataclass(frozen=True)

@@ -15,16 +15,16 @@ from ..checkers.harm import Harm, told
 from ..errors import UsageError
 from ..history.parquet import read_table
 from ..history.readers.text import json_text
+from ..results.answer import ANSWER
+from ..results.harmed import Harmed
+from ..results.store import Description, RunFolder
 from ..trial import Result, Trial
 from ..units import plural
-from . import one
+from . import single_trial
 from .answer import load as load_answer
+from .first_screen import split
 from .harm import headline
 from .model import totals_of
-from .opening import split
-from .results.answer import ANSWER
-from .results.harmed import Harmed
-from .results.store import Description, RunFolder
 
 RESULT, TRIAL, SWEEP, STUDY = "result.json", "trial.json", "sweep.json", "study.json"
 
@@ -161,7 +161,7 @@ def entry(folder: Path) -> Entry:
             folder.name,
             when=_minute(str(result.provenance.get("time", ""))) or _changed(folder),
             title=_trial_title(result.spec),
-            answer=(f"{first}. " if first and first.caveat else "") + one.answer(result),
+            answer=(f"{first}. " if first and first.caveat else "") + single_trial.answer(result),
             kind="live trial" if result.runtime == "ray" else "simulated trial",
             word=result.verdict,
             badges=tuple(badges),

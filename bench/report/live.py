@@ -6,13 +6,13 @@ from collections.abc import Callable, Iterable, Sequence
 from statistics import median
 from typing import Any
 
+from ..results.grid import axis_title, show
+from ..results.result import SweepResult
+from ..results.store import Row
 from ..stats import bias as look
 from ..trial import Floor, NodeCost, Result, ServiceTimes
 from ..trial.harness import DISTURBING_LOAD
 from .model import Cell, Column, Table, groups, number_text, seconds_text
-from .results.grid import axis_title, show
-from .results.result import SweepResult
-from .results.store import Row
 
 Text = Callable[[float | None], str]
 

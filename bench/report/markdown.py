@@ -10,14 +10,14 @@ from pathlib import Path
 
 from ..errors import UsageError
 from ..literal import printable
-from . import flagged, harm, live, model, one, setup, violations
+from ..results.answer import Comparison
+from ..results.result import SweepResult
+from . import flagged, harm, live, model, setup, single_trial, violations
 from .benchmark import plots as benchmark
+from .first_screen import opening
 from .model import Cell, Table
-from .opening import opening
 from .plots import on_white
 from .render import OWN, Kept, draw_png, kept_in, provenance_of
-from .results.answer import Comparison
-from .results.result import SweepResult
 
 FOLDER = "figures"
 MOST_ROWS = 60
@@ -50,7 +50,7 @@ def write_markdown(result: SweepResult, out: Path, kept: Kept | None = None) -> 
 
 def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]] = ()) -> str:
     """The Markdown. ``figures``: (title, caption, address)."""
-    trial = one.only(result)
+    trial = single_trial.only(result)
     parts = [f"## {plain(result.description.question)}"]
     if trial is not None and (headline := harm.headline(trial)) is not None:
         parts.append(f"**{headline.word}**{plain(headline.caveat)}")
@@ -100,10 +100,10 @@ def _plots(figures: Sequence[tuple[str, str, str]]) -> list[str]:
 
 
 def _results(result: SweepResult) -> list[str]:
-    trial, bound = one.only(result), live.bound_sentence(result.rows)
+    trial, bound = single_trial.only(result), live.bound_sentence(result.rows)
     parts = []
     if trial is not None and trial.error is None:
-        parts.append(table(one.key_figures(trial)))
+        parts.append(table(single_trial.key_figures(trial)))
     elif result.rows and trial is None:
         parts.append(table(model.cell_table(result)))
         parts.append(
@@ -172,9 +172,9 @@ def _cell(cell: Cell) -> str:
 def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, str, str]]:
     """Draw what can be drawn again, and copy what was drawn when the sweep ended."""
     from .commitments import panels as in_doubt
-    from .overtime import panels as over_time
     from .panels import general_panels
     from .spans import panels as traced
+    from .time_series import panels as over_time
 
     folder.mkdir(parents=True, exist_ok=True)
     made = []

@@ -10,13 +10,13 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..checkers import harm as harms
+from ..results.grid import axis_title, in_seconds, show
+from ..results.harmed import COLUMNS, UNCHECKED, Harmed
+from ..results.result import UNRECOVERED, SweepResult, observed
+from ..results.store import Row, metrics
 from ..stats.intervals import FEW, Interval, interval, median_interval
 from ..trial import Result, promises
 from ..units import plural
-from .results.grid import axis_title, in_seconds, show
-from .results.harmed import COLUMNS, UNCHECKED, Harmed
-from .results.result import UNRECOVERED, SweepResult, observed
-from .results.store import Row, metrics
 
 BOUND = ("throughput_ops_s",)
 """What a floor bounds: marked where it did."""

@@ -7,13 +7,13 @@ from typing import TYPE_CHECKING, Any
 
 import numpy as np
 
+from ..results import harmed
+from ..results.grid import PART, UNUSED, axis_title, show, with_unit
+from ..results.result import Panel, SweepResult, observed
+from ..results.store import metrics
 from ..units import plural
 from . import plots
-from .results import harmed
-from .results.grid import PART, UNUSED, axis_title, show, with_unit
-from .results.result import Panel, SweepResult, observed
-from .results.saturation import LOADS, curve_panel
-from .results.store import metrics
+from .saturation import LOADS, curve_panel
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -9,14 +9,14 @@ from pathlib import Path
 
 from ..errors import UsageError
 from ..literal import markdown_row, to_csv
+from ..results.answer import Comparison
+from ..results.result import Conclusion, Panel, SweepResult
 from . import advice
 from .benchmark import plots as benchmark
 from .downloads import cells_frame
+from .first_screen import Opening, opening
 from .model import groups
-from .opening import Opening, opening
 from .render import draw_png
-from .results.answer import Comparison
-from .results.result import Conclusion, Panel, SweepResult
 
 COLOURS = 128
 """A plot with a palette of this size looks the same and takes a third of the bytes."""

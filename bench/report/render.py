@@ -12,17 +12,17 @@ import msgspec
 
 from ..errors import UsageError
 from ..history.readers.text import json_text
+from ..results.answer import Comparison
+from ..results.hosts import hosts_of
+from ..results.result import Conclusion, Panel, SweepResult
+from ..results.store import Description, Row
 from ..trial import Result
 from ..trial.programs import subject
-from . import clocks, downloads, flagged, harm, live, logs, mislead, model, one, setup, violations
+from . import clocks, downloads, flagged, harm, live, logs, model, setup, single_trial, violations, warnings
 from .benchmark import plots as benchmark
 from .benchmark.conditions import disturbances
+from .first_screen import opening
 from .labels import draw_as_typed
-from .opening import opening
-from .results.answer import Comparison
-from .results.hosts import hosts_of
-from .results.result import Conclusion, Panel, SweepResult
-from .results.store import Description, Row
 from .templates import environment as environment
 
 
@@ -209,7 +209,7 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
     disturbed = sum(bool(disturbances(row.result)) for row in result.rows)
     measured = draw(benchmark.panels(result), "benchmark")
     plot = deciding(figures) if top.table or kept.figures or not measured else None
-    trial = one.only(result)
+    trial = single_trial.only(result)
     ran = model.ran(row.result for row in result.rows) or not result.rows
     listed = model.notable(result.rows) if trial is None else []
     broken, broken_total = violations.shown(result, write=write, again=again)
@@ -231,9 +231,9 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
             badges=model.totals(result) + [(f"▲ {disturbed:,} disturbed", "amber")] * bool(disturbed),
             plot=plot,
             figures=[each for each in figures if each is not plot],
-            keys=one.key_figures(trial) if trial is not None and trial.error is None else None,
-            recovered=one.recovery_table(trial) if trial is not None else None,
-            fired=one.fault_table(trial) if trial is not None else None,
+            keys=single_trial.key_figures(trial) if trial is not None and trial.error is None else None,
+            recovered=single_trial.recovery_table(trial) if trial is not None else None,
+            fired=single_trial.fault_table(trial) if trial is not None else None,
             logs=logs.shown(result.folder, trial.spec) if trial is not None else None,
             fired_total=len(trial.faults) if trial is not None else 0,
             cells=model.cell_table(result) if result.rows and trial is None else None,
@@ -254,9 +254,9 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
             late=live.late_table(result.rows),
             costs=live.cost_table(result),
             projection=live.projection_table(result),
-            bias=mislead.bias_table(result.rows),
-            doubts=mislead.sentences(result.rows),
-            machines=mislead.machine_table(result.rows),
+            bias=warnings.bias_table(result.rows),
+            doubts=warnings.sentences(result.rows),
+            machines=warnings.machine_table(result.rows),
             clocks=clocks.clock_table(result.rows),
             power=clocks.power_sentence(result.rows),
             biases=description.biases,
@@ -273,9 +273,9 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
 def all_figures(result: SweepResult, kept: Kept) -> list[Drawn]:
     """The script's own, then those that every report has."""
     from .commitments import panels as in_doubt
-    from .overtime import panels as over_time
     from .panels import general_panels
     from .spans import panels as traced
+    from .time_series import panels as over_time
 
     return [Drawn(*figure) for figure in kept.figures] + draw(
         traced(result) + over_time(result) + in_doubt(result) + general_panels(result, curves=not kept.figures),

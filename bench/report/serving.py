@@ -30,9 +30,9 @@ from typing import Any
 from urllib.parse import quote, unquote_to_bytes
 
 from ..errors import UsageError
+from ..results.answer import ANSWER
 from . import answer, index, violations
 from .render import HOME
-from .results.answer import ANSWER
 
 LOOPBACK = "127.0.0.1"
 TYPES = {

@@ -10,13 +10,13 @@ from protocols.family import Family
 from ..errors import UsageError
 from ..faults.notation import exact_duration, format_fault, format_latency
 from ..network.spec import Network
+from ..results.grid import UNUSED, axis_title, show
+from ..results.result import SweepResult
 from ..trial import Trial
 from ..trial.mutation import brought, load_family
 from ..workload.kind import Mix
 from ..workload.loads import REGISTER, kind_of, mix_of, served
 from .model import number_text, world
-from .results.grid import UNUSED, axis_title, show
-from .results.result import SweepResult
 
 FAULTS_SHOWN = 6
 VALUES_SHOWN = 12

@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING
 
 from ..errors import UsageError
 from ..history.spans import STORED, Span, hops, read_spans
-from .one import only
+from ..results.result import Panel, SweepResult
 from .plots import INK, WIDTH, style
-from .results.result import Panel, SweepResult
+from .single_trial import only
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure

@@ -15,14 +15,14 @@ from ..errors import UsageError
 from ..history.emitted import Events
 from ..history.history import INFO, NEVER, OUTCOMES, History
 from ..plugins import protocol_names
+from ..results import mirror
+from ..results.grid import describe
+from ..results.result import SweepResult
+from ..results.store import Row
 from ..trial import Result, Trial
 from .downloads import Download, trial_json
 from .model import Cell, Column, Table, figure_cell, world
-from .one import fault_table, only, stored_events, stored_history
-from .results import mirror
-from .results.grid import describe
-from .results.result import SweepResult
-from .results.store import Row
+from .single_trial import fault_table, only, stored_events, stored_history
 from .theme import themed
 
 SHOWN = 40

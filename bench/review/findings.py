@@ -11,8 +11,8 @@ from .. import display
 from ..literal import one_line
 from ..questions.safety import WORST_FIRST
 from ..questions.wording import listed
-from ..report.results.answer import Safety
-from ..report.results.terminal import terminal_width
+from ..results.answer import Safety
+from ..results.terminal import terminal_width
 from ..units import plural
 
 

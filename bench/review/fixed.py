@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ..report.results.answer import Safety
+from ..results.answer import Safety
 from ..units import plural
 from .files import Configuration, Setting
 from .findings import Finding

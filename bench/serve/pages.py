@@ -13,8 +13,8 @@ from ..questions.inputs import SYSTEM
 from ..questions.question import Question
 from ..report import answer
 from ..report.index import Entry
-from ..report.results.answer import LOOKS
 from ..report.serving import policy_for
+from ..results.answer import LOOKS
 from ..review.formats import KNOWN
 from ..review.keys import TOPICS
 from ..units import plural

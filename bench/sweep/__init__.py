@@ -8,12 +8,12 @@ A script declares a :class:`Sweep` and calls its :meth:`Sweep.main`::
         raise SystemExit(sweep.main())
 """
 
-from ..report.results.answer import Choice, Comparison, Metric, averaged, counted, number, shown, words
-from ..report.results.conclusions import ranking, remarks
-from ..report.results.grid import Cell, describe
-from ..report.results.result import Conclusion, Counts, Options, Panel, SweepResult, Threshold, observed
-from ..report.results.saturation import curve, curve_panel, knees, settings
-from ..report.results.store import Description, Row, RunFolder
+from ..report.conclusions import ranking, remarks
+from ..report.saturation import curve, curve_panel, knees, settings
+from ..results.answer import Choice, Comparison, Metric, averaged, counted, number, shown, words
+from ..results.grid import Cell, describe
+from ..results.result import Conclusion, Counts, Options, Panel, SweepResult, Threshold, observed
+from ..results.store import Description, Row, RunFolder
 from ..stats.knee import Knee, Saturation
 from ..stats.looks import Precision
 from .api import Sweep, execute

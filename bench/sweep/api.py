@@ -30,20 +30,11 @@ from ..errors import (
     worst_exit,
 )
 from ..literal import escaped_output
-from ..report.results import mirror
-from ..report.results.conclusions import concluded
-from ..report.results.grid import (
-    Build,
-    Cell,
-    Point,
-    calibrated,
-    check_names,
-    expand,
-    override,
-    resolve,
-)
-from ..report.results.result import Conclusion, Options, SweepResult, Threshold, check_metric
-from ..report.results.store import Description, RunFolder
+from ..report.conclusions import concluded
+from ..results import mirror
+from ..results.grid import Build, Cell, Point, calibrated, check_names, expand, override, resolve
+from ..results.result import Conclusion, Options, SweepResult, Threshold, check_metric
+from ..results.store import Description, RunFolder
 from ..runtime.calibration import Calibration, Service, check_service, kept
 from ..stats.knee import Saturation
 from ..stats.looks import Precision
@@ -409,7 +400,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     from ..compare.show import against, baseline
     from ..compare.sides import of_sweep, tolerances
     from ..report import render
-    from ..report.opening import opening
+    from ..report.first_screen import opening
 
     stop_on_sigterm()
     target = None if options.publish is None else publishing.target_for(sweep, path, options)

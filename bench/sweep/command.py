@@ -12,8 +12,8 @@ import click
 from .. import waiting
 from ..errors import UsageError
 from ..literal import escaped_output
-from ..report.results.mirror import fetched, folder_for
-from ..report.results.result import Options
+from ..results.mirror import fetched, folder_for
+from ..results.result import Options
 from .explain import axes_help
 from .lanes import WAITING
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from ..report.results.answer import Choice, Comparison, Metric, Source, counted, number, words
-from ..report.results.grid import UNUSED, axis_title, show
+from ..results.answer import Choice, Comparison, Metric, Source, counted, number, words
+from ..results.grid import UNUSED, axis_title, show
 
 if TYPE_CHECKING:
     import pandas as pd

@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 import xxhash
 
-from ..report.results.grid import Cell
+from ..results.grid import Cell
 
 HELP_ONLY = ("question", "axes", "renamed", "biases", "live_instead")
 """Arguments of a sweep that no published file depends on."""

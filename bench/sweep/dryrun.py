@@ -5,8 +5,8 @@ from __future__ import annotations
 import os
 from typing import TYPE_CHECKING
 
-from ..report.results.grid import axis_title, show
-from ..report.results.result import Options
+from ..results.grid import axis_title, show
+from ..results.result import Options
 from ..units import plural
 from .preparing import estimate_s
 

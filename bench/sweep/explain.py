@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from ..errors import UsageError
 from ..plugins import protocol_names
 from ..provenance import ROOT
-from ..report.results.grid import in_seconds, listed, resolve
+from ..results.grid import in_seconds, listed, resolve
 from ..units import format_duration, parse_duration, seconds
 
 if TYPE_CHECKING:

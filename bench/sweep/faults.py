@@ -9,7 +9,7 @@ from typing import Any
 import msgspec
 
 from ..faults.notation import parse_fault
-from ..report.results.grid import Build
+from ..results.grid import Build
 from ..run import check_schedule
 from ..trial import Trial
 

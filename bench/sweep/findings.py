@@ -8,15 +8,15 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
 
-from ..report.results.grid import listed, show
+from ..results.grid import listed, show
 from ..stats.separation import below
 from .panels import one_world
 
 if TYPE_CHECKING:
     import pandas as pd
 
-    from ..report.results.answer import Comparison
-    from ..report.results.result import SweepResult
+    from ..results.answer import Comparison
+    from ..results.result import SweepResult
 
 
 def comparable(result: SweepResult, *metrics: str) -> pd.DataFrame:

@@ -12,8 +12,8 @@ from numpy.typing import ArrayLike
 
 from ..errors import UsageError
 from ..report.labels import as_typed
-from ..report.results.grid import Point, axis_title, describe, show, with_unit
-from ..report.results.result import Panel, SweepResult, check_metric, observed
+from ..results.grid import Point, axis_title, describe, show, with_unit
+from ..results.result import Panel, SweepResult, check_metric, observed
 from ..stats.intervals import Interval, interval
 from ..theory.divergence import Divergence, divergence
 

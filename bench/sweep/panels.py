@@ -7,8 +7,8 @@ import textwrap
 from collections.abc import Callable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
-from ..report.results.grid import axis_title, show
-from ..report.results.result import Panel
+from ..results.grid import axis_title, show
+from ..results.result import Panel
 from . import subsets
 
 if TYPE_CHECKING:
@@ -31,7 +31,7 @@ def by_axis(
     """Trials by the values of one axis, in colours by those of another: distributions simulated, diamonds live.
 
     Args:
-        frame: of :meth:`bench.report.results.result.SweepResult.frame`; trials without a figure are left out.
+        frame: of :meth:`bench.results.result.SweepResult.frame`; trials without a figure are left out.
         x, y, by: columns; without ``by`` all have one colour.
         title, caption: of the panel.
         x_label, y_label: of the figure; the unit of ``y`` belongs to its label.

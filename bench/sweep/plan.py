@@ -11,8 +11,8 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
-from ..report.results.grid import Cell
-from ..report.results.result import carried_value, observed_value
+from ..results.grid import Cell
+from ..results.result import carried_value, observed_value
 from ..stats.knee import KneeSearch, Saturation, judge
 from ..stats.looks import Precision, look
 from ..trial import Result

@@ -10,9 +10,9 @@ from pathlib import Path
 from ..errors import HarnessError, UsageError
 from ..faults.notation import tag_of
 from ..provenance import ROOT
-from ..report.results.grid import Cell
-from ..report.results.mirror import shown
-from ..report.results.store import RunFolder
+from ..results.grid import Cell
+from ..results.mirror import shown
+from ..results.store import RunFolder
 from ..trial import Trial
 from ..trial.claims import stated
 from ..trial.mutation import load_family

@@ -12,10 +12,10 @@ from typing import TYPE_CHECKING, Any, Protocol, TextIO
 
 from ..checkers import harm as harms
 from ..literal import printable
-from ..report.results.grid import Cell, axis_title, show, spaced
-from ..report.results.harmed import unchecked
-from ..report.results.result import LATENCIES, more_is_better
-from ..report.results.store import CENSORED, extra, flat
+from ..results.grid import Cell, axis_title, show, spaced
+from ..results.harmed import unchecked
+from ..results.result import LATENCIES, more_is_better
+from ..results.store import CENSORED, extra, flat
 from ..trial import Result, promises
 from ..units import plural
 

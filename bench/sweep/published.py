@@ -13,9 +13,9 @@ import msgspec
 
 from ..errors import UsageError
 from ..history.readers.text import json_text
-from ..report.results.basis import ALIKE, basis
-from ..report.results.grid import Cell, axis_title
-from ..report.results.store import extra, flat
+from ..report.basis import ALIKE, basis
+from ..results.grid import Cell, axis_title
+from ..results.store import extra, flat
 from ..stats.separation import FEWEST
 from ..trial import Result
 

@@ -17,10 +17,10 @@ import msgspec
 
 from ..errors import UsageError
 from ..provenance import ROOT
-from ..report.results.conclusions import concluded
-from ..report.results.grid import Cell, Point, calibrated, describe, expand
-from ..report.results.result import ENDED_EARLY, Options, SweepResult
-from ..report.results.store import Description, Row, RunFolder
+from ..report.conclusions import concluded
+from ..results.grid import Cell, Point, calibrated, describe, expand
+from ..results.result import ENDED_EARLY, Options, SweepResult
+from ..results.store import Description, Row, RunFolder
 from .digests import grid_digest, script_digest
 from .published import PROVENANCE, RESULTS, Published, Ran, sample, write_basis, write_reference
 from .runtimes import only_live

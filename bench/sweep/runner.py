@@ -14,10 +14,10 @@ import msgspec
 from ..bundle import families, loading, programs
 from ..errors import UsageError
 from ..provenance import provenance
-from ..report.results.grid import Build, Cell, Point, same
-from ..report.results.mirror import shown
-from ..report.results.result import ENDED_EARLY, Options, SweepResult
-from ..report.results.store import Description, Row, RunFolder, alone
+from ..results.grid import Build, Cell, Point, same
+from ..results.mirror import shown
+from ..results.result import ENDED_EARLY, Options, SweepResult
+from ..results.store import Description, Row, RunFolder, alone
 from ..stats.assess import failed
 from ..stats.knee import Saturation
 from ..stats.looks import Precision

@@ -7,8 +7,8 @@ from dataclasses import replace
 
 from ..errors import UsageError
 from ..faults.notation import check_runtime
-from ..report.results.grid import Cell
-from ..report.results.result import Options
+from ..results.grid import Cell
+from ..results.result import Options
 
 
 def only_live(cell: Cell) -> bool:

@@ -17,7 +17,7 @@ from types import ModuleType
 from ..bundle import functions, loading
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT
-from ..report.results.result import Options
+from ..results.result import Options
 from .api import Sweep, execute, process_start
 from .preparing import script_name
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, NamedTuple
 
-from ..report.results.answer import Comparison
-from ..report.results.result import Panel, SweepResult
+from ..results.answer import Comparison
+from ..results.result import Panel, SweepResult
 from .comparisons import compared, statistic
 from .subsets import only
 

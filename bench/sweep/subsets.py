@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
-from ..report.results.answer import Metric
+from ..results.answer import Metric
 from .comparisons import Column
 
 if TYPE_CHECKING:

@@ -8,12 +8,12 @@ A script declares a :class:`Study` and calls :func:`main`::
         raise SystemExit(main(study))
 """
 
-from .accepts import Accepts
 from .api import TuneOptions, tune
 from .command import main
 from .frames import StudyRun
 from .outcome import StudyResult
 from .study import Choice, Constraint, Default, Objective, Rate, Real, Study, Whole
+from .system_limits import Accepts
 
 __all__ = [
     "Accepts",

@@ -9,7 +9,7 @@ from statistics import NormalDist
 import numpy as np
 
 from ..report.model import number_text, seconds_text
-from ..report.results.harmed import UNCHECKED, harm_in
+from ..results.harmed import UNCHECKED, harm_in
 from ..stats.intervals import LEVEL
 from ..units import plural
 from .log import harm_of

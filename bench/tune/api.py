@@ -13,27 +13,27 @@ from ..bundle.loading import unchanging
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
 from ..literal import escaped_output
 from ..provenance import provenance
-from ..report.results.grid import show
-from ..report.results.store import alone
+from ..results.grid import show
+from ..results.store import alone
 from ..sweep.preparing import default_folder
 from ..sweep.runner import stop_on_sigterm
 from ..trial import Result
 from ..units import plural
-from . import advice, granted, search, stability, steps
-from .accepts import to_paste
-from .asking import TuneOptions as TuneOptions
-from .asking import begun, echo_files, files_read, unused
-from .asking import check as check
-from .asking import resolve as resolve
+from . import advice, feasibility, search, stability, steps
 from .estimate import confirming, told, warned
 from .live import LiveResult, again_live
 from .log import Log
 from .measuring import Measuring
+from .options import TuneOptions as TuneOptions
+from .options import begun, echo_files, files_read, unused
+from .options import check as check
+from .options import resolve as resolve
 from .outcome import FILE, ObjectiveNote, StudyResult, again, summarise, tried
 from .progress import Progress, make_progress
-from .safest import reserves
 from .sensitivity import sensitivity
 from .study import Choice, Range, Study
+from .system_limits import to_paste
+from .tie_break import reserves
 
 EXIT_INTERRUPTED = 130
 
@@ -144,7 +144,7 @@ class Tuning:
         progress.phase(f"searching among {', '.join(study.parameters)}{how}")
         found = search.run(study, measuring.measure, progress.told)
         text = f"measuring the best and the defaults again on {plural(study.confirm, 'fresh seed')}"
-        more = [*reserves(found, study), *granted.runners_up(found, study)]
+        more = [*reserves(found, study), *feasibility.runners_up(found, study)]
         if study.frugal:
             chosen = [each.point for each in search.finalists(found, study)]
             more = [each for each in more if each.point not in chosen][:1]
@@ -155,7 +155,7 @@ class Tuning:
         lines, best, undecided = advice.answer(finalists, study)
         lines = advice.with_harm(lines, rows, finalists, best, scripted=not study.command)
         again_and_again = stability.stability(rows, best, study)
-        lines += (*granted.told(study, rows, finalists, best), stability.told(again_and_again, finalists))
+        lines += (*feasibility.told(study, rows, finalists, best), stability.told(again_and_again, finalists))
         if study.system and (caveat := study.systems[study.system].caveat):
             lines += (caveat,)
         result = msgspec.structs.replace(

@@ -10,10 +10,10 @@ import msgspec
 from ..report.benchmark import conditions, plots
 from ..report.benchmark.groups import groups_of
 from ..report.benchmark.table import scores_of
-from ..report.opening import Opening
-from ..report.results.grid import UNUSED, Point, frozen
-from ..report.results.result import Panel, SweepResult
-from ..report.results.store import Description, Row, RunFolder
+from ..report.first_screen import Opening
+from ..results.grid import UNUSED, Point, frozen
+from ..results.result import Panel, SweepResult
+from ..results.store import Description, Row, RunFolder
 from .outcome import StudyResult
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from .. import display
-from ..report.results.store import RunFolder, extra, flat
+from ..results.store import RunFolder, extra, flat
 from .log import Log
 from .outcome import StudyResult, point_of
 from .study import FRESH

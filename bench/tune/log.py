@@ -16,7 +16,7 @@ import msgspec
 from .. import limits
 from ..checkers import harm as harms
 from ..errors import UsageError
-from ..report.results.harmed import Harmed
+from ..results.harmed import Harmed
 from ..trial.promises import only_liveness
 
 BEYOND = "beyond"

@@ -14,9 +14,9 @@ import xxhash
 from ..bundle import families, loading, programs
 from ..errors import UsageError, unknown_name
 from ..provenance import code_version
-from ..report.results.figure import figure_of
-from ..report.results.harmed import unchecked
-from ..report.results.store import Row, RunFolder
+from ..results.figure import figure_of
+from ..results.harmed import unchecked
+from ..results.store import Row, RunFolder
 from ..stats.assess import failed
 from ..sweep.hosts import check_live
 from ..sweep.live import RunLive, live_session, needs_ray

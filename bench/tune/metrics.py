@@ -6,10 +6,10 @@ from collections.abc import Callable
 
 from ..checkers.harm import WORDS as HARMS
 from ..errors import unknown_name
-from ..report.results.figure import figure_of
-from ..report.results.grid import axis_title, in_seconds
-from ..report.results.result import LATENCIES, more_is_better
-from ..report.results.store import metrics
+from ..results.figure import figure_of
+from ..results.grid import axis_title, in_seconds
+from ..results.result import LATENCIES, more_is_better
+from ..results.store import metrics
 from ..stats import tradeoffs
 from ..stats.rare import MONTH_S
 from ..trial import Result

@@ -21,8 +21,7 @@ from ..stats.rare import Lengths
 from ..units import plural
 from .log import Measurement, Number, harm_of, read, same_point, sample, written
 from .measuring import Wanted
-from .redrawn import Stability
-from .safest import safest
+from .resampling import Stability
 from .search import (
     ALWAYS,
     MOST_VOID,
@@ -36,6 +35,7 @@ from .search import (
     same_setting,
 )
 from .study import FRESH, YOURS, Objective, Study
+from .tie_break import safest
 
 SCHEMA_VERSION = 1
 FILE = "study.json"

@@ -13,14 +13,14 @@ import msgspec
 
 from ..checkers.harm import Harm
 from ..history.readers.text import json_text
+from ..report.basis import basis
+from ..report.first_screen import Opening
 from ..report.model import Cell, Column, Table
-from ..report.opening import Opening
 from ..report.render import deciding, draw, write_page
-from ..report.results.answer import Choice, Comparison, Metric, Source, words
-from ..report.results.basis import basis
-from ..report.results.grid import axis_title, show
-from ..report.results.harmed import Harmed, harm_in
 from ..report.templates import environment
+from ..results.answer import Choice, Comparison, Metric, Source, words
+from ..results.grid import axis_title, show
+from ..results.harmed import Harmed, harm_in
 from ..trial import Result
 from ..units import plural
 from . import benchmark

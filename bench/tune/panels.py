@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from ..report.labels import as_typed
 from ..report.plots import INK, PAPER, WIDTH, style
-from ..report.results.grid import axis_title
-from ..report.results.result import Panel
+from ..results.grid import axis_title
+from ..results.result import Panel
 from .log import read
 from .outcome import Estimate, Finalist, ObjectiveNote, StudyResult
 

@@ -12,15 +12,15 @@ import msgspec
 
 from ..errors import UsageError
 from ..report.publication import write_benchmark, write_plots, write_texts
-from ..report.results.result import Options
+from ..results.result import Options
 from ..sweep.digests import script_digest
 from ..sweep.published import Published, write_basis
 from ..sweep.publishing import Target, named_target, replacing
 from ..sweep.publishing import target_of as sweep_target
 from . import benchmark
-from .asking import TuneOptions, resolve
 from .log import Log, Measurement, read, same_point
 from .measuring import Measuring
+from .options import TuneOptions, resolve
 from .outcome import StudyResult, fresh_seeds
 from .page import opening
 from .panels import panels

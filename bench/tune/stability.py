@@ -13,10 +13,10 @@ import numpy as np
 
 from .advice import compromise
 from .outcome import Again, Finalist
-from .redrawn import Stability
-from .safest import safest
+from .resampling import Stability
 from .search import excesses, front, value
 from .study import Study
+from .tie_break import safest
 
 DRAWS = 200
 FEWEST = 5

@@ -12,8 +12,8 @@ from itertools import product
 
 import numpy as np
 
+from .goals import rides_out
 from .study import Choice, Constraint, Point, Real, Study
-from .wish import rides_out
 
 STEPS = 40
 """Halvings of a range."""

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any, Literal
 from .. import limits
 from ..bundle.functions import name_of
 from ..errors import UsageError, unknown_name
-from ..report.results.figure import Figure
-from ..report.results.figure import figure_of as figure_of
-from ..report.results.grid import axis_title, show
+from ..results.figure import Figure
+from ..results.figure import figure_of as figure_of
+from ..results.grid import axis_title, show
 from ..sweep.worker import ENTRY, THEN
 from ..trial import Result, Trial
 
@@ -21,8 +21,8 @@ if TYPE_CHECKING:
     from ..durations import FromFile
     from ..stats.rare import Lengths
     from ..trial.record import RunRecord
-    from .accepts import Accepts
-    from .wish import Bound
+    from .goals import Bound
+    from .system_limits import Accepts
 
 Point = dict[str, Any]
 """A value for each parameter: a candidate."""

@@ -20,8 +20,8 @@ from bench.faults.spec import Byzantine
 from bench.history import OK
 from bench.network import Lognormal, Network
 from bench.provenance import provenance
-from bench.report.results.answer import Choice, Comparison, Metric, number, shown, words
-from bench.report.results.grid import listed
+from bench.results.answer import Choice, Comparison, Metric, number, shown, words
+from bench.results.grid import listed
 from bench.runtime.sim.machine import Machine
 from bench.runtime.sim.run import Simulation
 from bench.runtime.sim.world import World

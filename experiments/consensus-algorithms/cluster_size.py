@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from statistics import median
 
-from bench.report.results.answer import number
+from bench.results.answer import number
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import by_axis, one_world

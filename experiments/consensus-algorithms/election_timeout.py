@@ -18,8 +18,8 @@ from bench.faults.spec import Crash, Pause
 from bench.faults.stalls import SOURCE, stall_s
 from bench.network import Lognormal, Network
 from bench.report.model import seconds_text, world
-from bench.report.results import answer
-from bench.report.results.grid import listed, show, spaced
+from bench.results import answer
+from bench.results.grid import listed, show, spaced
 from bench.stats.intervals import LEVEL, Interval, difference, interval, share
 from bench.stats.recovery import leader_at
 from bench.sweep import Conclusion, Counts, Panel, Sweep, SweepResult, observed

@@ -17,7 +17,7 @@ import numpy as np
 from bench.history import OK
 from bench.history.history import WRITE
 from bench.network.presets import EC2_2013, network
-from bench.report.results.answer import Metric, number, shown
+from bench.results.answer import Metric, number, shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, statistic
 from bench.sweep.panels import one_world, tables, unfolded

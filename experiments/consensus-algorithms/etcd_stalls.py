@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from bench.durations import FromFile
 from bench.errors import UsageError
-from bench.report.results.answer import Metric, number, words
+from bench.results.answer import Metric, number, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult, comparisons
 from bench.sweep.panels import tables
 from bench.sweep.scripts import module_of

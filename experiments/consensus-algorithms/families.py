@@ -14,8 +14,8 @@ import numpy as np
 from bench.faults.spec import Crash
 from bench.history import OK
 from bench.network import Constant, Network
-from bench.report.results.answer import Choice, Comparison, number, shown
-from bench.report.results.grid import listed
+from bench.results.answer import Choice, Comparison, number, shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.findings import leaders
 from bench.sweep.panels import pairs

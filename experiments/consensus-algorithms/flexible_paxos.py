@@ -18,7 +18,7 @@ from bench.faults.spec import AnyFault, Crash, SlowLink
 from bench.history import OK
 from bench.network.latency import Constant
 from bench.network.presets import network
-from bench.report.results.answer import Comparison, Source, number, shown
+from bench.results.answer import Comparison, Source, number, shown
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, statistic

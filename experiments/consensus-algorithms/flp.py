@@ -16,7 +16,7 @@ import msgspec
 
 from bench.errors import UsageError
 from bench.network.presets import network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.runtime.sim.link import Link
 from bench.runtime.sim.machine import DELIVER
 from bench.runtime.sim.run import Simulation

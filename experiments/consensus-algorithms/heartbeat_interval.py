@@ -9,7 +9,7 @@ from __future__ import annotations
 import msgspec
 
 from bench.network.presets import network
-from bench.report.results.grid import show
+from bench.results.grid import show
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, share_of, statistic
 from bench.sweep.panels import by_axis, lines, one_world

@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import AnyFault, Byzantine, Crash
 from bench.network import Lognormal, Network
-from bench.report.results.answer import Choice, Comparison, number, words
-from bench.report.results.grid import listed
+from bench.results.answer import Choice, Comparison, number, words
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import share_of
 from bench.sweep.panels import one_world

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Literal
 
-from bench.report.results.answer import Choice, Comparison, number, words
+from bench.results.answer import Choice, Comparison, number, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.trial import Trial
 from bench.trial.presets import closed_loop

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import AnyFault, Crash, DrainRestart, Membership, Partition
 from bench.network.presets import network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import one_world, pairs

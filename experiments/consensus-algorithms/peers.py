@@ -12,7 +12,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Crash, Partition
-from bench.report.results.answer import Metric, Source, number, words
+from bench.results.answer import Metric, Source, number, words
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared

@@ -15,8 +15,8 @@ import numpy as np
 import bench
 from bench.cli.programs import ALIKE, alike
 from bench.history import OK
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.comparisons import compared, statistic

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from bench.faults.spec import AnyFault, ClockDrift, Partition
 from bench.network import Lognormal, Network
 from bench.network.presets import network as named
-from bench.report.results.answer import Comparison
+from bench.results.answer import Comparison
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, share_of, statistic
 from bench.sweep.panels import one_world, pairs

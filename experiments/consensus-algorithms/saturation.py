@@ -13,7 +13,7 @@ from typing import Any
 import numpy as np
 
 from bench.network.presets import network as named
-from bench.report.results.answer import Choice, Comparison, Source, number, words
+from bench.results.answer import Choice, Comparison, Source, number, words
 from bench.sweep import Conclusion, Model, Saturation, Sweep, SweepResult, curve_panel, knees, overlay
 from bench.theory.queueing import batches, waits
 from bench.theory.quorums import quorum_round_trip

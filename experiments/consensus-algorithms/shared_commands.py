@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import msgspec
 
-from bench.report.results.answer import Choice, Comparison
+from bench.results.answer import Choice, Comparison
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import statistic
 from bench.sweep.panels import lines, one_world

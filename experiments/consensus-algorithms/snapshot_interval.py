@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from bench.faults.spec import Crash, Partition
 from bench.network.presets import network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import one_world, pairs

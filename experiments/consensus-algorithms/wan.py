@@ -16,7 +16,7 @@ import numpy as np
 from bench.history import OK
 from bench.history.history import READ, WRITE
 from bench.network.presets import EC2_2013, network
-from bench.report.results.answer import Choice, Comparison, Source, number, shown
+from bench.results.answer import Choice, Comparison, Source, number, shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.findings import leaders
 from bench.sweep.panels import one_world, tables, unfolded

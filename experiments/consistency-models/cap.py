@@ -14,7 +14,7 @@ import numpy as np
 from bench.faults.spec import Cut
 from bench.history import OK
 from bench.network.presets import network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.findings import leaders

@@ -14,7 +14,7 @@ from bench.errors import UsageError
 from bench.network.presets import network
 from bench.questions.subjects import conflicts
 from bench.questions.subjects.conflicts import DATA, WAYS, Load
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import leaders

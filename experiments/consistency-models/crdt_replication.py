@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.questions.subjects.tombstones import away, scripted
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import leaders

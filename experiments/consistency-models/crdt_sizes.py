@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from bench.errors import UsageError
 from bench.faults.spec import LoseDisk
 from bench.questions.subjects.tombstones import Step, scripted
-from bench.report.results.grid import listed
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines

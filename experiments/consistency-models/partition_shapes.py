@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 from bench.faults.spec import Partition
 from bench.history import OK
 from bench.network.presets import network
-from bench.report.results.answer import Choice, Comparison, words
+from bench.results.answer import Choice, Comparison, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import share_of, statistic
 from bench.sweep.findings import leaders

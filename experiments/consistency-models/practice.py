@@ -24,7 +24,7 @@ from bench.faults.spec import Cut
 from bench.history import OK
 from bench.history.history import READ
 from bench.network.spec import Network, Regions
-from bench.report.results.answer import Metric, shown, words
+from bench.results.answer import Metric, shown, words
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared

@@ -20,7 +20,7 @@ from bench.faults.spec import Cut, SlowLink
 from bench.history import OK
 from bench.network.latency import Constant
 from bench.network.spec import Network, Regions
-from bench.report.results.answer import Metric, shown, words
+from bench.results.answer import Metric, shown, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, statistic
 from bench.trial import Result, Trial

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from bench.errors import UsageError
 from bench.questions.subjects.tombstones import Step, away, scripted
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.subsets import one_world

@@ -9,7 +9,7 @@ from __future__ import annotations
 from statistics import fmean
 
 from bench.errors import UsageError
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic

@@ -15,7 +15,7 @@ from bench.durations import FromFile
 from bench.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Lognormal, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import leaders

@@ -11,7 +11,7 @@ from random import Random
 
 from bench.durations import Drawn, FromFile
 from bench.errors import UsageError
-from bench.report.results.answer import counted, shown
+from bench.results.answer import counted, shown
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from bench.report.results.grid import listed
+from bench.results.grid import listed
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult, Threshold
 from bench.sweep.comparisons import compared, statistic

@@ -22,8 +22,8 @@ import numpy as np
 from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.network import Lognormal, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.lockless import WAYS as LOCKLESS

@@ -21,7 +21,7 @@ from bench.errors import UsageError
 from bench.faults.spec import AnyFault, Crash, Pause
 from bench.network import Constant, Network
 from bench.network.latency import parse_latency, sampler
-from bench.report.results.answer import Comparison, Metric, shown, words
+from bench.results.answer import Comparison, Metric, shown, words
 from bench.run import run_trial
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic

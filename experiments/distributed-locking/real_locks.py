@@ -9,8 +9,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Any
 
 from bench.faults.notation import parse_fault
-from bench.report.results.answer import Metric, words
-from bench.report.results.grid import listed
+from bench.results.answer import Metric, words
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, statistic
 from bench.sweep.lockless import through_a_pause

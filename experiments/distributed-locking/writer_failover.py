@@ -20,8 +20,8 @@ import pandas as pd
 
 from bench.errors import UsageError
 from bench.history import OK
-from bench.report.results.answer import Comparison, shown
-from bench.report.results.grid import listed
+from bench.results.answer import Comparison, shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import tables

@@ -10,7 +10,7 @@ import pandas as pd
 
 from bench.errors import UsageError
 from bench.network import Constant, Exponential, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable

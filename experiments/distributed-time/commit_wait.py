@@ -18,7 +18,7 @@ from bench.errors import UsageError
 from bench.history import OK
 from bench.history.history import WRITE
 from bench.network import Constant
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable, filled

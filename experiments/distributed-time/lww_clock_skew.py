@@ -10,8 +10,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.network.presets import network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable, filled

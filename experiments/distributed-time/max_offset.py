@@ -12,7 +12,7 @@ import numpy as np
 
 from bench.errors import UsageError
 from bench.faults.spec import ClockJump
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, statistic
 from bench.sweep.findings import comparable

@@ -9,8 +9,8 @@ from statistics import median
 
 from bench.faults.notation import parse_fault
 from bench.network import Constant, Lognormal, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import alone, best, comparable, credited, filled

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from bench.faults.spec import ClockJump
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines, unfolded

@@ -12,8 +12,8 @@ import pandas as pd
 
 from bench.network import Constant, Exponential, Network
 from bench.network.latency import Mixture
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.findings import comparable, credited

@@ -12,7 +12,7 @@ from random import Random
 import msgspec
 
 from bench.errors import UsageError
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable

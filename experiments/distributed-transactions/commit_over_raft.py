@@ -18,7 +18,7 @@ from bench.errors import UsageError
 from bench.faults.spec import Crash
 from bench.history.history import OK
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable

@@ -14,8 +14,8 @@ from typing import Any
 
 from bench.faults.spec import AnyFault, Crash, Cut
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable

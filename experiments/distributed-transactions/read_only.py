@@ -14,7 +14,7 @@ from msgspec.structs import replace
 from bench.durations import FromFile
 from bench.errors import UsageError
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import best, comparable

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from bench.errors import UsageError
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.stats.separation import below
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic

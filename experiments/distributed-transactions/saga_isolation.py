@@ -13,7 +13,7 @@ import numpy as np
 from bench.history.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable, leaders

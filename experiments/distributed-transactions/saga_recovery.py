@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING
 from bench.faults.spec import Crash
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable

@@ -10,7 +10,7 @@ from math import log
 from typing import TYPE_CHECKING
 
 from bench.network import Constant, Exponential, Network
-from bench.report.results.answer import number
+from bench.results.answer import number
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import comparable

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from bench.faults.spec import Crash
-from bench.report.results.answer import Metric, number, shown, words
+from bench.results.answer import Metric, number, shown, words
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared, statistic

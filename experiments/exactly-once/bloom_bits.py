@@ -10,7 +10,7 @@ from math import exp
 
 from bench.errors import UsageError
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import lines

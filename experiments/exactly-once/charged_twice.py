@@ -14,8 +14,8 @@ from msgspec.structs import replace
 
 from bench.faults.spec import Crash, SendOmission
 from bench.network import Constant, Network
-from bench.report.results.answer import Comparison, shown
-from bench.report.results.grid import listed
+from bench.results.answer import Comparison, shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import lines, pairs, tables

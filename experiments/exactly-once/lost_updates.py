@@ -6,7 +6,7 @@ Simulated, without faults. Increments of one counter arrive at random; each read
 from __future__ import annotations
 
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines

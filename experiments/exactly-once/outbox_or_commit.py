@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any
 from bench.faults.spec import Crash
 from bench.history.history import OK
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from bench.durations import FromFile
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import spaced
+from bench.results.answer import shown
+from bench.results.grid import spaced
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines

@@ -9,7 +9,7 @@ import itertools
 from typing import TYPE_CHECKING
 
 from bench.faults.notation import parse_fault
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs, unfolded

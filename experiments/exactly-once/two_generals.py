@@ -9,7 +9,7 @@ from __future__ import annotations
 import pandas as pd
 
 from bench.errors import UsageError
-from bench.report.results.answer import Metric
+from bench.results.answer import Metric
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import Column, compared
 from bench.sweep.panels import tables

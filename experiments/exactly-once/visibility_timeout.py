@@ -12,7 +12,7 @@ import pandas as pd
 from bench.durations import Drawn, FromFile
 from bench.faults.spec import Crash
 from bench.network import Constant, Network
-from bench.report.results.grid import listed
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import lines

@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any
 from bench.cli.arguments import real
 from bench.errors import EXIT_USAGE, UsageError
 from bench.network import Constant, Network
-from bench.report.results.answer import Comparison, Metric, number, words
+from bench.results.answer import Comparison, Metric, number, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic

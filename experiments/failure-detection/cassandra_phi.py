@@ -11,8 +11,8 @@ from statistics import fmean
 
 from bench.faults.spec import Pause
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.runtime.opinions import DEEMED_DOWN
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Byzantine, Crash
 from bench.network import Lognormal, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.runtime.opinions import disagreement
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic

@@ -13,7 +13,7 @@ import numpy as np
 
 from bench.errors import UsageError
 from bench.network import Constant, Network
-from bench.report.results.answer import Metric, shown, words
+from bench.results.answer import Metric, shown, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic

@@ -12,7 +12,7 @@ import msgspec
 
 from bench.faults.spec import Partition
 from bench.network import Lognormal, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic

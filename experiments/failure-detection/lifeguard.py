@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any
 from bench.durations import FromFile
 from bench.faults.spec import AnyFault, Crash, SlowLink
 from bench.network import Exponential, Lognormal, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.findings import leaders

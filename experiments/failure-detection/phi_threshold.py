@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import Crash
 from bench.network import Exponential, Lognormal, Mixture, Network
-from bench.report.results.answer import Choice, Comparison, Metric, Source, number, rate, words
+from bench.results.answer import Choice, Comparison, Metric, Source, number, rate, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.findings import leaders
 from bench.sweep.subsets import one_world

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from bench.errors import UsageError
 from bench.faults.spec import Crash
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic

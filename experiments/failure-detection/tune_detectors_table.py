@@ -18,8 +18,8 @@ import numpy as np
 
 from bench.errors import EXIT_USAGE, UsageError
 from bench.literal import to_csv
-from bench.report.results.answer import Choice, Comparison, number, rate, shown, words
-from bench.report.results.grid import listed
+from bench.results.answer import Choice, Comparison, number, rate, shown, words
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.theory.mistakes import (
     NETWORKS,

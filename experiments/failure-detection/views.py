@@ -14,8 +14,8 @@ import numpy as np
 from bench.faults.spec import AnyFault, Crash, Partition, Pause, SlowLink
 from bench.history import OK
 from bench.network import Constant, Lognormal, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.findings import filled, leaders

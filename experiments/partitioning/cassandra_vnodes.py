@@ -10,8 +10,8 @@ from __future__ import annotations
 from collections import Counter
 
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.side_by_side import Plotted

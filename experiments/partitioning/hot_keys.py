@@ -17,8 +17,8 @@ import msgspec
 
 from bench.errors import HarnessError
 from bench.network import Constant, Network
-from bench.report.results.answer import Comparison, shown
-from bench.report.results.grid import describe, listed
+from bench.results.answer import Comparison, shown
+from bench.results.grid import describe, listed
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic

@@ -21,7 +21,7 @@ import pandas as pd
 from bench.errors import HarnessError
 from bench.history.history import OK, READ
 from bench.network import Constant, Mixture, Network
-from bench.report.results.answer import Comparison, shown
+from bench.results.answer import Comparison, shown
 from bench.run import run_trial
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Sweep, SweepResult

@@ -14,7 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from bench.report.results.grid import listed
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import leaders

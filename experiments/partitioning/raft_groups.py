@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Crash
 from bench.network import Lognormal, Network
-from bench.report.results.grid import listed
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import leaders

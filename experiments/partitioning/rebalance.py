@@ -12,7 +12,7 @@ import numpy as np
 
 from bench.history import OK
 from bench.network import Lognormal, Network
-from bench.report.results.answer import Metric, shown, words
+from bench.results.answer import Metric, shown, words
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines

@@ -13,8 +13,8 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.network import Lognormal, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines, tables

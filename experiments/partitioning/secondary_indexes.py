@@ -16,7 +16,7 @@ import numpy.typing as npt
 from bench.faults.spec import Crash
 from bench.history.history import OK, READ, WRITE
 from bench.network import Constant, Mixture, Network
-from bench.report.results.answer import Comparison, shown
+from bench.results.answer import Comparison, shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines, pairs

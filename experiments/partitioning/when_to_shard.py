@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from bench.errors import UsageError
 from bench.network import Constant, Network
-from bench.report.results.answer import Metric, number, shown, words
+from bench.results.answer import Metric, number, shown, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines, one_world

@@ -42,7 +42,7 @@ from bench.questions.plots import by_setting
 from bench.questions.subjects import commits, live_commits, primaries
 from bench.questions.subjects.commits import Commit
 from bench.questions.subjects.primaries import NAMES
-from bench.report.results.answer import number, shown, words
+from bench.results.answer import number, shown, words
 from bench.units import plural
 
 

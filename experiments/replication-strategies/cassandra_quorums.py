@@ -11,8 +11,8 @@ import numpy as np
 from bench.errors import UsageError
 from bench.history.history import OK, READ, WRITE
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.runtime.systems import system_named
 from bench.sweep import Conclusion, Sweep, SweepResult, side_by_side
 from bench.sweep.side_by_side import Plotted

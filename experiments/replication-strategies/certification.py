@@ -15,7 +15,7 @@ from bench.history import FAIL, OK
 from bench.history.history import WRITE
 from bench.network import Network
 from bench.network.spec import Regions
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines

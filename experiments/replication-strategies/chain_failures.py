@@ -17,7 +17,7 @@ from bench.faults.spec import AnyFault, Crash, Cut
 from bench.history import OK
 from bench.history.history import READ
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import tables

@@ -20,8 +20,8 @@ from bench.errors import UsageError
 from bench.history import OK
 from bench.history.history import READ
 from bench.network import Constant, Network
-from bench.report.results.answer import Comparison, shown
-from bench.report.results.grid import listed
+from bench.results.answer import Comparison, shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import leaders

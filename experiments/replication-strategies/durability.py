@@ -12,9 +12,9 @@ from random import Random
 from typing import TYPE_CHECKING, Any
 
 from bench.faults.spec import Crash, PowerLoss
-from bench.report.results.answer import Choice, Comparison, Metric, number, words
-from bench.report.results.grid import listed
-from bench.report.results.result import Panel
+from bench.results.answer import Choice, Comparison, Metric, number, words
+from bench.results.grid import listed
+from bench.results.result import Panel
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.trial import Trial
 from bench.units import nanoseconds

@@ -13,8 +13,8 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
-from bench.report.results.answer import Choice, Comparison, Metric, shown, words
-from bench.report.results.grid import listed
+from bench.results.answer import Choice, Comparison, Metric, shown, words
+from bench.results.grid import listed
 from bench.runtime.systems import system_named
 from bench.runtime.systems.redis_slots import SLOTS, slot_of
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult

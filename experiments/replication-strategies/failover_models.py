@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from bench.errors import UsageError
 from bench.provenance import ROOT
-from bench.report.results.grid import listed
+from bench.results.grid import listed
 from bench.sweep import Choice, Comparison, Conclusion, Panel, Sweep, SweepResult, number, shown, words
 from bench.sweep.scripts import module_of
 from bench.trial import Trial, failovers

@@ -20,8 +20,8 @@ from bench.questions.plots import label_axes
 from bench.questions.subjects import failover_timers as timers
 from bench.questions.subjects import primaries
 from bench.questions.subjects.leases import longest
-from bench.report.results.answer import Comparison, shown
-from bench.report.results.grid import listed
+from bench.results.answer import Comparison, shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.panels import tables

@@ -22,7 +22,7 @@ from bench.errors import UsageError
 from bench.history import OK, History
 from bench.history.history import READ, WRITE
 from bench.network import Constant, Network
-from bench.report.results.answer import Comparison, shown
+from bench.results.answer import Comparison, shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import tables

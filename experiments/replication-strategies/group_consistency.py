@@ -15,8 +15,8 @@ from bench.faults.spec import Partition
 from bench.history import OK
 from bench.history.history import READ, WRITE
 from bench.network import Lognormal, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import pairs

@@ -26,8 +26,8 @@ from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.questions.inputs import links
-from bench.report.results.answer import Choice, Comparison, Metric, number, words
-from bench.report.results.result import Panel
+from bench.results.answer import Choice, Comparison, Metric, number, words
+from bench.results.result import Panel
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.record import RunRecord

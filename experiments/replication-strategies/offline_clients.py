@@ -18,8 +18,8 @@ import pandas as pd
 from bench.errors import UsageError
 from bench.faults.spec import Cut
 from bench.network import Constant, Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.run import prepare
 from bench.runtime.sim.run import simulate
 from bench.stats.judgement import harm_of

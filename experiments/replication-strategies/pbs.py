@@ -13,7 +13,7 @@ import numpy as np
 
 from bench.network import Network
 from bench.network.latency import Constant, Exponential, Mixture, Pareto
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.theory.pbs import Prediction, Wars, predict

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from bench.errors import UsageError
 from bench.network import Constant, Exponential, Network
-from bench.report.results.answer import Comparison, shown
+from bench.results.answer import Comparison, shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.subsets import one_world

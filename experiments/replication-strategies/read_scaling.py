@@ -21,7 +21,7 @@ from bench.history import OK
 from bench.history.history import READ
 from bench.network import Constant, Network
 from bench.network.presets import NETWORKS, only
-from bench.report.results.answer import Comparison, shown
+from bench.results.answer import Comparison, shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines, pairs, tables, unfolded

@@ -21,8 +21,8 @@ from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.network.latency import Constant
 from bench.network.spec import Network
-from bench.report.results.answer import shown
-from bench.report.results.grid import listed
+from bench.results.answer import shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.trial import Result, Trial

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import Partition
 from bench.network.presets import network
-from bench.report.results.grid import listed
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.subsets import one_world, only

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 
 from bench.faults.spec import Crash, Partition
 from bench.network.presets import network
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
 from bench.sweep.subsets import one_world

@@ -17,7 +17,7 @@ import pandas as pd
 
 from bench.errors import UsageError, unknown_name
 from bench.questions.subjects import commits, primaries
-from bench.report.results.answer import Choice, Comparison, shown, words
+from bench.results.answer import Choice, Comparison, shown, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import statistic
 from bench.trial import Result, Trial

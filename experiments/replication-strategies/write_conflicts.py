@@ -17,7 +17,7 @@ from bench.history import OK
 from bench.history.readers.columns import operations_of
 from bench.network import Network
 from bench.network.spec import Regions
-from bench.report.results.answer import shown
+from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.panels import lines

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING
 
 from bench.hunt.campaign import LEAST_OK
 from bench.hunt.torture import torture
-from bench.report.results.answer import Choice, Comparison, words
-from bench.report.results.result import Panel
+from bench.results.answer import Choice, Comparison, words
+from bench.results.result import Panel
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.trial import Result, Trial
 

@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING
 
 from bench.hunt.campaign import judge, judge_real
 from bench.literal import to_csv
-from bench.report.results.answer import Choice, Comparison, words
-from bench.report.results.result import Panel
+from bench.results.answer import Choice, Comparison, words
+from bench.results.result import Panel
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.trial.mutation import changed_lines, load_family
 from protocols.family import Mutant

@@ -16,7 +16,7 @@ import numpy as np
 
 from bench import make_trial
 from bench.history import OK
-from bench.report.results.answer import Choice, Comparison, Metric, Source, number, shown, words
+from bench.results.answer import Choice, Comparison, Metric, Source, number, shown, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.trial import Result, Trial
 from bench.trial.mutation import load_family

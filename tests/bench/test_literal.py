@@ -23,7 +23,7 @@ from bench.literal import escaped_output, from_cell, print_json, to_cell, to_csv
 from bench.network.measured import network_of
 from bench.report import downloads, plots
 from bench.report.render import draw as draw_panels
-from bench.report.results.result import Panel
+from bench.results.result import Panel
 from bench.runtime.measure import files
 from bench.runtime.measure.station import Found
 from bench.sweep import Options, Sweep

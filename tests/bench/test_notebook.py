@@ -12,7 +12,7 @@ import pytest
 import bench
 from bench.compare import compare
 from bench.compare.sides import of_results
-from bench.report.results.answer import Answer, Choice, Comparison, Configuration, words
+from bench.results.answer import Answer, Choice, Comparison, Configuration, words
 from bench.sweep import SweepResult
 
 MARKUP = "<img src=x>"

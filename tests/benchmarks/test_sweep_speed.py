@@ -17,7 +17,7 @@ from unittest import mock
 import msgspec
 import pytest
 
-from bench.report.results.store import Description
+from bench.results.store import Description
 from bench.sweep import Options, Sweep
 from bench.sweep import runner as runner_module
 from bench.sweep import worker as worker_module

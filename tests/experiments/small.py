@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from bench.provenance import ROOT
-from bench.report.results.answer import sentences
+from bench.results.answer import sentences
 from bench.sweep import Conclusion, Description, Row, SweepResult
 from bench.sweep.worker import run_one
 

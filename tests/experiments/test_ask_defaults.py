@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from bench.report.results.answer import sentences
+from bench.results.answer import sentences
 
 from .asked import answered, worded
 

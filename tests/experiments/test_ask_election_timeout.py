@@ -23,8 +23,8 @@ from bench.theory.elections import Timers, deposed, detection, failover
 from bench.theory.stalls import NETWORK
 from bench.trial.sessions import times
 from bench.tune import timeouts
-from bench.tune.accepts import to_paste
 from bench.tune.scripts import load
+from bench.tune.system_limits import to_paste
 from bench.units import nanoseconds
 from tests.experiments.asked import by_formula
 from tests.experiments.test_questions import check_shape, pairs

@@ -13,7 +13,7 @@ from bench.durations.offsets import offsets
 from bench.errors import UsageError
 from bench.questions import beside, catalog, wording
 from bench.questions.situation import read
-from bench.report.results.answer import sentences
+from bench.results.answer import sentences
 from bench.run import run_trial
 from bench.theory.max_offset import restarts, tolerated
 from bench.units import nanoseconds

@@ -14,7 +14,7 @@ import pandas as pd
 import pytest
 
 from bench.provenance import ROOT
-from bench.report.results.answer import sentences
+from bench.results.answer import sentences
 from bench.run import run_trial
 from bench.sweep import SweepResult
 

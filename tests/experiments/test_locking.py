@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from bench.errors import UsageError
-from bench.report.results.result import observed_value
+from bench.results.result import observed_value
 from bench.stats.assess import failed
 from bench.sweep import Options
 from bench.sweep.lockless import through_a_pause

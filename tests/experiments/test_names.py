@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bench.errors import UsageError
-from bench.report.results.grid import resolve
+from bench.results.grid import resolve
 from bench.sweep.scripts import Script, discover, load
 
 

@@ -17,7 +17,7 @@ import pytest
 from bench.questions import Decision, Trials, catalog, wording
 from bench.questions.safety import WORST_FIRST, Assessment
 from bench.questions.situation import read
-from bench.report.results.answer import sentences
+from bench.results.answer import sentences
 
 FOLDER = Path(__file__).with_name("situations")
 NAMES = list(catalog.paths())

@@ -13,7 +13,7 @@ from bench.provenance import ROOT
 from bench.questions import catalog, describe
 from bench.questions.inputs import inputs_of
 from bench.questions.situation import read
-from bench.report.results.answer import Answer, sentences
+from bench.results.answer import Answer, sentences
 from bench.sweep.explain import questions_of
 
 NAMES = list(catalog.paths())

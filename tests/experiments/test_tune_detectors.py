@@ -17,11 +17,11 @@ from bench.run import run_trial
 from bench.sweep.scripts import declared
 from bench.theory.mistakes import NETWORKS
 from bench.tune import Choice, StudyResult, TuneOptions, tune
-from bench.tune.accepts import to_paste
 from bench.tune.api import check, resolve
 from bench.tune.scripts import load
 from bench.tune.starts import starts
 from bench.tune.study import figure_of
+from bench.tune.system_limits import to_paste
 from tests.experiments.small import script
 
 FOLDER = ROOT / "experiments" / "failure-detection"

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from bench.report.opening import opening
+from bench.report.first_screen import opening
 from bench.sweep import SweepResult
 
 from . import Hosts, three_hosts

@@ -12,12 +12,12 @@ from pathlib import Path
 import msgspec
 import pyarrow.parquet
 import pytest
+from bench.report.results.answer import Answer
+from bench.report.results.store import Description
 from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.report.results.answer import Answer
-from bench.report.results.store import Description
 from bench.runtime import calibration
 from tests.released.areas import fields
 

@@ -8,7 +8,7 @@ from functools import cached_property
 
 from ...durations.distribution import Distribution
 from ...errors import UsageError
-from ...report.results.answer import shown
+from ...results.answer import shown
 from .. import inputs
 from ..forms import or_auto, or_milliseconds, or_seconds
 from ..inputs import Links

@@ -21,7 +21,7 @@ from bench.questions.subjects import commits, primaries
 from bench.questions.subjects.commits import Commit
 from bench.questions.subjects.leases import DAY, with_words
 from bench.questions.subjects.primaries import NAMES, for_patroni
-from bench.report.results.answer import averaged, number, shown, words
+from bench.results.answer import averaged, number, shown, words
 from bench.units import plural
 
 CUT_S, CUT_WRITES, DOWN_S = 90.0, 300, 40.0

@@ -14,7 +14,7 @@ from bench.questions import (
     number,
 )
 from bench.questions.subjects import tokens as rings
-from bench.report.results.answer import Source
+from bench.results.answer import Source
 from bench.theory.tokens import expected_sharing
 from bench.units import plural
 

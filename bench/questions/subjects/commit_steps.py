@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 
-from ...report.results.answer import Configuration
+from ...results.answer import Configuration
 
 NEVER_MS = 2**32 - 1
 """The largest rpl_semi_sync_source_timeout that every platform takes: 49 days."""

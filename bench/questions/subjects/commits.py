@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 from protocols.replication.primary.cluster.presets import KEYS
 from protocols.replication.primary.cluster.promises import failover_loses
 
-from ...report.results.answer import Configuration, shown
+from ...results.answer import Configuration, shown
 from . import commit_steps
 from .primaries import Params, servers, settings
 

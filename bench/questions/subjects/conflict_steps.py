@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...report.results.answer import Configuration
+from ...results.answer import Configuration
 
 MOVE = (
     "# Stop the writes at all sites, and wait until they have been replicated.",

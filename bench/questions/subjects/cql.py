@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from ...report.results.answer import Configuration
+from ...results.answer import Configuration
 from ...theory.levels import Levels
 from ...theory.sampling import Samples
 from ...units import plural

@@ -19,7 +19,7 @@ from bench.durations.distribution import Distribution, distribution
 from bench.faults.spec import Fault, ReceiveOmission, SendOmission
 from bench.network import Constant, Network
 from bench.questions.judgement import Risk
-from bench.report.results.answer import Metric, shown
+from bench.results.answer import Metric, shown
 from bench.run import run_trial
 from bench.theory.retries import Policy
 from bench.trial import Result, ServiceTimes, Trial

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from ...report.results.answer import number, shown
+from ...results.answer import number, shown
 from ...stats.rare import MONTH_S
 from ...theory.elections import deposed
 from ...theory.stalls import NETWORK, STALLS, SYNCS, Stalls

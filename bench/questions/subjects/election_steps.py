@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...report.results.answer import Configuration
+from ...results.answer import Configuration
 from ...tune import timeouts
 from ...tune.timeouts import SYSTEMS, Setting
 

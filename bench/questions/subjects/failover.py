@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from ...network.latency import Lognormal
-from ...report.results.answer import Check, Metric, Source, counted, number, shown, words
+from ...results.answer import Check, Metric, Source, counted, number, shown, words
 from ...theory.elections import Timers, deposed, detection, failover
 from ...theory.sampling import Samples
 from ...tune.timeouts import Setting

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from ...report.results.answer import Configuration
+from ...results.answer import Configuration
 from .primaries import LEAST_RETRY_S, LEAST_TTL_S, Params
 
 MONGODB_HEARTBEAT_S = 2.0

@@ -6,7 +6,7 @@ import math
 from collections.abc import Sequence
 from typing import NamedTuple
 
-from ...report.results.answer import Metric, averaged, counted, words
+from ...results.answer import Metric, averaged, counted, words
 from ..inputs import Links
 from ..trials import Trials
 from . import primaries

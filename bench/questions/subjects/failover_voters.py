@@ -9,7 +9,7 @@ from collections import Counter
 from dataclasses import dataclass
 
 from ...network.spec import Regions
-from ...report.results.answer import Configuration
+from ...results.answer import Configuration
 from ..judgement import Risk
 
 ENOUGH = 3

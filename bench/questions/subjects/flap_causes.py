@@ -10,8 +10,8 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from ...report.results.answer import Choice, Comparison, Configuration, shown, words
-from ...report.results.result import Panel
+from ...results.answer import Choice, Comparison, Configuration, shown, words
+from ...results.result import Panel
 from ..judgement import Assumed, Judgement, Risk
 from ..plots import Curve, over_setting
 from ..rounding import rounded_down, tolerance

@@ -15,9 +15,9 @@ import numpy as np
 
 from ...durations.distribution import Distribution
 from ...errors import UsageError
-from ...report.results.answer import Choice, Comparison, Metric, averaged, counted, number, shown, words
-from ...report.results.grid import Point
-from ...report.results.result import Panel
+from ...results.answer import Choice, Comparison, Metric, averaged, counted, number, shown, words
+from ...results.grid import Point
+from ...results.result import Panel
 from ...theory.mistakes import DAY_S, MONTH_S
 from ...theory.silences import Floats, Heartbeats, Probes
 from ...trial import Trial

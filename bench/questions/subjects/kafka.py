@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from ...report.results.answer import Configuration, shown
+from ...results.answer import Configuration, shown
 from ...units import plural
 
 ALTER = "kafka-configs.sh --bootstrap-server HOST:9092 --alter --entity-type topics --entity-name TOPIC \\"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from typing import TYPE_CHECKING
 
-from ...report.results.answer import Metric, number, shown, words
+from ...results.answer import Metric, number, shown, words
 from ..wording import listed
 from .kafka import Setting
 from .kafka_pauses import CLIENT_NAMES, DELIVERY_KEYS, LIBRDKAFKA, Pause

@@ -12,7 +12,7 @@ from ...durations.distribution import Distribution
 from ...errors import UsageError
 from ...report.canvas import GREEN, RED
 from ...report.plots import INK
-from ...report.results.answer import Metric, Source, counted, shown
+from ...results.answer import Metric, Source, counted, shown
 from ...theory.locks import lost_in_a_pause
 from .. import inputs
 from ..judgement import TAIL, Assumed, Exposure

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Mapping
 
-from ...report.results.answer import Check, shown
+from ...results.answer import Check, shown
 from ...units import plural
 from ..confirming import NOTHING, Confirmation, Seen, about, observed, summed_up
 from ..inputs import Links

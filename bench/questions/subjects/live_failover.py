@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from ...report.results.answer import Check
+from ...results.answer import Check
 from ..confirming import NOTHING, Confirmation, Seen, about, observed, summed_up, within
 from ..inputs import Links
 from ..trials import Trials

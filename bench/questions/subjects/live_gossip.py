@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from protocols.membership.swim.config import SwimConfig
 
-from ...report.results.answer import Check, shown
+from ...results.answer import Check, shown
 from ...theory.silences import Probes
 from ...trial import ServiceTimes, Trial
 from ..confirming import NOTHING, Confirmation, Seen, about, observed, summed_up, within

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...report.results.answer import Configuration, shown
+from ...results.answer import Configuration, shown
 
 
 @dataclass(frozen=True)

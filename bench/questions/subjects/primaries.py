@@ -17,7 +17,7 @@ from ...faults.spec import Crash, Cut, Pause
 from ...history import OK
 from ...network import Network
 from ...network.presets import NETWORKS
-from ...report.results.answer import shown
+from ...results.answer import shown
 from ...trial import Result, ServiceTimes, Trial
 from ...trial.presets import open_loop, scripted
 from ...trial.record import RunRecord

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 from dataclasses import dataclass
 
-from bench.report.results.answer import Configuration, shown
+from bench.results.answer import Configuration, shown
 
 HOUR = 3600.0
 # Sources: the SQS API reference (ChangeMessageVisibility: 12 hours, which extensions cannot exceed); the Lambda

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...report.results.answer import Configuration, shown
+from ...results.answer import Configuration, shown
 
 UNSENT = {"flag": " AND NOT sent", "delete": "", "xmin": " AND (xid, id) > (SELECT xid, id FROM checkpoint)"}
 """What distinguishes the rows that a relay has yet to publish. A cursor cannot tell which rows it has skipped."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from ...report.results.answer import Configuration, shown
+from ...results.answer import Configuration, shown
 from .cql import REPAIRS
 from .tombstones import Setting
 

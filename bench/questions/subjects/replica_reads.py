@@ -13,7 +13,7 @@ import numpy as np
 from bench.history import OK
 from bench.network.latency import Empirical
 from bench.network.spec import Network
-from bench.report.results.answer import Configuration, shown
+from bench.results.answer import Configuration, shown
 from bench.run import run_trial
 from bench.theory.replica_reads import quantiles
 from bench.theory.wars import IDLE

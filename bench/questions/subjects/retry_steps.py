@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from protocols.delivery.retrying import MARGIN_S
 
-from ...report.results.answer import Configuration, shown
+from ...results.answer import Configuration, shown
 from ...theory.retries import Policy
 
 

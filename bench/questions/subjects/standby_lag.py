@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from ...report.results.answer import Configuration
+from ...results.answer import Configuration
 from ..inputs import size_text
 from ..judgement import Risk
 

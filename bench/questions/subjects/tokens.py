@@ -6,7 +6,7 @@ from typing import Literal
 
 import numpy as np
 
-from bench.report.results.answer import Configuration
+from bench.results.answer import Configuration
 from bench.theory.hashing import peak_to_average
 from bench.theory.tokens import TokenRing, allocated_points, random_points
 

@@ -6,13 +6,13 @@ from collections import Counter
 from collections.abc import Sequence
 
 from ...faults.notation import format_fault
+from ...results.grid import listed
+from ...results.hosts import DRIVER, hosts_of
+from ...results.result import SweepResult
 from ...stats import bias
 from ...trial import Result
 from ...units import plural
 from .. import live, model
-from ..results.grid import listed
-from ..results.hosts import DRIVER, hosts_of
-from ..results.result import SweepResult
 from .groups import Group, overloaded
 
 NAMED_HOSTS = 6

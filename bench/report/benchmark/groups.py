@@ -7,11 +7,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
+from ...results.grid import UNUSED, describe, show
+from ...results.result import SweepResult
 from ...stats.assess import MINIMUM_SHARE, SHORT
 from ...trial import Result
-from .. import model, one
-from ..results.grid import UNUSED, describe, show
-from ..results.result import SweepResult
+from .. import model, single_trial
 
 
 @dataclass(frozen=True, eq=False)
@@ -69,7 +69,7 @@ def overloaded(trial: Result) -> bool:
 def groups_of(result: SweepResult) -> list[Group]:
     """The cells that ran live, each with its simulated trials after it; all cells of a sweep without a script."""
     described = result.description
-    if one.only(result) is not None and not (described.live or described.command):
+    if single_trial.only(result) is not None and not (described.live or described.command):
         return []  # a single run has a page of its own
     if not described.command and all(row.result.runtime != "ray" for row in result.rows):
         return []

@@ -7,10 +7,10 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import combinations
 
+from ...results.grid import describe, listed, show
+from ...results.result import SweepResult, more_is_better
 from ...units import plural
-from ..results.grid import describe, listed, show
-from ..results.result import SweepResult, more_is_better
-from ..results.saturation import LOADS
+from ..saturation import LOADS
 from .conditions import disturbances
 from .groups import Group, groups_of, leading
 from .measures import OF_SERVED, UNSERVED, Measure, Summary, measures_of

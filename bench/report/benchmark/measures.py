@@ -8,15 +8,15 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 from ...checkers import harm as harms
+from ...results.answer import shown
+from ...results.grid import axis_title, in_seconds
+from ...results.result import LATENCIES
+from ...results.store import CENSORED, extra, flat
 from ...stats.intervals import median_interval
 from ...stats.tradeoffs import SHARES
 from ...trial import Result
 from .. import model
 from ..outages import longer_outages
-from ..results.answer import shown
-from ..results.grid import axis_title, in_seconds
-from ..results.result import LATENCIES
-from ..results.store import CENSORED, extra, flat
 from .groups import Group
 
 OUTAGE = "unavailable_s"

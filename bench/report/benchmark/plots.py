@@ -10,12 +10,12 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from ...faults.spec import FaultRecord
+from ...results.grid import axis_title
+from ...results.result import Panel, SweepResult
 from ...trial import Result, Timeline
 from .. import model
 from ..plots import INK, LINE, PAPER, WIDTH, style
-from ..results.grid import axis_title
-from ..results.result import Panel, SweepResult
-from ..results.saturation import LOADS
+from ..saturation import LOADS
 from ..scales import round_steps
 from .groups import Group, groups_of, leading, overloaded, values_text
 from .measures import THROUGHPUT, Measure, latency

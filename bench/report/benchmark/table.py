@@ -10,12 +10,12 @@ from itertools import zip_longest
 from typing import NamedTuple
 
 from ...literal import one_line
+from ...results.answer import Choice, Comparison, words
+from ...results.grid import axis_title, listed
+from ...results.harmed import unchecked
 from ...stats.intervals import LEVEL, median_interval
 from ...trial import Result
 from .. import model
-from ..results.answer import Choice, Comparison, words
-from ..results.grid import axis_title, listed
-from ..results.harmed import unchecked
 from .conditions import disturbances
 from .groups import Group, overloaded
 from .measures import OF_SERVED, UNSERVED, Measure, measures_of

@@ -17,9 +17,9 @@ import bench
 from bench.bundle import programs
 from bench.cli import maelstrom, main
 from bench.cli.axes import Subject
-from bench.cli.beside import trials
 from bench.cli.build import RunOptions, build_trial
 from bench.cli.command import command_of, same_trial
+from bench.cli.run_several import trials
 from bench.errors import UsageError
 from bench.network.latency import Constant, Uniform
 from bench.sweep.worker import ENTRY, bundle_of

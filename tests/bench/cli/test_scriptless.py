@@ -11,7 +11,7 @@ import pytest
 from bench import load, make_trial, run_sweep
 from bench.cli import run
 from bench.cli.axes import VARIED, Subject
-from bench.cli.scriptless import protocol_sweep
+from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.cli.trial_options import OPTIONS
 from bench.options import NUMBER
 from bench.refresh.stale import examine

@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from click.testing import Result
 
-from bench.cli.beside import trials
 from bench.cli.build import RunOptions
+from bench.cli.run_several import trials
 from bench.trial import Trial
 from tests.bench.cli.conftest import Runs, outcome_of
 

@@ -13,8 +13,8 @@ from bench.cli import main
 from bench.errors import HarnessError
 from bench.questions import Choice, Comparison, Trials, averaged, counted, number, rate
 from bench.report.answer import load
-from bench.report.results.answer import sentences
-from bench.report.results.terminal import table_text
+from bench.results.answer import sentences
+from bench.results.terminal import table_text
 
 SCRIPT = str(Path(__file__).with_name("majority.py"))
 

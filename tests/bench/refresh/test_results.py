@@ -19,9 +19,9 @@ from bench.refresh import pages
 from bench.refresh.__main__ import command_for
 from bench.refresh.stale import differences, examine
 from bench.report import panels
-from bench.report.opening import opening
+from bench.report.first_screen import opening
 from bench.report.publication import write_files
-from bench.report.results.result import Conclusion, SweepResult
+from bench.results.result import Conclusion, SweepResult
 from bench.sweep import Options, publishing, scripts
 from bench.sweep.published import Published, read_reference, sample
 
@@ -30,7 +30,7 @@ SCRIPT = '''
 import time
 from pathlib import Path
 
-from bench.report.results.answer import Choice, Comparison, number
+from bench.results.answer import Choice, Comparison, number
 from bench.sweep import Conclusion, Sweep
 
 UNIT = "s"

@@ -11,12 +11,12 @@ import pytest
 
 from bench.report import markdown
 from bench.report.benchmark import plots
-from bench.report.opening import opening
+from bench.report.conclusions import concluded
+from bench.report.first_screen import opening
 from bench.report.publication import write_files
 from bench.report.render import Kept, page
-from bench.report.results.answer import Choice, Comparison, words
-from bench.report.results.conclusions import concluded
-from bench.report.results.store import Description, Row
+from bench.results.answer import Choice, Comparison, words
+from bench.results.store import Description, Row
 from bench.stats.assess import SHORT, failed
 from bench.stats.intervals import median_interval
 from bench.sweep import SweepResult

@@ -13,7 +13,7 @@ import pytest
 
 from bench.cli.command import command_of
 from bench.report import render
-from bench.report.results.answer import Choice, Comparison, words
+from bench.results.answer import Choice, Comparison, words
 from bench.sweep import RunFolder
 from bench.trial import Result
 

@@ -26,11 +26,11 @@ from bench.compare.show import show
 from bench.compare.sides import of_results
 from bench.history.readers import read
 from bench.history.storage import write_history
-from bench.report import advice, checked, downloads, flagged, index, markdown, model, single
+from bench.report import advice, checked, conclusions, downloads, flagged, index, markdown, model, single
 from bench.report.render import Kept, page
-from bench.report.results import conclusions, harmed
-from bench.report.results.figure import figure_of
-from bench.report.results.store import Description, Row, RunFolder
+from bench.results import harmed
+from bench.results.figure import figure_of
+from bench.results.store import Description, Row, RunFolder
 from bench.sweep import Options, Sweep, SweepResult, Threshold
 from bench.trial import Result, Trial, promises
 from bench.trial.presets import open_loop

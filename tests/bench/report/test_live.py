@@ -7,7 +7,7 @@ from typing import Any
 
 import msgspec
 
-from bench.report import live, mislead
+from bench.report import live, warnings
 from bench.report.model import Table
 from bench.report.render import page, single
 from bench.runtime.calibration import Calibration
@@ -129,7 +129,7 @@ def test_the_projection_stands_beside_what_was_measured_and_says_what_it_is() ->
 
 def test_what_is_beyond_its_threshold_is_marked() -> None:
     rows = sweep(outcome()).rows
-    table = mislead.bias_table(rows)
+    table = warnings.bias_table(rows)
     found = named(table)
     assert found["generator CPU"][:2] == ["90.0%", "▲ above 70% of a core"]
     assert found["generator lateness, p99"][:2] == ["3.10 ms", "▲ above 10% of the median response"]
@@ -142,27 +142,27 @@ def test_what_is_beyond_its_threshold_is_marked() -> None:
         "generator lateness, p99",
         "CPU quota, time withheld",
     }
-    assert "the load generator used 90% of a core" in mislead.sentences(rows)
+    assert "the load generator used 90% of a core" in warnings.sentences(rows)
 
 
 def test_many_trials_are_counted() -> None:
     calm = Bias(generator_cpu=0.1, machines=(DISK,))
     rows = sweep(outcome(), *(outcome(seed=seed, bias=calm) for seed in range(2, 6))).rows
-    assert named(mislead.bias_table(rows))["generator CPU"][:3] == [
+    assert named(warnings.bias_table(rows))["generator CPU"][:3] == [
         "10.0%",
         "90.0%",
         "▲ above 70% of a core: 1 of 5 trials",
     ]
-    assert mislead.sentences(rows) == []
+    assert warnings.sentences(rows) == []
 
 
 def test_a_closed_loop_has_no_lateness() -> None:
-    assert named(mislead.bias_table(sweep(outcome(rate=None)).rows))["generator lateness, p99"][0] == "closed loop"
+    assert named(warnings.bias_table(sweep(outcome(rate=None)).rows))["generator lateness, p99"][0] == "closed loop"
 
 
 def test_a_protocol_that_syncs_nothing_has_no_sync_times() -> None:
     dry = outcome(costs={"n1": NodeCost(load_cpu=0.5)})
-    assert named(mislead.bias_table(sweep(dry).rows))["sync, p99"][0] == "nothing synced"
+    assert named(warnings.bias_table(sweep(dry).rows))["sync, p99"][0] == "nothing synced"
 
 
 def test_trials_over_links_of_actor_calls_have_a_row_with_the_null_protocol_over_such_links() -> None:
@@ -180,7 +180,7 @@ def test_trials_over_links_of_actor_calls_have_a_row_with_the_null_protocol_over
 
 
 def test_each_machine_with_what_lies_under_its_logs() -> None:
-    assert texts(mislead.machine_table(sweep(outcome(), outcome(seed=2)).rows)) == [
+    assert texts(warnings.machine_table(sweep(outcome(), outcome(seed=2)).rows)) == [
         ["10.0.0.1", "2", "8", "0.1%", "not available", "ext4", "/dev/sda1", "depends on the layer below"],
         ["10.0.0.2", "1", "8", "not available", "4", "tmpfs", "–", "is not durable"],
     ]
@@ -201,7 +201,7 @@ def test_simulated_sweeps_say_whence_their_service_times_are() -> None:
 
 def test_without_live_trials_there_is_nothing_of_all_this() -> None:
     rows = sweep(result(Trial(protocol="raft"))).rows
-    for table in (live.floor_table, live.late_table, mislead.bias_table, mislead.machine_table):
+    for table in (live.floor_table, live.late_table, warnings.bias_table, warnings.machine_table):
         assert table(rows) is None
 
 

@@ -11,13 +11,12 @@ from click.testing import CliRunner
 
 from bench.cli import main
 from bench.cli.report import load
-from bench.report import index, markdown, render
-from bench.report.opening import opening, split
+from bench.report import conclusions, index, markdown, render
+from bench.report.first_screen import opening, split
 from bench.report.panels import general_panels
 from bench.report.render import Drawn, Kept, kept_in, page
-from bench.report.results import conclusions
-from bench.report.results.answer import Answer, Choice, Comparison, words
 from bench.report.serving import Site
+from bench.results.answer import Answer, Choice, Comparison, words
 from bench.sweep import Conclusion
 
 from .test_harm import LOST, NONE, made, stored

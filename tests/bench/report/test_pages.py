@@ -17,7 +17,7 @@ from bench.checkers.verdict import Verdict
 from bench.faults.spec import Crash, FaultRecord
 from bench.history.emitted import STORED, Emitted, write_events
 from bench.history.storage import write_history
-from bench.report import advice, downloads, model, one, overtime, render, setup, violations
+from bench.report import advice, downloads, model, render, setup, single_trial, time_series, violations
 from bench.report.markdown import plain, write_markdown
 from bench.report.theme import THEMED, themed
 from bench.run import run_trial
@@ -136,11 +136,11 @@ def fixture_crashed(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Res
 
 def test_a_trial_over_time_shows_its_outage_and_its_fault(crashed: tuple[Path, Result]) -> None:
     folder, outcome = crashed
-    history = one.stored_history(render_load(folder))
+    history = single_trial.stored_history(render_load(folder))
     assert history is not None
-    cut_short = overtime.series_of(msgspec.structs.replace(outcome, duration_s=0.5), history)
+    cut_short = time_series.series_of(msgspec.structs.replace(outcome, duration_s=0.5), history)
     assert len(cut_short.rate) * cut_short.step == pytest.approx(0.5), "a violation ends a trial: no outage follows"
-    series = overtime.series_of(outcome, history)
+    series = time_series.series_of(outcome, history)
     assert series.step == 0.02
     assert len(series.rate) == 100
     assert sum(series.rate) * series.step == pytest.approx(sum(count for _, count, _ in outcome.time_series), abs=20)
@@ -164,7 +164,7 @@ def test_names_of_faults_that_are_close_stand_above_each_other() -> None:
         start = round(start_s * 1e9)
         return FaultRecord(kind="pause", targets=("n1",), start=start, end=start + 100_000_000, detail="")
 
-    assert overtime._levels([pause(1.0), pause(1.1), pause(1.2), pause(4.0), pause(5.9)], 6.0) == [0, 1, 2, 0, 0]
+    assert time_series._levels([pause(1.0), pause(1.1), pause(1.2), pause(4.0), pause(5.9)], 6.0) == [0, 1, 2, 0, 0]
 
 
 def test_without_a_history_the_result_is_drawn_second_by_second(tmp_path: Path) -> None:
@@ -210,7 +210,7 @@ def test_recovery_is_told_fault_by_fault(tmp_path: Path) -> None:
 )
 def test_the_answer_of_a_trial_follows_from_its_figures(changes: dict[str, object], expected: str) -> None:
     made = msgspec.structs.replace(result(Trial(protocol="raft")), **changes)
-    assert expected in one.answer(made)
+    assert expected in single_trial.answer(made)
 
 
 def test_what_ran_is_said_once_and_what_varied_is_listed(tmp_path: Path) -> None:

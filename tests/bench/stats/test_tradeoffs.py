@@ -11,7 +11,7 @@ import bench
 from bench.cli.protocol_study import study_of
 from bench.refresh.stale import differences
 from bench.report.render import single
-from bench.report.results.store import extra
+from bench.results.store import extra
 from bench.run import run_trial
 from bench.sweep import Options, Sweep
 from bench.trial import Result, Trial

@@ -10,7 +10,7 @@ import pytest
 from click.testing import CliRunner
 
 from bench.cli import main
-from bench.report.results.grid import override
+from bench.results.grid import override
 from bench.sweep.explain import axes_help
 from bench.sweep.scripts import load
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bench.errors import UsageError
-from bench.report.results.grid import calibrated, describe, expand, frozen, override, show
+from bench.results.grid import calibrated, describe, expand, frozen, override, show
 from bench.runtime.calibration import Calibration
 from bench.sweep import Sweep
 from bench.sweep.command import parse

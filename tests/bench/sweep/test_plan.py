@@ -12,8 +12,8 @@ import numpy as np
 import pytest
 
 from bench.errors import UsageError
-from bench.report.results.conclusions import answer, looks, remarks
-from bench.report.results.grid import describe, expand
+from bench.report.conclusions import answer, looks, remarks
+from bench.results.grid import describe, expand
 from bench.stats.knee import KneeSearch, Saturation, judge, knee
 from bench.stats.looks import Precision
 from bench.sweep import Options, Sweep, SweepResult, curve, curve_panel, knees, settings

@@ -13,7 +13,7 @@ import pytest
 from bench.errors import UsageError
 from bench.network.presets import NETWORKS, network
 from bench.provenance import ROOT
-from bench.report.results.grid import expand, override
+from bench.results.grid import expand, override
 from bench.sweep import Sweep, load
 from bench.sweep.scripts import find
 from bench.trial import Trial

@@ -8,7 +8,7 @@ import msgspec
 import pytest
 
 from bench.console import Console
-from bench.report.results.grid import Cell
+from bench.results.grid import Cell
 from bench.stats.assess import failed
 from bench.sweep.progress import Board, Lines, LiveTable, make_progress
 from bench.trial import Trial

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from bench.errors import UsageError
-from bench.report.results.grid import template
+from bench.results.grid import template
 from bench.sweep import scripts
 from bench.sweep.scripts import discover, find
 from bench.trial import Trial

@@ -10,7 +10,7 @@ import pyarrow.parquet as pq
 import pytest
 
 from bench.errors import UsageError
-from bench.report.results.store import COMPACT_AT, Description, Row, alone
+from bench.results.store import COMPACT_AT, Description, Row, alone
 from bench.stats.assess import failed
 from bench.sweep import Counts, RunFolder, SweepResult, observed
 from bench.trial import Latency, Result, Trial
@@ -166,7 +166,7 @@ def test_a_part_that_a_loss_of_power_emptied_costs_only_its_own_trials(tmp_path:
 def test_what_was_merged_is_not_rewritten_while_the_sweep_goes_on(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("bench.report.results.store.COMPACT_AT", 3)
+    monkeypatch.setattr("bench.results.store.COMPACT_AT", 3)
     files = folder(tmp_path)
     for i in range(7):
         files.append([row(f"k{i}", i, float(i))])

@@ -22,8 +22,8 @@ import pytest
 
 from bench.errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, HarnessError, UsageError
 from bench.provenance import ROOT
-from bench.report.results.conclusions import order_of_live
-from bench.report.results.store import alone
+from bench.report.conclusions import order_of_live
+from bench.results.store import alone
 from bench.runtime.calibration import keep
 from bench.sweep import Options, Sweep, SweepResult, Threshold, pools, runner
 from bench.sweep import live as live_module

@@ -14,7 +14,7 @@ import bench
 from bench.cli import main
 from bench.errors import HarnessError, UsageError
 from bench.provenance import provenance
-from bench.report.results import mirror, store
+from bench.results import mirror, store
 from bench.sweep import Options, Sweep, SweepResult
 from bench.sweep.runner import Runner
 from bench.trial import Trial

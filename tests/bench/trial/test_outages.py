@@ -11,9 +11,9 @@ from bench.cli.summary import console, print_summary
 from bench.faults.spec import FaultRecord
 from bench.history import FAIL, INFO, NEVER
 from bench.history.history import READ, WRITE
-from bench.report import digest, one
+from bench.report import digest, single_trial
 from bench.report.outages import longer_outages
-from bench.report.results.result import observed_value
+from bench.results.result import observed_value
 from bench.stats.recovery import recoveries
 from bench.stats.summary import unavailability
 from bench.trial import ClientOutage, Result
@@ -101,5 +101,5 @@ def test_a_client_that_is_cut_off_is_shown(capsys: pytest.CaptureFixture[str]) -
     assert observed_value(result, "unavailable_s") < 0.1
     assert 1.2 < observed_value(result, "write_outage_s") < 2
     print_summary(console(), result, None)
-    assert "(c2)" in capsys.readouterr().out and "(c2)" in one.answer(result)
+    assert "(c2)" in capsys.readouterr().out and "(c2)" in single_trial.answer(result)
     assert "outage of writes" in repr(digest.trial_digest(result))

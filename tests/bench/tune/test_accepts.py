@@ -6,10 +6,10 @@ import pytest
 
 from bench.errors import UsageError
 from bench.sweep.worker import run_one
-from bench.tune.accepts import to_paste
 from bench.tune.api import TuneOptions, resolve, tune
 from bench.tune.scripts import load
 from bench.tune.starts import starts
+from bench.tune.system_limits import to_paste
 
 ROOT = Path(__file__).parents[3]
 

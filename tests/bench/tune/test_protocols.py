@@ -13,9 +13,9 @@ from click.testing import CliRunner
 
 import bench
 from bench.cli import main
-from bench.cli.tuned import chosen
+from bench.cli.tune_target import chosen
 from bench.errors import UsageError
-from bench.report.results.figure import figure_of
+from bench.results.figure import figure_of
 from bench.sweep.published import Published
 from bench.tune import Real, Study, TuneOptions, Whole
 from bench.tune.api import check, resolve

@@ -11,12 +11,12 @@ import pytest
 from bench.stats.rare import Lengths
 from bench.sweep.scripts import FOLDER
 from bench.tune import Choice, Constraint, Objective, Rate, Study, TuneOptions, advice, tune
+from bench.tune.goals import wished
 from bench.tune.log import Measurement
 from bench.tune.outcome import Again, summarise
 from bench.tune.scripts import load
 from bench.tune.stability import stability
 from bench.tune.study import SEEN, YOURS, Point
-from bench.tune.wish import wished
 
 
 def figures(margin: int, seed: int) -> dict[str, float]:

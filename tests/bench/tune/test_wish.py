@@ -12,8 +12,8 @@ from bench.provenance import ROOT
 from bench.stats.rare import Lengths
 from bench.tune import Constraint, Objective, Rate, Study, StudyResult, TuneOptions, tune
 from bench.tune.api import resolve
+from bench.tune.goals import parse, weaker
 from bench.tune.scripts import load
-from bench.tune.wish import parse, weaker
 from tests.bench.tune import studies
 
 

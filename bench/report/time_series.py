@@ -10,12 +10,12 @@ import numpy as np
 
 from ..faults.spec import FaultRecord
 from ..history.history import INFO, NEVER, OK, History
+from ..results.result import Panel, SweepResult
 from ..stats.summary import intended_rows
 from ..trial import Latency, Result
 from .model import seconds_text
-from .one import only, stored_history
 from .plots import GRID, INK, WIDTH, style
-from .results.result import Panel, SweepResult
+from .single_trial import only, stored_history
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes

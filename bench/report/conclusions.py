@@ -10,18 +10,18 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 
-from ...stats.groups import Ranking, rank, warnings_of
-from ...stats.intervals import Interval
-from ...stats.looks import Look, look
-from ...stats.order import Order, order_effect
-from ...stats.separation import FEWEST, below
-from ...units import plural
-from .grid import axis_title, describe, same
-from .harmed import Harmed
-from .mirror import shown
-from .result import Conclusion, SweepResult, more_is_better, observed, observed_value
+from ..results.grid import axis_title, describe, same
+from ..results.harmed import Harmed
+from ..results.mirror import shown
+from ..results.result import Conclusion, SweepResult, more_is_better, observed, observed_value
+from ..results.store import Row, extra, metrics
+from ..stats.groups import Ranking, rank, warnings_of
+from ..stats.intervals import Interval
+from ..stats.looks import Look, look
+from ..stats.order import Order, order_effect
+from ..stats.separation import FEWEST, below
+from ..units import plural
 from .saturation import knees, setting_text
-from .store import Row, extra, metrics
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -71,7 +71,7 @@ def answer(result: SweepResult) -> str:
     if result.description.saturation is not None:
         return "\n".join(_knees(result))
     if result.description.command:
-        from ..benchmark.lead import lead
+        from .benchmark.lead import lead
 
         return lead(result)
     broken = violated(result)
@@ -256,8 +256,8 @@ def _warm_up(rows: Sequence[Row]) -> list[str]:
     worst = max(told, key=lambda label: float(np.median(told[label])))
     steady = [r.result.steady_s for r in rows if describe(r.point) == worst and r.result.steady_s is not None]
     return [
-        f"In {len(told)} of {plural(len(late), 'cell')} the warm-up was too short for response times to become steady (MSER-5): "
-        f"the worst is {worst}, which is steady only after {float(np.median(steady)):.3g} s."
+        f"In {len(told)} of {plural(len(late), 'cell')} the warm-up was too short for response times to become "
+        f"steady (MSER-5): the worst is {worst}, which is steady only after {float(np.median(steady)):.3g} s."
     ]
 
 

@@ -10,13 +10,13 @@ from ..report.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
 from ..units import plural
 from .advice import text_of
+from .goals import MONTH, Bound, key_of, loosened, name_of, rides_out, weaker
 from .metrics import outage_at_most
 from .outcome import Again, Finalist, apart
 from .rates import pooled
-from .safest import safest
 from .search import Candidate, Search, excesses, finalists, value
 from .study import YOURS, Study
-from .wish import MONTH, Bound, key_of, loosened, name_of, rides_out, weaker
+from .tie_break import safest
 
 LIKELY = 2
 """Candidates of a weaker wish: they were given up early, so the best of them may be so by luck."""

@@ -14,7 +14,7 @@ from protocols.family import Family
 
 from .. import plugins
 from ..errors import UsageError, unknown_name
-from ..report.results.grid import UNUSED, axis_title, listed
+from ..results.grid import UNUSED, axis_title, listed
 from ..sweep import Options, Sweep
 from ..sweep.scripts import discover, find
 from ..trial import Trial

@@ -12,15 +12,15 @@ from ..durations import Durations, FromFile
 from ..durations.settings import echo, given, read_lines
 from ..errors import UsageError, unknown_name
 from ..network.chosen import EVEN
-from ..report.results.grid import override
+from ..results.grid import override
 from ..runtime.measure.files import of_one_machine
 from ..stats.rare import KEPT, Lengths
-from .accepts import study_for
+from .goals import wished
 from .outcome import FILE, StudyResult
 from .runtimes import corners, on_runtime
 from .starts import starts
 from .study import Sampler, Study
-from .wish import wished
+from .system_limits import study_for
 
 STALL = "stall_s"
 """The setting that takes a file of stalls in every study that has it."""
@@ -35,7 +35,7 @@ class TuneOptions:
     Attributes:
         settings: ``key=value`` of its settings; ``current=...`` is what ``system`` is set to now, and contends.
         system: for which the study is to answer, in its own keys.
-        want: what counts for the user; see :mod:`.wish`.
+        want: what counts for the user; see :mod:`bench.tune.goals`.
         candidates: to try; ``confirm``: fresh seeds to measure the best on.
         sampler, seed: of the search.
         jobs: trials at once.

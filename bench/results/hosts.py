@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ...trial import MachineBias, Result
+from ..trial import MachineBias, Result
 
 DRIVER = "the driver's host"
 

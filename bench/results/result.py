@@ -8,12 +8,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from ... import display
-from ...errors import EXIT_HARNESS, EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
-from ...stats import tradeoffs
-from ...stats.assess import SHORT
-from ...trial import Result
-from ...units import plural
+from .. import display
+from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
+from ..stats import tradeoffs
+from ..stats.assess import SHORT
+from ..trial import Result
+from ..units import plural
 from . import harmed, hosts
 from .answer import Comparison
 from .grid import listed
@@ -69,7 +69,7 @@ class SweepResult:
     def frame(self) -> pd.DataFrame:
         """One row a trial: the axes' values (ranges as tuples), then the figures; times in seconds.
 
-        Columns are those of :func:`bench.report.results.store.flat` and :func:`bench.report.results.store.extra`, with ``cell``, the
+        Columns are those of :func:`bench.results.store.flat` and :func:`bench.results.store.extra`, with ``cell``, the
         index of the cell, in front. ``hosts`` and ``ran_on`` say where a live trial ran.
         """
         import pandas as pd

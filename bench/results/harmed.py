@@ -6,9 +6,9 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Protocol
 
-from ...checkers import harm as harms
-from ...trial import Result, promises
-from ...units import plural
+from ..checkers import harm as harms
+from ..trial import Result, promises
+from ..units import plural
 
 COLUMNS = ("harmful", *(column for name in harms.WORDS for column in (name, f"{name}_of")))
 """``harmful`` is 1 or 0. Each harm has its count, and in ``NAME_of`` how often it could have happened."""

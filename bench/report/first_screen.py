@@ -9,18 +9,18 @@ from dataclasses import dataclass, replace
 import msgspec
 
 from ..literal import one_line
+from ..results.answer import Comparison, sentences
+from ..results.result import SweepResult
+from ..results.terminal import GAP, table_text, terminal_width, wrapped_text
 from ..units import plural
-from . import advice, model, one
+from . import advice, model, single_trial
+from .basis import ALIKE, basis
 from .benchmark import conditions
 from .benchmark.groups import groups_of
 from .benchmark.lead import lead as benchmark_lead
 from .benchmark.table import Scores, scores_of
+from .conclusions import VIOLATE, alike_by
 from .digest import MOST_ROWS, digest, trial_digest
-from .results.answer import Comparison, sentences
-from .results.basis import ALIKE, basis
-from .results.conclusions import VIOLATE, alike_by
-from .results.result import SweepResult
-from .results.terminal import GAP, table_text, terminal_width, wrapped_text
 
 MOST_CHARACTERS = 480
 """Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""
@@ -104,8 +104,8 @@ def answer_lines(result: SweepResult, answer: str) -> list[str]:
     if answer.strip():
         told = VIOLATE in sentences(answer)[0]
         return [*([] if told else advice.violated(result)), *answer.splitlines()]
-    trial = one.only(result)
-    return [one.answer(trial)] if trial is not None else advice.answer(result).splitlines()
+    trial = single_trial.only(result)
+    return [single_trial.answer(trial)] if trial is not None else advice.answer(result).splitlines()
 
 
 def _sizes(result: SweepResult) -> list[tuple[str, int]]:
@@ -118,7 +118,7 @@ def _sizes(result: SweepResult) -> list[tuple[str, int]]:
 
 def opening(result: SweepResult, answer: str, table: Comparison | None) -> Opening:
     """The opening of a sweep or a single trial. Without a ``table`` of the script's own, one is made from the rows."""
-    trial, note = one.only(result), ""
+    trial, note = single_trial.only(result), ""
     groups, described = groups_of(result), result.description
     covered = bool(groups) and sum(len(group.trials) for group in groups) == len(result.rows)
     # Where the benchmark's table has every cell, it takes the sweep's metric as a column and replaces the digest.
@@ -137,4 +137,4 @@ def opening(result: SweepResult, answer: str, table: Comparison | None) -> Openi
         facts=tuple(conditions.facts(result, groups)),
         cautions=tuple(conditions.cautions(result, groups)),
     )
-    return replace(found, rest=()) if found.rest == (one.CLEAN,) else found  # the headline has said that
+    return replace(found, rest=()) if found.rest == (single_trial.CLEAN,) else found  # the headline has said that

@@ -17,7 +17,7 @@ from ..tune.runtimes import RUNTIMES
 from ..tune.scripts import load
 from . import programs
 from .protocol_study import study_of
-from .scriptless import script_of
+from .sweep_from_arguments import script_of
 from .trial_options import OPTIONS
 
 

@@ -9,7 +9,7 @@ from collections.abc import Sequence
 from itertools import zip_longest
 from typing import TYPE_CHECKING
 
-from ...literal import one_line
+from ..literal import one_line
 
 if TYPE_CHECKING:
     from .answer import Answer, Comparison, Given

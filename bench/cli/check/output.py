@@ -12,23 +12,23 @@ from typing import Any
 import click
 import msgspec
 
-from .. import literal
-from ..checkers.harm import Harms, lines
-from ..checkers.judging import shaped
-from ..checkers.table import model_named
-from ..checkers.verdict import DID_NOT_APPLY, Verdict, inapplicable, not_applicable
-from ..errors import EXIT_USAGE, EXIT_VIOLATION, UsageError, worst_exit
-from ..history.readers import Recorded, read
-from ..trial.promises import caveat
-from ..units import plural
-from . import store
-from .checking import Outcome, Request, check
-from .rechecking import Rechecked
+from ... import literal
+from ...checkers.harm import Harms, lines
+from ...checkers.judging import shaped
+from ...checkers.table import model_named
+from ...checkers.verdict import DID_NOT_APPLY, Verdict, inapplicable, not_applicable
+from ...errors import EXIT_USAGE, EXIT_VIOLATION, UsageError, worst_exit
+from ...history.readers import Recorded, read
+from ...trial.promises import caveat
+from ...units import plural
+from .. import store
+from .histories import Outcome, Request, check
+from .runs import Rechecked
 
 
 def draw(page: Path, outcome: Outcome, budget_s: float) -> None:
     """Write the page of ``--html``."""
-    from ..report.checked import write_page
+    from ...report.checked import write_page
 
     name, verdicts = drawn(outcome.found)
     shown = outcome.recorded

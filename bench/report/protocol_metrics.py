@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from ..results.grid import axis_title, in_seconds
 from ..trial import Detection, Result
 from ..units import format_duration
-from .results.grid import axis_title, in_seconds
 
 _HOLDS = {"valid": "not violated", "invalid": "violated", "unknown": "not decided"}
 OTHERS = 8

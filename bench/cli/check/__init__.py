@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from ..options import NUMBER, SectionedCommand, option
+from ...options import NUMBER, SectionedCommand, option
 
 HELP = """Check the recorded history in HISTORY: a file, the folder of a run, or part of its name in runs/.
 
@@ -40,9 +40,9 @@ class CheckCommand(SectionedCommand):
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the sections, then the two lists."""
-        from .. import plugins
-        from ..checkers.registry import MODELS, model_named
-        from ..history.readers import FORMATS
+        from ... import plugins
+        from ...checkers.registry import MODELS, model_named
+        from ...history.readers import FORMATS
 
         super().format_options(ctx, formatter)
         with formatter.section("Models (--model)"):
@@ -150,12 +150,13 @@ def command(
     lock_value: str | None = None, **told: Any
 ) -> int:  # fmt: skip
     """Read each history, run the checks of the model, and say what came out."""
-    from ..checkers.options import options_from, refuse_idle
-    from ..checkers.recorded import AUTO
-    from ..checkers.registry import model_named
-    from ..errors import UsageError
-    from . import checked, store
-    from .checking import Request, check
+    from ...checkers.options import options_from, refuse_idle
+    from ...checkers.recorded import AUTO
+    from ...checkers.registry import model_named
+    from ...errors import UsageError
+    from .. import store
+    from . import output
+    from .histories import Request, check
 
     if budget <= 0:
         raise UsageError(f"--budget {budget:g} is out of range: seconds, above 0")
@@ -172,23 +173,23 @@ def command(
     if more:
         if html is not None:
             raise UsageError(f"--html draws one history, and {len(more) + 1} were given")
-        return checked.print_several((history, *more), request, as_json=as_json)
+        return output.print_several((history, *more), request, as_json=as_json)
     if html is not None:
         store.check_writable(Path(html))
     outcome = check(history, request, lambda note: click.echo(f"note: {note}", err=True))
     drawn = False
     try:
         if html is not None:
-            checked.draw(Path(html), outcome, budget)
+            output.draw(Path(html), outcome, budget)
             drawn = True
     finally:  # a full disk must not cost the verdict
         if as_json:
-            checked.print_json(checked.report(outcome))
+            output.print_json(output.report(outcome))
         else:
-            checked.print_all(outcome.recorded, outcome.found, outcome.harm, guessed=model is None)
+            output.print_all(outcome.recorded, outcome.found, outcome.harm, guessed=model is None)
             if drawn:
                 click.echo(f"drawn in {html}")
-            click.echo(checked.last_line(outcome))
+            click.echo(output.last_line(outcome))
     return outcome.exit_code(fail_on_harm)
 
 
@@ -196,8 +197,8 @@ def _value(text: str) -> Any:
     """As histories in JSON have it; what is no JSON is text."""
     import msgspec
 
-    from ..history.readers.jsonl import frozen
-    from ..limits import check_nesting
+    from ...history.readers.jsonl import frozen
+    from ...limits import check_nesting
 
     check_nesting(text, "--initial")
     try:

@@ -8,14 +8,14 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from ..checkers.harm import Harms
-from ..checkers.options import DEFAULT, Options
-from ..checkers.recorded import judge_recorded
-from ..checkers.table import model_named
-from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
-from ..history.readers import Recorded, folders, read
-from . import store
-from .rechecking import Rechecked, StoredRun, stored_run
+from ...checkers.harm import Harms
+from ...checkers.options import DEFAULT, Options
+from ...checkers.recorded import judge_recorded
+from ...checkers.table import model_named
+from ...errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, UsageError
+from ...history.readers import Recorded, folders, read
+from .. import store
+from .runs import Rechecked, StoredRun, stored_run
 
 
 @dataclass(frozen=True)

@@ -14,8 +14,8 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path, PurePosixPath
 
-from ...errors import HarnessError, UsageError
-from ...uris import is_uri, login_of, redacted
+from ..errors import HarnessError, UsageError
+from ..uris import is_uri, login_of, redacted
 
 DESCRIPTION = "sweep.json"
 TRANSFERS = 8

@@ -5,14 +5,14 @@ from __future__ import annotations
 import math
 from collections.abc import Callable
 
-from ...errors import unknown_name
-from ...stats import tradeoffs
-from ...trial import Result
+from ..errors import unknown_name
+from ..stats import tradeoffs
+from ..trial import Result
 from .result import LATENCIES
 from .store import CENSORED, extra, flat
 
 Figure = str | Callable[[Result], float | None]
-"""A column of :func:`bench.report.results.store.flat` (of a pure function: a key of what it returns), or a function of
+"""A column of :func:`bench.results.store.flat` (of a pure function: a key of what it returns), or a function of
 a result: seconds, a count, a rate; 0 or 1 for whether something happened; infinite for longer than was observed; None
 for not observed."""
 

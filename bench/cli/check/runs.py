@@ -11,19 +11,19 @@ import msgspec
 
 from protocols.family import Family
 
-from ..checkers.harm import Harms, total
-from ..checkers.table import model_named
-from ..checkers.verdict import Verdict, Word, merge
-from ..errors import UsageError
-from ..history import History
-from ..history.emitted import STORED, Events
-from ..history.readers import read
-from ..history.readers.text import json_text
-from ..stats.assess import vacuous
-from ..stats.judgement import harm_of, verdicts_of
-from ..trial import Result, Trial, claims
-from ..trial.mutation import load_family
-from . import store
+from ...checkers.harm import Harms, total
+from ...checkers.table import model_named
+from ...checkers.verdict import Verdict, Word, merge
+from ...errors import UsageError
+from ...history import History
+from ...history.emitted import STORED, Events
+from ...history.readers import read
+from ...history.readers.text import json_text
+from ...stats.assess import vacuous
+from ...stats.judgement import harm_of, verdicts_of
+from ...trial import Result, Trial, claims
+from ...trial.mutation import load_family
+from .. import store
 
 
 @dataclass(frozen=True)

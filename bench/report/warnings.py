@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from statistics import median
 
+from ..results.store import Row
 from ..stats import bias as look
 from ..trial import Bias, MachineBias, Result
 from ..units import plural
 from .live import Text, count_text, live, number_cell, share_text
 from .model import Cell, Column, Table, seconds_text
-from .results.store import Row
 
 MOST_SENTENCES = 3
 """Live trials up to which each is talked about in sentences; beyond, only counted."""

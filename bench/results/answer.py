@@ -9,8 +9,8 @@ from typing import Any, Literal
 
 import msgspec
 
-from ... import display
-from ...durations.measured import length_text
+from .. import display
+from ..durations.measured import length_text
 from .terminal import as_text
 
 Source = Literal["simulated", "extrapolated", "computed", "measured"]
@@ -109,7 +109,7 @@ def counted(events: float, of: float, source: Source = "simulated") -> Metric:
 
 def rate(events: float, observed: float, unit: str, source: Source = "simulated") -> Metric:
     """Independent events per ``unit``, such as ``/day``, that were counted in ``observed`` of these units."""
-    from ...stats import rare
+    from ..stats import rare
 
     if observed <= 0:
         return words("not observed")

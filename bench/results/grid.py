@@ -14,13 +14,13 @@ from typing import Any
 
 import msgspec
 
-from ... import limits
-from ...errors import UsageError, unknown_name
-from ...runtime.calibration import Calibration
-from ...trial import Trial
-from ...trial.params import largest
-from ...trial.presets import axis_preset
-from ...units import NS_PER, check_seconds, format_duration, parse_duration, seconds
+from .. import limits
+from ..errors import UsageError, unknown_name
+from ..runtime.calibration import Calibration
+from ..trial import Trial
+from ..trial.params import largest
+from ..trial.presets import axis_preset
+from ..units import NS_PER, check_seconds, format_duration, parse_duration, seconds
 
 Point = dict[str, Any]
 Build = Callable[..., Trial]

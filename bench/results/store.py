@@ -2,7 +2,7 @@
 
 Each part is written beside its place and renamed into it, so a reader never sees half of one and a kill at any moment
 loses only what was still running. A row holds the flat figures for people and pandas, and the whole result as JSON.
-If the folder is the local copy of a URI (:mod:`.mirror`), every change is there before the call that makes it returns.
+If the folder is the local copy of a URI (:mod:`bench.results.mirror`), every change is there before the call that makes it returns.
 """
 
 from __future__ import annotations
@@ -18,16 +18,16 @@ from typing import Any
 
 import msgspec
 
-from ... import limits
-from ...errors import UsageError
-from ...history.parquet import read_table
-from ...history.readers.text import json_text
-from ...runtime.calibration import Calibration
-from ...stats.assess import failed
-from ...stats.knee import Saturation
-from ...stats.looks import Precision
-from ...trial import Detection, Result, Trial
-from ...uris import local_path
+from .. import limits
+from ..errors import UsageError
+from ..history.parquet import read_table
+from ..history.readers.text import json_text
+from ..runtime.calibration import Calibration
+from ..stats.assess import failed
+from ..stats.knee import Saturation
+from ..stats.looks import Precision
+from ..trial import Detection, Result, Trial
+from ..uris import local_path
 from . import harmed, mirror
 from .grid import Point, frozen
 
@@ -112,7 +112,7 @@ def flat(result: Result) -> dict[str, Any]:
 
     A quantile of latency that is beyond what was observed is missing while ``latency_censored`` is above 0; an outage
     that was seen in part only (``unavailable_censored``) is a lower bound. For statistics over trials take
-    :func:`bench.report.results.result.observed`. A harm that was not measured is missing, never 0.
+    :func:`bench.results.result.observed`. A harm that was not measured is missing, never 0.
     """
     latency, recovery = result.latency_s, result.recovery_s
     writes, reads = result.write_outage, result.read_outage

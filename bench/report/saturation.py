@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING, Any
 
-from ..labels import as_typed
-from ...errors import UsageError, unknown_name
-from ...stats.intervals import interval
-from ...stats.knee import CurvePoint, Knee, judge, knee
-from .grid import Point, describe, spaced
-from .result import Panel, SweepResult, carried_value
-from .store import Row
+from ..errors import UsageError, unknown_name
+from ..results.grid import Point, describe, spaced
+from ..results.result import Panel, SweepResult, carried_value
+from ..results.store import Row
+from ..stats.intervals import interval
+from ..stats.knee import CurvePoint, Knee, judge, knee
+from .labels import as_typed
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
@@ -169,7 +169,7 @@ def _draw(
     from matplotlib.lines import Line2D
     from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
 
-    from ..plots import HEIGHT, INK, WIDTH, style
+    from .plots import HEIGHT, INK, WIDTH, style
 
     axis = load_axis(result)
     asked = result.description.saturation
