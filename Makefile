@@ -7,7 +7,7 @@ STAMP := $(VENV)/.installed
 # Tests start hundreds of processes, each of which would compile the whole package anew.
 unexport PYTHONDONTWRITEBYTECODE
 
-.PHONY: setup demo test quick live pure lint results docs long near bench fast lowest clean
+.PHONY: setup demo test quick live pure lint results renew docs long near bench fast lowest clean
 
 setup: $(STAMP)
 
@@ -33,6 +33,10 @@ lint: setup
 # Reruns a few trials of each published result, regenerates the stale ones and refreshes the pages (docs/results.md).
 results: setup
 	$(BIN)/python -m bench.refresh $(ARGS)
+
+# Rewrites transcripts, and the noted seeds and scenarios of mutants, after a change of a protocol (docs/testing.md).
+renew: setup
+	$(BIN)/python -m tests.renew $(ARGS)
 
 # The manual as a static site with a search, in build/site. It needs no network and no server.
 docs: setup

@@ -81,9 +81,9 @@ class Mutant:
         file: the module of the family that is edited (``server``).
         edits: (old, new) pairs; each old text occurs exactly once. At most 5 lines change in all.
         caught_by: checks that may be expected to find it.
-        seed: of a torture trial that a search found to catch it: where to look first. It goes stale with any change
-            of the protocol, the simulator or the nemesis; ``python -m bench.hunt.renew`` notes another. 0: none is
-            known, and only a scenario shows it.
+        seed: of a torture trial that a search found to catch it: where to look first. It is a cache, which any change
+            of the protocol, the simulator or the nemesis may outdate; ``python -m bench.hunt.renew`` notes another.
+            0: none is known, and only a scenario shows it.
         params: parameters under which the mistake matters, where the defaults do not show it.
         extremes: those of its torture trials (:mod:`bench.hunt.extremes`), for a mistake that is too rare with the
             ones that the seeds draw. None: each seed draws its own.

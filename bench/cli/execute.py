@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 import sys
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -25,7 +26,7 @@ from ..trial.claims import caveats, stated
 from ..trial.mutation import load_family
 from ..trial.programs import is_program
 from ..trial.remedies import notes
-from ..units import format_duration
+from ..units import format_duration, plural
 from ..workload.loads import kind_of
 from . import Interrupted, programs
 from .build import RunOptions
@@ -130,6 +131,10 @@ def execute(
     try:
         with progress(output.quiet) as say:
             found = hunt(options, say) if wanted(options) else None
+        # A scenario of steps has no metrics, so it cannot stand in where the result is written or compared.
+        if found is not None and found.scenario is not None and output.json_to is None and output.baseline is None:
+            return _run_scenario(found.scenario, len(found.results), output.quiet)
+        with progress(output.quiet) as say:
             trial = trial if found is None else found.trial
             if output.store and trial.runtime == "ray":
                 folder = begin(trial)  # what clients see is kept there while the trial goes
@@ -171,6 +176,17 @@ def execute(
         if codes[-1] == EXIT_USAGE:
             return EXIT_USAGE
     return worst_exit(codes)
+
+
+def _run_scenario(script: Path, seeds: int, quiet: bool) -> int:
+    from .scenario import run_script
+
+    if not quiet:
+        console().print(f"no violation in {plural(seeds, 'seed')}, so the stored scenario of this mutant runs instead")
+    code = run_script(str(script), quiet=quiet)
+    if not quiet:
+        console().print(f"run again with: bench run {shlex.quote(str(script))}", soft_wrap=True, markup=False)
+    return code
 
 
 def _not_repeatable(trial: Trial, result: Result, took_s: float) -> str:

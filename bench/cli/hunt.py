@@ -6,6 +6,7 @@ import os
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, fields, replace
+from pathlib import Path
 from typing import TYPE_CHECKING
 
 import msgspec
@@ -35,10 +36,12 @@ class Found:
     Attributes:
         trial: the first that violates, else the last one tried.
         results: of the seeds tried, in order, up to and including that trial's.
+        scenario: if no seed violates, the stored script that shows the mutant's mistake, if there is one.
     """
 
     trial: Trial
     results: tuple[Result, ...]
+    scenario: Path | None = None
 
 
 def wanted(options: RunOptions) -> bool:
@@ -93,15 +96,28 @@ def hunt(
     broken = [seed for seed, result in results.items() if result.verdict == "invalid"]
     last = min(broken, default=last)
     tried = tuple(results[seed] for seed in sorted(results) if seed <= last)
-    return Found(build_trial(replace(options, seed=last)), tried)
+    return Found(build_trial(replace(options, seed=last)), tried, None if broken else _scenario(options))
+
+
+def _untouched(options: RunOptions) -> bool:
+    """Whether the trials are the mutant's own torture trials, for which its noted seed and its scenario stand."""
+    touched = options.nodes != RunOptions.nodes or options.duration != RunOptions.duration or options.param
+    return options.torture and not touched and options.extremes is None
 
 
 def _known_seed(options: RunOptions) -> int:
     """The seed that a long search noted for this mutant (a rare one outlasts a hunt), for untouched torture trials."""
-    touched = options.nodes != RunOptions.nodes or options.duration != RunOptions.duration or options.param
-    if options.mutant is None or not options.torture or touched or options.extremes is not None:
+    if options.mutant is None or not _untouched(options):
         return 1
     return find_mutant(load_family(options.protocol), options.mutant).seed
+
+
+def _scenario(options: RunOptions) -> Path | None:
+    from ..hunt.mutant_scenarios import path_of, scenario_works  # most hunts succeed, and need not import the shrinker
+
+    if options.mutant is None or not _untouched(options) or not scenario_works(options.protocol, options.mutant):
+        return None
+    return path_of(options.protocol, options.mutant)
 
 
 def _search(options: RunOptions, say: Callable[[str], None], pool: Pool, deadline: float) -> dict[int, Result]:

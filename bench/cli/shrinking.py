@@ -11,8 +11,8 @@ from rich.text import Text
 
 from ..errors import EXIT_UNKNOWN, EXIT_VALID
 from ..hunt.scenario import load_script, of_schedule, of_trial, write_script
-from ..hunt.shrink.shrink import SEEDS, Shrunk, replays, shrink
-from ..hunt.shrink.untimed import Schedule, UntimedShrinker, play, settled
+from ..hunt.shrink.shrink import SEEDS, Shrunk, replays, shrink, write_shrunk
+from ..hunt.shrink.untimed import Schedule, UntimedShrinker, play
 from ..trial import Trial
 from . import Interrupted
 from .progress import progress
@@ -39,7 +39,7 @@ def shrink_and_write(trial: Trial, check: str, path: Path, budget_s: float, quie
     out = console()
     if not fails:
         return _not_again(trial, check, path, live)
-    _write(found, path)
+    write_shrunk(found, path)
     if not quiet:
         _show(found)
     ended = "interrupted" if interrupted else found.ended
@@ -75,7 +75,7 @@ def shrink_script(script: Path, to: Path | None, budget_s: float, quiet: bool) -
         except KeyboardInterrupt:
             interrupted = True
     found.schedule, found.runs, found.ended = shrinker.best, shrinker.runs, shrinker.ended
-    _write(found, path)
+    write_shrunk(found, path)
     if quiet:
         console().print(str(path))
     else:
@@ -110,20 +110,6 @@ def _seldom(say: Callable[[str], None]) -> Callable[[str], None]:
             say(f"shrinking: {text}")
 
     return seldom
-
-
-def _write(found: Shrunk, path: Path) -> None:
-    if found.schedule is not None:
-        found.schedule = settled(found.schedule)
-        scenario, trial = of_schedule(found.schedule), found.schedule.trial
-        reason = found.schedule.verdict.reason
-    else:
-        assert found.failure is not None
-        scenario, trial = of_trial(found.failure.trial, found.check), found.failure.trial
-        reason = found.failure.verdict.reason
-    mutant = f" [{trial.mutant}]" if trial.mutant else ""
-    about = f"{trial.protocol}{mutant} fails {found.check}: {reason}\n\n{found.before} shrunk to {found.after}."
-    write_script(scenario, path, about.replace("\\", "\\\\").replace('"""', "'''"))
 
 
 def _show(found: Shrunk) -> None:

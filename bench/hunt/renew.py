@@ -1,8 +1,8 @@
-"""Renews the seeds that are noted with mutants, after a change of a protocol, the simulator or the torture.
+"""Renews the noted seeds and the scenarios of mutants, after a change of a protocol, the simulator or the torture.
 
 ``python -m bench.hunt.renew raft paxos`` tries each noted seed, searches from seed 1 on where it no longer catches the
-mutant, and writes the new seed into the mutant's definition. Without names it takes every protocol. The exit code is 1
-if a mutant that had a seed is left without one that works.
+mutant, and writes the new seed into the mutant's definition. A rare mutant gets a scenario, and is not searched for
+again while that works. Without names it takes every protocol. The exit code is 1 if a mutant is left with neither.
 """
 
 from __future__ import annotations
@@ -20,6 +20,12 @@ from protocols.registry import MODULES
 from ..errors import EXIT_USAGE, EXIT_VALID, EXIT_VIOLATION, UsageError
 from ..trial.mutation import load_family
 from .campaign import judge, judge_real
+from .mutant_scenarios import has_scenario, scenario_works, write_scenario
+
+LIMIT = 200
+"""Seeds that are tried for a mutant whose noted seed is stale, here and in the tests."""
+RARE = 50
+"""A mutant whose first catching seed is above this is rare: the next search may well miss it."""
 
 
 def catches(protocol: str, mutant: Mutant, seed: int) -> bool:
@@ -81,36 +87,61 @@ def _write(protocol: str, name: str, seed: int) -> bool:
     return False
 
 
-def renew(protocol: str, mutants: Iterable[Mutant], limit: int) -> bool:
-    """Renew these seeds and print each change. False if a mutant that had a seed has none that works now."""
-    done = True
-    for mutant in mutants:
-        seed = search(protocol, mutant, limit)
-        if seed is None:
-            done &= not mutant.seed
-            click.echo(f"{protocol} {mutant.name}: not caught in {limit} seeds; raise --limit, or set its extremes")
-        elif seed != mutant.seed:
-            written = _write(protocol, mutant.name, seed)
-            done &= written
-            click.echo(f"{protocol} {mutant.name}: seed {seed}" + ("" if written else "; note it by hand"))
-    return done
+def _scenario_is_broken(protocol: str, mutant: Mutant) -> bool:
+    return has_scenario(protocol, mutant.name) and not scenario_works(protocol, mutant.name)
+
+
+def _renew_one(protocol: str, mutant: Mutant, limit: int, rare: bool) -> bool:
+    def say(text: str) -> None:
+        click.echo(f"{protocol} {mutant.name}: {text}")
+
+    shown = scenario_works(protocol, mutant.name)
+    if shown and mutant.seed > RARE and not rare:
+        limit = 0
+    seed = search(protocol, mutant, limit)
+    if seed is None:
+        if shown:
+            say(f"no seed, but its scenario works; {'raise --limit' if limit else 'add --rare'} to search for one")
+        else:
+            say(f"not caught in {limit} seeds; raise --limit, or set its extremes")
+        return shown or not (mutant.seed or has_scenario(protocol, mutant.name))
+    if seed != mutant.seed:
+        written = _write(protocol, mutant.name, seed)
+        say(f"seed {seed}" if written else f"seed {seed}; note it by hand")
+        if not written:
+            return False
+    broken = has_scenario(protocol, mutant.name) and not shown
+    if broken or (not shown and seed > RARE):
+        if write_scenario(protocol, mutant, seed):
+            say("wrote its scenario")
+        elif broken:
+            say(f"its scenario no longer works, and seed {seed} does not shrink to steps; edit it or remove it")
+            return False
+    return True
+
+
+def renew(protocol: str, mutants: Iterable[Mutant], limit: int, rare: bool = False) -> bool:
+    """Renew the seeds and scenarios of these mutants, and print each change. False if one is left to do by hand."""
+    done = [_renew_one(protocol, mutant, limit, rare) for mutant in mutants]
+    return all(done)
 
 
 @click.command()
 @click.argument("protocols", nargs=-1)
-@click.option("--limit", default=200, show_default=True, help="Seeds to try per mutant.")
+@click.option("--limit", default=LIMIT, show_default=True, help="Seeds to try per mutant.")
+@click.option("--rare", is_flag=True, help="Also search for rare mutants whose scenario still works.")
 @click.option("--unnoted", is_flag=True, help="Also search for mutants that have no seed yet (seed=0).")
-def main(protocols: tuple[str, ...], limit: int, unnoted: bool) -> None:
-    """Find and note a seed for each mutant of PROTOCOLS whose noted seed no longer catches it."""
+def main(protocols: tuple[str, ...], limit: int, rare: bool, unnoted: bool) -> None:
+    """Renew the noted seed and the scenario of each mutant of PROTOCOLS where they no longer catch it."""
     try:
         families = {name: load_family(name) for name in protocols or MODULES}
     except UsageError as error:
         click.echo(f"bench: {error}", err=True)
         raise SystemExit(EXIT_USAGE) from None
-    done = [
-        renew(name, [mutant for mutant in family.mutants if mutant.seed or unnoted], limit)
-        for name, family in families.items()
-    ]
+    done = []
+    for name, family in families.items():
+        wanted = [each for each in family.mutants if each.seed or unnoted or _scenario_is_broken(name, each)]
+        done.append(renew(name, wanted, limit, rare))
     raise SystemExit(EXIT_VALID if all(done) else EXIT_VIOLATION)
 
 

@@ -129,7 +129,7 @@ def test_the_entry_point_names_the_plug_in() -> None:
 
 
 REFUSED = {
-    "'raft', mutant='double-vote', torture=True, extremes='none', seed=6": "seed 6: INVALID",
+    "'raft', mutant='vote-not-persisted', torture=True, extremes='deposed', seed=6": "seed 6: INVALID",
     "'raft', duration=0.2, rate=5": "the trial is void",
     "'raft', metric='p98'": "unknown metric 'p98': did you mean 'p99'?",
     "'raft', metric='time_per_op'": "did you mean 'time_per_operation'?",

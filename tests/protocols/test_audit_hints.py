@@ -17,6 +17,7 @@ from protocols.consensus import raft
 from protocols.family import Invariant
 from protocols.registry import load
 from protocols.transactions.locks import Locks, WaitsFor
+from tests.seeds import catching_seed
 
 WITH_HINTS = ("raft", "leaderless", "setnx", "kafka", "commit")
 
@@ -47,11 +48,11 @@ def test_the_real_protocol_is_judged_and_measured_alike(protocol: str) -> None:
 
 @pytest.mark.long
 @pytest.mark.parametrize(
-    ("protocol", "mutant", "seed"),
-    [(name, each.name, each.seed) for name in WITH_HINTS for each in load(name).mutants if each.seed],
+    ("protocol", "mutant"),
+    [(name, each.name) for name in WITH_HINTS for each in load(name).mutants if each.seed],
 )
-def test_a_mistake_is_found_at_the_same_time_and_in_the_same_words(protocol: str, mutant: str, seed: int) -> None:
-    trial = torture(protocol, seed, mutant)
+def test_a_mistake_is_found_at_the_same_time_and_in_the_same_words(protocol: str, mutant: str) -> None:
+    trial = torture(protocol, catching_seed(protocol, mutant), mutant)
     assert found(trial, hints=True) == found(trial, hints=False)
 
 

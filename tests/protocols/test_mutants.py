@@ -1,23 +1,28 @@
-"""Every classic mistake is caught by the general nemesis at the seed noted with it; the real protocol passes there.
+"""Every classic mistake is caught by the torture or by a scenario, and the real protocol passes there.
 
-A change of the protocol, the simulator or the torture may call for other seeds: ``python -m bench.hunt.renew`` finds
-and notes them. ``make test`` looks at one mistake of each protocol, ``make long`` at all.
+A test tries the seed that is noted with the mutant, and searches if that is stale; ``make renew`` notes the new one.
+``make test`` tortures one mutant of each protocol, and ``make long`` all.
 """
 
 from __future__ import annotations
 
 import functools
 import importlib
+from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import pytest
 
 from bench.errors import UsageError
 from bench.hunt.campaign import Outcome, judge
+from bench.hunt.mutant_scenarios import FOLDER, failed_checks, has_scenario
+from bench.hunt.scenario import load_script
 from protocols.registry import MODULES, load
 from tests.effort import MANY_TYPES
 from tests.protocols.locking.test_services import MISTAKES
 from tests.protocols.test_restarts import RESTARTED
+from tests.seeds import catching_seed
 
 
 def _noted() -> list[Any]:
@@ -40,21 +45,27 @@ def _real(protocol: str, seed: int) -> Outcome:
 @pytest.mark.parametrize(("protocol", "name"), _noted())
 def test_the_nemesis_catches_it_and_passes_the_real_protocol(protocol: str, name: str) -> None:
     mutant = next(each for each in load(protocol).mutants if each.name == name)
-    outcome = judge(protocol, name, mutant.seed)
-    assert outcome.failed, f"seed {mutant.seed} no longer catches it: run python -m bench.hunt.renew {protocol}"
-    assert set(outcome.failed) & set(mutant.caught_by), f"caught by {outcome.failed}, not by {mutant.caught_by}"
+    seed = catching_seed(protocol, name)
     own = mutant.params or mutant.extremes is not None
     try:
-        real = judge(protocol, name, mutant.seed, corrected=True) if own else _real(protocol, mutant.seed)
+        real = judge(protocol, name, seed, corrected=True) if own else _real(protocol, seed)
     except UsageError:  # the mistake is to accept such parameters
-        real = _real(protocol, mutant.seed)
-    assert not real.failed, f"the real protocol fails at seed {mutant.seed} too: {real.reason}"
+        real = _real(protocol, seed)
+    assert not real.failed, f"the real protocol fails at seed {seed} too: {real.reason}"
+
+
+SCRIPTS = sorted(FOLDER.glob("*/*.py"))
+
+
+@pytest.mark.parametrize("script", SCRIPTS, ids=lambda script: f"{script.parent.name}-{script.stem}")
+def test_its_scenario_fails_as_it_says_and_the_real_protocol_passes(script: Path) -> None:
+    scenario = load_script(str(script))
+    assert (scenario.protocol, scenario.mutant) == (script.parent.name, script.stem)
+    assert scenario.fails in failed_checks(scenario), f"run make renew ARGS={scenario.protocol}"
+    assert failed_checks(replace(scenario, mutant=None)) == []
 
 
 BY_HAND = {
-    ("raft", "joint-election-by-one-majority"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
-    ("raft", "change-without-joint-consensus"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
-    ("raft", "lease-kept-after-handover"): "test_scenarios.test_it_fails_as_it_says_and_the_real_protocol_passes",
     ("epaxos", "accepted-no-op-skipped"): (
         "test_execution.test_skipping_an_accepted_no_op_executes_a_command_before_its_dependency"
     ),
@@ -97,9 +108,9 @@ BY_HAND = {
 """Mistakes too rare for a search, or caught sooner by trials of their own, and the test that shows each."""
 
 
-def test_only_these_mistakes_need_scenarios() -> None:
+def test_a_mistake_without_a_seed_has_a_scenario_or_a_test_of_its_own() -> None:
     rare = {(name, mutant.name) for name in MODULES for mutant in load(name).mutants if not mutant.seed}
-    assert rare == set(BY_HAND)
+    assert {each for each in rare if not has_scenario(*each)} == set(BY_HAND)
     for (protocol, _), shown in BY_HAND.items():
         file, test = shown.split(".")
         subject = MODULES[protocol].split(".")[1]

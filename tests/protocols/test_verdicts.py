@@ -24,6 +24,7 @@ from bench.trial import Result, Trial
 from bench.trial.record import RunRecord, events_of, moment
 from bench.workload.loads import other_mixes, served
 from protocols.registry import MODULES, load
+from tests.seeds import catching_seed
 
 MS = 1_000_000
 SAMPLE = {
@@ -52,7 +53,7 @@ def _workloads() -> list[Any]:
 
 def _mistakes() -> list[Any]:
     return [
-        pytest.param(name, each.name, each.seed, marks=() if MISTAKES.get(name) == each.name else pytest.mark.long)
+        pytest.param(name, each.name, marks=() if MISTAKES.get(name) == each.name else pytest.mark.long)
         for name in MODULES
         for each in load(name).mutants
         if each.seed
@@ -106,11 +107,11 @@ def _unrelated(trial: Trial, involved: set[str]) -> str:
     return next((each for each in reversed(clients) if each not in involved), clients[-1])
 
 
-@pytest.mark.parametrize(("protocol", "mutant", "seed"), _mistakes())
+@pytest.mark.parametrize(("protocol", "mutant"), _mistakes())
 def test_a_caught_mistake_stays_caught_by_check_and_after_a_client_crashes(
-    protocol: str, mutant: str, seed: int, tmp_path: Path
+    protocol: str, mutant: str, tmp_path: Path
 ) -> None:
-    trial = torture(protocol, seed, mutant)
+    trial = torture(protocol, catching_seed(protocol, mutant), mutant)
     result, record = run_trial(trial)
     assert result.verdict == "invalid"
     assert_check_agrees(result, record, tmp_path)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import dataclass
+from pathlib import Path
 
 import msgspec
 
@@ -18,11 +19,12 @@ from ...stats.assess import promised
 from ...trial import Result, Trial
 from ...trial.happened import happened_in
 from ...trial.record import RunRecord, moment
+from ..scenario import of_schedule, of_trial, write_script
 from .explicit import explicit
 from .oracle import Failure, run_against, verdict_of
 from .recording import record_steps
 from .reduce import Shrinker, size_of
-from .untimed import Schedule, UntimedShrinker, bare, play
+from .untimed import Schedule, UntimedShrinker, bare, play, settled
 
 
 @dataclass
@@ -136,6 +138,21 @@ def shrink(
             return True
     _follow(found, Shrinker(failure, budget_s=budget_s, say=say))
     return True
+
+
+def write_shrunk(found: Shrunk, path: Path) -> None:
+    """Write the smallest scenario found as a script."""
+    if found.schedule is not None:
+        found.schedule = settled(found.schedule)
+        scenario, trial = of_schedule(found.schedule), found.schedule.trial
+        reason = found.schedule.verdict.reason
+    else:
+        assert found.failure is not None
+        scenario, trial = of_trial(found.failure.trial, found.check), found.failure.trial
+        reason = found.failure.verdict.reason
+    mutant = f" [{trial.mutant}]" if trial.mutant else ""
+    about = f"{trial.protocol}{mutant} fails {found.check}: {reason}\n\n{found.before} shrunk to {found.after}."
+    write_script(scenario, path, about.replace("\\", "\\\\").replace('"""', "'''"))
 
 
 def _follow(found: Shrunk, shrinker: Shrinker | UntimedShrinker) -> None:

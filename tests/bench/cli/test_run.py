@@ -348,9 +348,17 @@ class TestHunt:
 
     def test_the_command_says_that_it_found_nothing(self, bench, runs, monkeypatch):
         monkeypatch.setattr(hunt.hunt, "__kwdefaults__", {"budget_s": 0.0, "make_pool": Here})
-        done = bench("run", "raft", "--mutant", "double-vote")
-        assert done.exit_code == 0
-        assert "no violation in 1 seed: try others (--seed) or other faults" in done.stdout
+        for options in (("--nodes", 5), ("--json", "result.json")):
+            done = bench("run", "raft", "--mutant", "double-vote", *options)
+            assert done.exit_code == 0
+            assert "no violation in 1 seed: try others (--seed) or other faults" in done.stdout
+
+    def test_the_scenario_runs_if_no_seed_shows_the_mistake(self, bench, runs, monkeypatch):
+        monkeypatch.setattr(hunt.hunt, "__kwdefaults__", {"budget_s": 0.0, "make_pool": Here})
+        done = bench("run", "raft", "--mutant", "joint-election-by-one-majority")
+        assert done.exit_code == 1
+        assert "no violation in 1 seed, so the stored scenario" in done.stdout
+        assert bench("run", done.stdout.rpartition("run again with: bench run ")[2].strip()).exit_code == 1
 
 
 def test_a_real_simulation_ends_in_a_verdict(bench):

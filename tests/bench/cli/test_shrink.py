@@ -19,8 +19,8 @@ from bench.hunt.scenario import Scenario, load_script, of_trial, script_of
 from bench.hunt.torture import torture
 from bench.run import run_trial
 from bench.trial import Trial
-from bench.trial.mutation import find_mutant, load_family
 from bench.workload.spec import Call, Workload
+from tests.seeds import catching_seed
 
 MS = 1_000_000
 SMALL = """
@@ -54,14 +54,9 @@ if __name__ == "__main__":
 MUTANT = "leader-counts-unsynced"
 
 
-def noted(mutant: str) -> int:
-    """The seed at which it is caught."""
-    return find_mutant(load_family("raft"), mutant).seed
-
-
 def kept(mutant: str = MUTANT) -> Path:
     """A kept run of a mutant that fails."""
-    result, record = run_trial(torture("raft", noted(mutant), mutant))
+    result, record = run_trial(torture("raft", catching_seed("raft", mutant), mutant))
     assert result.violations
     return store.keep(result, record.history)[1]
 
@@ -89,7 +84,8 @@ class TestShrink:
     @pytest.mark.long
     def test_run_shrinks_at_once(self, bench):
         mutant = "double-vote"  # it shrinks well within the budget, which `bench run` has no option for
-        done = bench("run", "raft", "--torture", "--mutant", mutant, "--seed", noted(mutant), "--shrink")
+        seed = catching_seed("raft", mutant)
+        done = bench("run", "raft", "--torture", "--mutant", mutant, "--seed", seed, "--shrink")
         assert done.exit_code == 1
         assert re.search(r"became (no|[01]) faults?, (no|\d) operations?, [1-3]?\d steps", done.stdout), done.stdout
         assert list(Path("runs").glob("*/scenario.py"))
@@ -153,7 +149,7 @@ class TestShrink:
     @pytest.mark.long
     def test_a_live_failure_that_shows_is_shrunk(self, bench):
         """A live run is recorded as this one is: faults that fired, and a history."""
-        result, record = run_trial(torture("raft", noted(MUTANT), MUTANT))
+        result, record = run_trial(torture("raft", catching_seed("raft", MUTANT), MUTANT))
         live = msgspec.structs.replace(
             result, runtime="ray", spec=msgspec.structs.replace(result.spec, runtime="ray", liveness=100 * MS)
         )

@@ -13,6 +13,7 @@ from bench.hunt.campaign import Outcome, judge, main
 from bench.hunt.torture import torture
 from bench.run import run_trial
 from protocols.registry import load
+from tests.seeds import catching_seed
 
 ALIKE = ("counted", "violations", "unknown", "ok_operations", "coverage", "faults")
 
@@ -36,7 +37,8 @@ def test_a_campaign_in_two_parts_has_the_figures_of_one(tmp_path: Path) -> None:
 
 def test_a_seed_is_judged_as_bench_run_judges_it() -> None:
     mutant = next(each for each in load("abd").mutants if each.seed)
-    seen, (result, _) = judge("abd", mutant.name, mutant.seed), run_trial(torture("abd", mutant.seed, mutant.name))
+    seed = catching_seed("abd", mutant.name)
+    seen, (result, _) = judge("abd", mutant.name, seed), run_trial(torture("abd", seed, mutant.name))
     assert set(seen.failed) == {each.name for each in result.violations} != set()
     assert (seen.reason, seen.ok, seen.marks) == (result.violations[0].reason, result.operations.ok, result.coverage)
 

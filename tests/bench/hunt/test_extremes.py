@@ -16,7 +16,6 @@ from bench.errors import UsageError
 from bench.faults.nemesis import generate
 from bench.faults.notation import format_fault, parse_fault, tag_of
 from bench.faults.spec import ClockDrift, Depose, Idle
-from bench.hunt import renew
 from bench.hunt.extremes import EXTREMES, drawn
 from bench.hunt.torture import DURATION, torture
 from bench.run import run_trial
@@ -130,17 +129,6 @@ def test_the_command_line_selects_extremes():
         trial("client")
     with pytest.raises(UsageError, match="needs --torture"):
         trial("late", torture=False)
-
-
-def test_a_stale_seed_is_replaced_by_one_that_catches_the_mutant(monkeypatch, capsys):
-    mutant = min((each for each in load("abd").mutants if each.seed), key=lambda each: each.seed)
-    caught, written = renew.catches, []
-    monkeypatch.setattr(renew, "catches", lambda name, mutant, seed: seed != 999 and caught(name, mutant, seed))
-    monkeypatch.setattr(renew, "_write", lambda *what: written.append(what) or True)
-    assert renew.renew("abd", [replace(mutant, seed=999)], mutant.seed)
-    assert written == [("abd", mutant.name, mutant.seed)]
-    assert not renew.renew("abd", [replace(mutant, seed=999)], 0)
-    assert "not caught in 0 seeds" in capsys.readouterr().out
 
 
 def test_a_disk_loss_that_cannot_be_tolerated_is_judged_for_safety_only():

@@ -16,6 +16,7 @@ from bench.report import render
 from bench.results.answer import Choice, Comparison, words
 from bench.sweep import RunFolder
 from bench.trial import Result
+from tests.seeds import catching_seed
 
 from ...browser import Browser, Page, browsing, chromium
 from .test_render import conclusion, description, rows
@@ -46,8 +47,7 @@ def fixture_caught() -> Result:
     from bench.hunt.torture import torture
     from bench.run import run_trial
 
-    found = (run_trial(torture("raft", seed, "half-is-a-majority"))[0] for seed in range(1, 20))
-    return next(each for each in found if each.verdict == "invalid")
+    return run_trial(torture("raft", catching_seed("raft", "half-is-a-majority"), "half-is-a-majority"))[0]
 
 
 @pytest.fixture(scope="module", name="sweep_page")

@@ -18,6 +18,7 @@ from bench.stats.assess import failed
 from bench.sweep import Conclusion, Description, Panel, Row, RunFolder, SweepResult
 from bench.trial import Bias, Floor, Latency, Result, Trial
 from bench.workload import Workload
+from tests.seeds import catching_seed
 
 from ..sweep.fake import result
 
@@ -270,8 +271,7 @@ def test_a_real_mutants_violation_is_drawn(tmp_path: Path) -> None:
     from bench.hunt.torture import torture
     from bench.run import run_trial
 
-    found = (run_trial(torture("raft", seed, "half-is-a-majority"))[0] for seed in range(1, 20))
-    bad = next(each for each in found if each.verdict == "invalid")
+    bad = run_trial(torture("raft", catching_seed("raft", "half-is-a-majority"), "half-is-a-majority"))[0]
     file = tmp_path / "result.json"
     file.write_bytes(msgspec.json.encode(bad))
     html = render(file, tmp_path / "report.html").read_text()

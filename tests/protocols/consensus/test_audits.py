@@ -12,10 +12,10 @@ from bench.hunt.campaign import judge
 from bench.network import Constant, Network
 from bench.run import run_trial
 from bench.trial import Trial
-from bench.trial.mutation import find_mutant, load_family
 from bench.workload.spec import Workload
 from protocols.node import MILLISECOND as MS
 from tests.protocols.planting import plant
+from tests.seeds import catching_seed
 
 
 def failed(protocol: str, *faults: str, nodes: int = 3, rate: float = 100.0, **params: Any) -> set[str]:
@@ -149,8 +149,8 @@ def test_a_mistake_is_found_in_the_turn_that_makes_it(
         ("epaxos", "given-up-too-early", "phases_have_quorums"),
     ],
 )
-def test_a_mistake_that_needs_a_rare_schedule_is_found_at_its_seed(protocol: str, mutant: str, audit: str) -> None:
-    assert audit in judge(protocol, mutant, find_mutant(load_family(protocol), mutant).seed).failed
+def test_a_mistake_that_needs_a_rare_schedule_is_found_by_its_audit(protocol: str, mutant: str, audit: str) -> None:
+    assert audit in judge(protocol, mutant, catching_seed(protocol, mutant, audit)).failed
 
 
 def test_a_follower_that_never_catches_up_is_caught(monkeypatch: pytest.MonkeyPatch) -> None:

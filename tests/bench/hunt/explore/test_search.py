@@ -19,7 +19,7 @@ from bench.hunt.shrink.untimed import play
 from bench.hunt.torture import torture
 from bench.run import prepare
 from bench.trial import Trial
-from bench.trial.mutation import find_mutant, load_family
+from bench.trial.mutation import load_family
 from bench.trial.params import build_configs
 from bench.workload.spec import Workload
 from protocols.family import Family
@@ -27,6 +27,7 @@ from protocols.node import Context, Durable, Node, on, on_timer
 from protocols.null import ClientConfig, ServerConfig
 from protocols.null import family as null
 from protocols.registry import MODULES
+from tests.seeds import catching_seed
 
 
 class Hello(msgspec.Struct, frozen=True, tag=True):
@@ -290,8 +291,8 @@ def test_mutants_are_found_by_shorter_ways_than_seeds_find(name: str) -> None:
     trial = Trial(protocol="raft", mutant=name, params={"pre_vote": False}, workload=Workload(clients=1))
     schedule = schedule_of(trial, found)
     assert play(trial, schedule.steps, "election_safety", seeded=False)[1] is not None
-    # the seed that is noted with the mutant needs more, whatever it is
-    by_seed = torture("raft", find_mutant(load_family("raft"), name).seed, name)
+    # a seed that catches the mutant needs more, whatever it is
+    by_seed = torture("raft", catching_seed("raft", name), name)
     steps, record = record_steps(by_seed, *prepare(by_seed))
     assert any(verdict.verdict == "invalid" for verdict in record.verdicts)
     assert len(steps) > 2 * length

@@ -16,16 +16,15 @@ from bench.hunt.shrink.untimed import Schedule, UntimedShrinker, play
 from bench.hunt.torture import torture
 from bench.run import prepare, run_trial
 from bench.trial import Trial
-from bench.trial.mutation import find_mutant, load_family
+from tests.seeds import catching_seed
 
 MS = 1_000_000
 
 
 def failing(mutant: str) -> tuple[Trial, str]:
-    """A trial that catches it, by the seed noted with it."""
-    trial = torture("raft", find_mutant(load_family("raft"), mutant).seed, mutant)
+    """A trial that catches it, and the first check that fails."""
+    trial = torture("raft", catching_seed("raft", mutant), mutant)
     result, _ = run_trial(trial)
-    assert result.violations, "the seed went stale: bench.hunt.campaign finds another"
     return trial, result.violations[0].name
 
 
@@ -103,7 +102,7 @@ def test_a_mutant_shrinks_to_the_few_steps_that_matter(mutant: str, most_faults:
     ],
 )
 def test_a_bug_of_the_log_fits_on_two_screens(protocol: str, mutant: str) -> None:
-    trial = torture(protocol, find_mutant(load_family(protocol), mutant).seed, mutant)
+    trial = torture(protocol, catching_seed(protocol, mutant), mutant)
     found = Shrunk(run_trial(trial)[0].violations[0].name, "")
     assert shrink(trial, found.check, found, budget_s=600)
     assert found.schedule is not None

@@ -1,12 +1,11 @@
 """Golden transcripts: what three servers say to each other in an election and in a failover, message by message.
 
-Read a difference before accepting it. To write the files anew:
-
-    python -m tests.protocols.consensus.raft.test_transcripts
+``make renew ARGS=raft`` rewrites them. Read a difference before you commit it.
 """
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -63,7 +62,7 @@ def transcript(trial: Trial) -> str:
 
 @pytest.mark.parametrize("name", TRIALS)
 def test_the_conversation_is_the_golden_one(name: str) -> None:
-    assert transcript(TRIALS[name]) == (FOLDER / f"{name}.txt").read_text()
+    assert transcript(TRIALS[name]) == (FOLDER / f"{name}.txt").read_text(), "run make renew ARGS=raft"
 
 
 def test_the_golden_ones_show_what_they_are_for() -> None:
@@ -83,7 +82,10 @@ def test_the_golden_ones_show_what_they_are_for() -> None:
         assert step in failover
 
 
-if __name__ == "__main__":
-    FOLDER.mkdir(exist_ok=True)
+def rewrite() -> Iterator[Path]:
+    """Write the transcripts that have changed, and yield their files."""
     for name, trial in TRIALS.items():
-        (FOLDER / f"{name}.txt").write_text(transcript(trial))
+        file, text = FOLDER / f"{name}.txt", transcript(trial)
+        if not file.is_file() or file.read_text() != text:
+            file.write_text(text)
+            yield file
