@@ -171,6 +171,12 @@ MOVED = {
     "bench.cli.beside": "bench.cli.run_several",
     "bench.cli.available": "bench.cli.list_systems",
     "bench.cli.scriptless": "bench.cli.sweep_from_arguments",
+    "bench.sweep.pools": "bench.execution.pools",
+    "bench.sweep.live": "bench.execution.live",
+    "bench.sweep.lanes": "bench.execution.parallel_live",
+    "bench.sweep.hosts": "bench.execution.cluster",
+    "bench.sweep.worker": "bench.execution.worker",
+    "bench.sweep.runner": "bench.sweep.phases",
 }
 """Old name of a module, or of a package with all that is in it -> where it lies now."""
 

@@ -20,7 +20,7 @@ from ..trial.mutation import find_mutant, load_family
 from .build import SHAPED_BY_SEED, RunOptions, build_trial
 
 if TYPE_CHECKING:
-    from ..sweep.pools import Pool
+    from ..execution.pools import Pool
 
 HUNT_S = 6.5
 """Seconds for which new seeds are tried: with start, diagram and summary, an answer within ten."""
@@ -51,7 +51,7 @@ def wanted(options: RunOptions) -> bool:
 
 def default_pool() -> Pool:
     """A process a core, or this one where there is only one."""
-    from ..sweep.pools import Here, Processes  # most runs do not hunt, and need not import sweeps
+    from ..execution.pools import Here, Processes
 
     cores = len(os.sched_getaffinity(0))
     return Here() if cores == 1 else Processes(cores, bundle=collect(families.FILES))

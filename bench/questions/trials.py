@@ -17,6 +17,7 @@ from typing import TYPE_CHECKING
 import xxhash
 
 from ..errors import HarnessError
+from ..execution.parallel_live import WAITING
 from ..results.answer import shown
 from ..results.grid import Cell, Point, expand, resolve
 from ..results.result import Options, SweepResult
@@ -24,10 +25,9 @@ from ..results.store import Description
 from ..run import real_system
 from ..sweep import Sweep
 from ..sweep.computed import trial_of
-from ..sweep.lanes import WAITING
+from ..sweep.phases import Runner
 from ..sweep.plan import Plan
 from ..sweep.preparing import check_cells
-from ..sweep.runner import Runner
 from ..trial import Result, Trial
 from ..trial.promises import LIVENESS, failed
 from ..units import plural

@@ -9,6 +9,7 @@ from pathlib import Path
 import msgspec
 
 from ..errors import UsageError
+from ..execution.worker import run_one
 from ..results.grid import frozen
 from ..stats import tradeoffs
 from ..sweep import scripts
@@ -16,7 +17,6 @@ from ..sweep.command import parse
 from ..sweep.digests import grid_digest, script_digest
 from ..sweep.published import REFERENCE, Published, read_reference, row_of
 from ..sweep.publishing import cell_at
-from ..sweep.worker import run_one
 from ..units import plural
 
 TOLERANCE = 1e-6

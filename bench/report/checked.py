@@ -74,20 +74,24 @@ def page(
     things = "transactions" if isinstance(history, Transactions) else "operations"
     things = "events" if recorded.format == "node-events" else things
     took = sum(verdict.took_s for verdict in verdicts)
-    page: str = environment().get_template("check.html").render(
-        file=recorded.path.name,
-        word=word,
-        headline=Headline.of(word, harm or {}, harm_reason, [each.name for each in verdicts if each.applies]),
-        harm=harm_table(harm or {}),
-        sentence=_sentence(model, word) if not verdicts or verdicts[0].applies else "",
-        badges=[
-            (f"{len(history):,} {things}", ""),
-            (f"format {recorded.format}", ""),
-            (f"judged in {took:.3f} s", ""),
-        ],
-        clock=recorded.clock,
-        checks=[_check(recorded, model, verdict, options, budget_s) for verdict in verdicts],
-        command=f"bench check {shlex.quote(str(recorded.path))} --model {model}",
+    page: str = (
+        environment()
+        .get_template("check.html")
+        .render(
+            file=recorded.path.name,
+            word=word,
+            headline=Headline.of(word, harm or {}, harm_reason, [each.name for each in verdicts if each.applies]),
+            harm=harm_table(harm or {}),
+            sentence=_sentence(model, word) if not verdicts or verdicts[0].applies else "",
+            badges=[
+                (f"{len(history):,} {things}", ""),
+                (f"format {recorded.format}", ""),
+                (f"judged in {took:.3f} s", ""),
+            ],
+            clock=recorded.clock,
+            checks=[_check(recorded, model, verdict, options, budget_s) for verdict in verdicts],
+            command=f"bench check {shlex.quote(str(recorded.path))} --model {model}",
+        )
     )
     return page
 

@@ -29,6 +29,7 @@ from ..errors import (
     unknown_name,
     worst_exit,
 )
+from ..execution.worker import COMPUTED, ENTRY, THEN
 from ..literal import escaped_output
 from ..report.conclusions import concluded
 from ..results import mirror
@@ -45,10 +46,9 @@ from .computed import trial_of
 from .dryrun import dry_run
 from .explain import refusal
 from .faults import with_faults
+from .phases import Runner, stop_on_sigterm
 from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by
-from .runner import Runner, stop_on_sigterm
 from .runtimes import as_asked, check_live
-from .worker import COMPUTED, ENTRY, THEN
 
 if TYPE_CHECKING:
     from ..trial.record import RunRecord

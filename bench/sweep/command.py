@@ -11,11 +11,11 @@ import click
 
 from .. import waiting
 from ..errors import UsageError
+from ..execution.parallel_live import WAITING
 from ..literal import escaped_output
 from ..results.mirror import fetched, folder_for
 from ..results.result import Options
 from .explain import axes_help
-from .lanes import WAITING
 
 if TYPE_CHECKING:
     from .api import Sweep
@@ -90,9 +90,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     )
     @click.option("--fail-on-harm", is_flag=True, help="Exit with code 4 if a trial did harm, such as a lost write.")
     @click.option("--force", is_flag=True, help="Compare even if the baseline comes from another machine.")
-    @click.option(
-        "--dry-run", is_flag=True, help="Print the cells and an estimate of the time; store nothing."
-    )
+    @click.option("--dry-run", is_flag=True, help="Print the cells and an estimate of the time; store nothing.")
     @click.option("--publish", is_flag=True, help="Write the table, plots and provenance to results/SECTION/SWEEP/.")
     @click.option("--publish-as", metavar="LABEL", help="Publish a variant as SWEEP-LABEL. [default: none]")
     @click.option("--fault", multiple=True, help="A fault to add to every trial; repeatable. [default: none]")

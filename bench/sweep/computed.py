@@ -11,10 +11,10 @@ import msgspec
 
 from ..checkers.harm import total
 from ..checkers.verdict import merge
+from ..execution.worker import measured
 from ..stats.assess import failed
 from ..trial import Result, Trial
 from ..trial.collecting import collecting
-from .worker import measured
 
 NOBODY = ""
 """The protocol of such a cell."""

@@ -8,6 +8,7 @@ from datetime import datetime
 from pathlib import Path
 
 from ..errors import HarnessError, UsageError
+from ..execution.worker import ENTRY, THEN, run_one
 from ..faults.notation import tag_of
 from ..provenance import ROOT
 from ..results.grid import Cell
@@ -16,7 +17,6 @@ from ..results.store import RunFolder
 from ..trial import Trial
 from ..trial.claims import stated
 from ..trial.mutation import load_family
-from .worker import ENTRY, THEN, run_one
 
 LIVE_OVERHEAD_S = 1.0
 """A live trial beyond its load: settling, healing, the liveness phase and the checks."""

@@ -15,8 +15,8 @@ from ..literal import escaped_output
 from ..provenance import provenance
 from ..results.grid import show
 from ..results.store import alone
+from ..sweep.phases import stop_on_sigterm
 from ..sweep.preparing import default_folder
-from ..sweep.runner import stop_on_sigterm
 from ..trial import Result
 from ..units import plural
 from . import advice, feasibility, search, stability, steps

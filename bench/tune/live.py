@@ -145,8 +145,8 @@ def _measure(
     wait_s: float | None,
 ) -> dict[str, list[Measurement]]:
     """Finalist -> its live measurements. A round takes each once: what drifts on a machine hits all of them alike."""
-    from ..sweep.hosts import check_live
-    from ..sweep.live import live_session, needs_ray, no_session
+    from ..execution.cluster import check_live
+    from ..execution.live import live_session, needs_ray, no_session
 
     identity = f"{code_version()} {script_hash(study)}"
     order = []

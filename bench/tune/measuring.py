@@ -13,16 +13,16 @@ import xxhash
 
 from ..bundle import families, loading, programs
 from ..errors import UsageError, unknown_name
+from ..execution.cluster import check_live
+from ..execution.live import RunLive, live_session, needs_ray
+from ..execution.pools import Here, Pool, choose, on_cluster
+from ..execution.worker import THEN, run_one
 from ..provenance import code_version
 from ..results.figure import figure_of
 from ..results.harmed import unchecked
 from ..results.store import Row, RunFolder
 from ..stats.assess import failed
-from ..sweep.hosts import check_live
-from ..sweep.live import RunLive, live_session, needs_ray
-from ..sweep.pools import Here, Pool, choose, on_cluster
-from ..sweep.runner import stop_on_sigterm
-from ..sweep.worker import THEN, run_one
+from ..sweep.phases import stop_on_sigterm
 from ..trial import Result, Trial, promises
 from .log import Log, Measurement, written
 from .study import Point, Study

@@ -256,8 +256,8 @@ def check(study: Study, *, call: bool = True) -> None:
                 ) from None
     if study.trial is None:
         return
+    from ..execution.worker import ENTRY
     from ..run import prepare
-    from ..sweep.worker import ENTRY
 
     for point in (study.points if study.command else None) or corners(study):
         trial = study.build(point, 1)

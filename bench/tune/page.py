@@ -53,38 +53,42 @@ def page(result: StudyResult, folder: Path) -> str:
     figures = draw(panels(result), "study")
     measured = draw(benchmark.panels(result, folder), "benchmark")
     plot = None if measured else deciding(figures)
-    html = environment().get_template("study.html").render(
-        question=result.question,
-        opening=opening(result, folder),
-        measured=measured,
-        amber=any(each.harmful for each in result.finalists if each.name == result.recommended),
-        paste=result.paste,
-        steps=result.steps,
-        details=result.details,
-        live=() if (live := LiveResult.load(folder)) is None else live.answer,
-        live_rows=None if live is None else live_table(live, result),
-        badges=badges(result),
-        violations=_violations(folder, result),
-        violations_total=result.violations,
-        comparisons=[each.text for each in result.comparisons],
-        sources=[(each.name, each.source) for each in result.finalists if each.default and each.source],
-        plot=plot,
-        figures=[each for each in figures if each is not plot],
-        finalists=finalist_table(result) if result.finalists else None,
-        influences=influence_table(result) if result.influences else None,
-        tried=tried_table(result) if result.tried else None,
-        tried_total=len(result.tried),
-        settings=[
-            f"{axis_title(name)} {_shown(name, value)}"
-            for name, value in result.settings.items()
-            if name not in result.unused
-        ],
-        read=result.read,
-        arguments=result.command,
-        biases=result.biases,
-        provenance=_provenance(result, provenance),
-        folder=folder.name,
-        date=str(provenance.get("time", ""))[:10],
+    html = (
+        environment()
+        .get_template("study.html")
+        .render(
+            question=result.question,
+            opening=opening(result, folder),
+            measured=measured,
+            amber=any(each.harmful for each in result.finalists if each.name == result.recommended),
+            paste=result.paste,
+            steps=result.steps,
+            details=result.details,
+            live=() if (live := LiveResult.load(folder)) is None else live.answer,
+            live_rows=None if live is None else live_table(live, result),
+            badges=badges(result),
+            violations=_violations(folder, result),
+            violations_total=result.violations,
+            comparisons=[each.text for each in result.comparisons],
+            sources=[(each.name, each.source) for each in result.finalists if each.default and each.source],
+            plot=plot,
+            figures=[each for each in figures if each is not plot],
+            finalists=finalist_table(result) if result.finalists else None,
+            influences=influence_table(result) if result.influences else None,
+            tried=tried_table(result) if result.tried else None,
+            tried_total=len(result.tried),
+            settings=[
+                f"{axis_title(name)} {_shown(name, value)}"
+                for name, value in result.settings.items()
+                if name not in result.unused
+            ],
+            read=result.read,
+            arguments=result.command,
+            biases=result.biases,
+            provenance=_provenance(result, provenance),
+            folder=folder.name,
+            date=str(provenance.get("time", ""))[:10],
+        )
     )
     return str(html)
 

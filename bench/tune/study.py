@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Any, Literal
 from .. import limits
 from ..bundle.functions import name_of
 from ..errors import UsageError, unknown_name
+from ..execution.worker import ENTRY, THEN
 from ..results.figure import Figure
 from ..results.figure import figure_of as figure_of
 from ..results.grid import axis_title, show
-from ..sweep.worker import ENTRY, THEN
 from ..trial import Result, Trial
 
 if TYPE_CHECKING:

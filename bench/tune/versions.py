@@ -12,7 +12,7 @@ import xxhash
 from ..bundle.contents import Bundle, collect
 from ..bundle.functions import Walk, home, name_of
 from ..errors import UsageError
-from ..sweep.worker import bundle_of
+from ..execution.worker import bundle_of
 from ..trial import Trial
 from .runtimes import corners
 from .study import Choice, Study

@@ -294,8 +294,7 @@ sweep = Sweep(
         "lies (lies).",
         "system": "The protocol and its number of servers. With signatures free, signing and "
         "verifying take no CPU time.",
-        "clients": "Number of clients. Each sends its next operation when the last one is "
-        "answered.",
+        "clients": "Number of clients. Each sends its next operation when the last one is answered.",
         "lie": "The protocol and the way in which one of its servers lies for a second. A Raft "
         "server invents results (forged-result), sends different logs (equivocate) or claims to lead (usurp); PBFT's "
         "README describes its lies.",

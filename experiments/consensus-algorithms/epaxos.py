@@ -185,9 +185,7 @@ sweep = Sweep(
         "keys": "Number of keys that the five clients share. With fewer keys more operations conflict, which slows "
         "EPaxos but not Raft.",
     },
-    biases=(
-        "Raft's leader is wherever the first election puts it, so with few seeds some regions never lead.",
-    ),
+    biases=("Raft's leader is wherever the first election puts it, so with few seeds some regions never lead.",),
 )
 
 if __name__ == "__main__":

@@ -127,8 +127,7 @@ sweep = Sweep(
     metric="unavailable_s",
     conclude=conclude,
     axes={
-        "loss": "Share of the messages that the network loses, from 0 to 1. Each is lost independently of the "
-        "others.",
+        "loss": "Share of the messages that the network loses, from 0 to 1. Each is lost independently of the others.",
         "heartbeat_s": "Time between two heartbeats of the leader. A longer interval saves messages, but fewer lost "
         "heartbeats then suffice to start an election.",
     },

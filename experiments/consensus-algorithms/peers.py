@@ -97,9 +97,7 @@ def conclude(result: SweepResult) -> Conclusion:
         return Conclusion(answer="No trial was complete.")
     curves = frame[frame["fault"] == "none"]
     rates = curves.groupby(["system", "clients"])["throughput_ops_s"].median()
-    ratios = [
-        f"{ratio(rates, 'raft', name)} {name}'s" for name in dict.fromkeys(curves["system"]) if name in INSTALLED
-    ]
+    ratios = [f"{ratio(rates, 'raft', name)} {name}'s" for name in dict.fromkeys(curves["system"]) if name in INSTALLED]
     struck = frame[frame["fault"] != "none"]
     censored = struck["unavailable_censored"].astype(bool)
     struck = struck.assign(silent_s=struck["unavailable_s"].mask(censored, math.inf))

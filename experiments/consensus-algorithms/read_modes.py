@@ -170,9 +170,7 @@ sweep = Sweep(
         "(index, Raft's ReadIndex), by any server that asks the leader for its commit index (follower), or by the "
         "leader alone while its lease lasts (lease).",
     },
-    biases=(
-        "With reads at followers, each client reads from a server of its own choice, however far away it is.",
-    ),
+    biases=("With reads at followers, each client reads from a server of its own choice, however far away it is.",),
 )
 
 if __name__ == "__main__":

@@ -81,8 +81,7 @@ def conclude(result: SweepResult) -> Conclusion:
     if most:
         late = rows[rows["away_s"] == most].groupby("style", observed=True)["catch_up"].mean()
         answer += (
-            f" Catching up after {shown(most, 's')} away took from {shown(late.min())} kB to "
-            f"{shown(late.max())} kB."
+            f" Catching up after {shown(most, 's')} away took from {shown(late.min())} kB to {shown(late.max())} kB."
         )
         columns["full states, one away"] = only(statistic("replicas.full_states", how="mean"), away_s=most)
         columns["kB to catch up"] = only(statistic("catch_up", how="mean"), away_s=most)

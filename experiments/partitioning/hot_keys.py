@@ -251,27 +251,69 @@ def conclude(result: SweepResult) -> Conclusion:
     hot, salts, cached, inserted = (df[df["part"] == part] for part in PARTS)
     if len(hot):
         hot = hot.assign(share=[100 * shares(skew)[0] for skew in hot["skew"]])
-        panels.append(lines(hot, "share", "served_ops_s", by="salting", model="model", y_label="writes per second",
-                            x_label="share of the writes that go to the hottest key [%]",
-                            title="Throughput with a hot key"))
+        panels.append(
+            lines(
+                hot,
+                "share",
+                "served_ops_s",
+                by="salting",
+                model="model",
+                y_label="writes per second",
+                x_label="share of the writes that go to the hottest key [%]",
+                title="Throughput with a hot key",
+            )
+        )
     if len(salts):
-        names = [f"{writes:.0%} writes{f', {cut} keys salted' if cut else ''}"
-                 for writes, cut in zip(salts["writes"], salts["cut"], strict=True)]
-        panels.append(lines(salts.assign(mix=names), "salts", "served_ops_s", by="mix", model="model", log_x=True,
-                            x_label="salts per key", y_label="operations per second", title="Throughput with salting",
-                            caption=f"The hottest key has {shares(HOT_SKEW)[0]:.0%} of the requests."))
+        names = [
+            f"{writes:.0%} writes{f', {cut} keys salted' if cut else ''}"
+            for writes, cut in zip(salts["writes"], salts["cut"], strict=True)
+        ]
+        panels.append(
+            lines(
+                salts.assign(mix=names),
+                "salts",
+                "served_ops_s",
+                by="mix",
+                model="model",
+                log_x=True,
+                x_label="salts per key",
+                y_label="operations per second",
+                title="Throughput with salting",
+                caption=f"The hottest key has {shares(HOT_SKEW)[0]:.0%} of the requests.",
+            )
+        )
     if len(cached):
-        cached = cached.assign(answers=[predicted_answers(ttl) for ttl in cached["ttl_s"]],
-                               model=[predicted_stale(ttl) for ttl in cached["ttl_s"]])
+        cached = cached.assign(
+            answers=[predicted_answers(ttl) for ttl in cached["ttl_s"]],
+            model=[predicted_stale(ttl) for ttl in cached["ttl_s"]],
+        )
         for column, said, scale, title, label in (
             ("busiest_ops_s", "answers", 1.0, "What a cache saves", "answers per second, busiest server"),
             ("stale", "model", 100.0, "What a cache costs", "stale reads [%]"),
         ):
-            panels.append(lines(cached, "ttl_s", column, model=said, scale=scale, log_x=True, title=title,
-                                x_label="lifetime in the cache [s]", y_label=label))
+            panels.append(
+                lines(
+                    cached,
+                    "ttl_s",
+                    column,
+                    model=said,
+                    scale=scale,
+                    log_x=True,
+                    title=title,
+                    x_label="lifetime in the cache [s]",
+                    y_label=label,
+                )
+            )
     if len(inserted):
-        panels.append(pairs(inserted, "insert", {"simulated": "served_ops_s", "predicted": "model"},
-                            title="Keys inserted in ascending order", x_label="inserts per second"))
+        panels.append(
+            pairs(
+                inserted,
+                "insert",
+                {"simulated": "served_ops_s", "predicted": "model"},
+                title="Keys inserted in ascending order",
+                x_label="inserts per second",
+            )
+        )
     answer, table = hottest(df) if len(hot) else other_part(df[df["part"] == df["part"].iloc[0]])
     return Conclusion(
         answer=answer,
@@ -322,8 +364,7 @@ sweep = Sweep(
         "them.",
         "ttl_s": "How long a client caches a value that it has read; 0 turns the cache off. A longer lifetime "
         "relieves the busiest server and makes more reads stale.",
-        "insert": "How ascending keys are placed: by hash, by range, or by range with each key cut into 2 or 8 "
-        "pieces.",
+        "insert": "How ascending keys are placed: by hash, by range, or by range with each key cut into 2 or 8 pieces.",
         "duration_s": "Simulated length of a trial's load. Trials with a cache run four times as long.",
         "clients": "Number of clients, each with one operation in flight. Trials with a cache always have 24.",
     },

@@ -277,19 +277,48 @@ def conclude(result: SweepResult) -> Conclusion:
     ]
     if len(joins):
         middle = sorted(joins["workers"].unique())[joins["workers"].nunique() // 2]
-        panels.append(lines(joins[joins["workers"] == middle], "ratio", "moved", by="strategy", model="model",
-                            title=f"What a join moves between {middle} workers", scale=1e-6, log_x=True,
-                            y_label=f"data sent between {middle} workers [MB]",
-                            x_label="rows of the larger table / rows of the smaller one"))
+        panels.append(
+            lines(
+                joins[joins["workers"] == middle],
+                "ratio",
+                "moved",
+                by="strategy",
+                model="model",
+                title=f"What a join moves between {middle} workers",
+                scale=1e-6,
+                log_x=True,
+                y_label=f"data sent between {middle} workers [MB]",
+                x_label="rows of the larger table / rows of the smaller one",
+            )
+        )
     if found:
         frame = pd.DataFrame(found).assign(trial="complete", runtime="sim", cell=range(len(found)))
-        panels.append(lines(frame, "workers", "ratio", by="same", model="model", x_label="workers",
-                            y_label="size ratio above which broadcast wins",
-                            title="The ratio above which a broadcast is cheaper", caption="By bytes and by time."))
+        panels.append(
+            lines(
+                frame,
+                "workers",
+                "ratio",
+                by="same",
+                model="model",
+                x_label="workers",
+                y_label="size ratio above which broadcast wins",
+                title="The ratio above which a broadcast is cheaper",
+                caption="By bytes and by time.",
+            )
+        )
     if len(skews):
-        panels.append(lines(skews, "skew", "busiest", by="way", model="model",
-                            title="What skew does to the busiest worker",
-                            x_label="Zipf exponent of the join attribute", y_label="rows of the busiest worker / mean"))
+        panels.append(
+            lines(
+                skews,
+                "skew",
+                "busiest",
+                by="way",
+                model="model",
+                title="What skew does to the busiest worker",
+                x_label="Zipf exponent of the join attribute",
+                y_label="rows of the busiest worker / mean",
+            )
+        )
     details += [
         f"With {copies} copies, a change writes {rows['written'].median():g} rows, and the extra writes of "
         f"{rows['changes'].median():,.0f} changes have as many bytes as one join moves."
@@ -299,10 +328,24 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(scans):
         common: dict[str, Any] = {"by": "placement", "log_x": True, "x_label": f"keys scanned, of {SCAN_KEYS}"}
         panels += [
-            lines(scans, "width", "asked", model="model", title="Servers that a scan asks",
-                  y_label=f"servers asked, of {SCAN_SERVERS}", **common),
-            lines(scans, "width", "late", scale=100.0, title="Scans that are slow",
-                  y_label=f"scans slower than {shown(SLOW_S / 2, 's')} [%]", **common),
+            lines(
+                scans,
+                "width",
+                "asked",
+                model="model",
+                title="Servers that a scan asks",
+                y_label=f"servers asked, of {SCAN_SERVERS}",
+                **common,
+            ),
+            lines(
+                scans,
+                "width",
+                "late",
+                scale=100.0,
+                title="Scans that are slow",
+                y_label=f"scans slower than {shown(SLOW_S / 2, 's')} [%]",
+                **common,
+            ),
         ]
     answer, table = cheaper(found) if found else beside_model(df[df["part"] == df["part"].iloc[0]])
     return Conclusion(answer=answer, table=table, details=details, panels=panels)  # fmt: skip

@@ -90,8 +90,18 @@ def conclude(result: SweepResult) -> Conclusion:
         for servers in best:
             throughput = only(statistic("throughput_ops_s"), part="throughput", servers=servers)
             columns[f"operations per second, {servers} servers"] = throughput
-        panels.append(lines(fast, "groups", "throughput_ops_s", by="cluster", log_x=True, x_label="Raft groups",
-                            title="Throughput by the number of groups", y_label="operations per second"))
+        panels.append(
+            lines(
+                fast,
+                "groups",
+                "throughput_ops_s",
+                by="cluster",
+                log_x=True,
+                x_label="Raft groups",
+                title="Throughput by the number of groups",
+                y_label="operations per second",
+            )
+        )
     if len(crashed):
         waited = crashed.groupby(["servers", "groups"])["waited"].mean()
         size = crashed["servers"].max()
@@ -104,10 +114,22 @@ def conclude(result: SweepResult) -> Conclusion:
         for servers in crashed["servers"].unique():
             held_up = only(statistic("waited", "share", "mean"), part="crash", servers=servers)
             columns[f"operations delayed by a crash, {servers} servers"] = held_up
-        panels.append(lines(crashed, "groups", "waited", by="cluster", model="model", scale=100.0, log_x=True,
-                            mean=True, title="How much a crash delays", x_label="Raft groups",
-                            caption="The model is the share of the groups that the killed server leads.",
-                            y_label="operations that wait for an election [%]"))
+        panels.append(
+            lines(
+                crashed,
+                "groups",
+                "waited",
+                by="cluster",
+                model="model",
+                scale=100.0,
+                log_x=True,
+                mean=True,
+                title="How much a crash delays",
+                x_label="Raft groups",
+                caption="The model is the share of the groups that the killed server leads.",
+                y_label="operations that wait for an election [%]",
+            )
+        )
     table = compared(df, "groups", columns, heading="Raft groups")
     return Conclusion(answer=" ".join(answers), table=table, panels=panels)  # fmt: skip
 

@@ -258,39 +258,99 @@ def conclude(result: SweepResult) -> Conclusion:
         queries = queries.assign(model=[predicted_late(row.query, row.servers) for row in queries.itertuples()])
         common: dict[str, Any] = {"x_label": "servers", "by": "kind", "log_x": True}
         panels += [
-            lines(queries, "servers", "late", model="model", scale=100.0, mean=True, title="Slow queries",
-                  caption=f"{SLOW:.0%} of the exchanges are slow.", y_label=f"{SLOWER} [%]", **common),
-            lines(queries, "servers", "read_p50_s", scale=1e3, title="Median latency of queries",
-                  y_label="median query latency [ms]", log_y=True, **common),
-            lines(queries, "servers", "read_p99_s", scale=1e3, title="Tail latency of queries",
-                  y_label="p99 query latency [ms]", log_y=True, **common),
+            lines(
+                queries,
+                "servers",
+                "late",
+                model="model",
+                scale=100.0,
+                mean=True,
+                title="Slow queries",
+                caption=f"{SLOW:.0%} of the exchanges are slow.",
+                y_label=f"{SLOWER} [%]",
+                **common,
+            ),
+            lines(
+                queries,
+                "servers",
+                "read_p50_s",
+                scale=1e3,
+                title="Median latency of queries",
+                y_label="median query latency [ms]",
+                log_y=True,
+                **common,
+            ),
+            lines(
+                queries,
+                "servers",
+                "read_p99_s",
+                scale=1e3,
+                title="Tail latency of queries",
+                y_label="p99 query latency [ms]",
+                log_y=True,
+                **common,
+            ),
         ]
     if len(written):
         hops = {"sync": 4 * FAST_S + 3 * FSYNC_S}
         written = written.assign(model=[hops.get(index, 2 * FAST_S + FSYNC_S) for index in written["index"]])
         messages = written.groupby("kind", sort=False)["messages_per_operation"].median()
-        details += [f"With a {kind}, a write takes {count:.1f} messages between servers."
-                    for kind, count in messages.items()]
-        panels.append(pairs(written, "kind", {"simulated": "write_p50_s", "predicted": "model"}, scale=1e3,
-                            title="Latency of writes", x_label="median write latency [ms]"))
+        details += [
+            f"With a {kind}, a write takes {count:.1f} messages between servers." for kind, count in messages.items()
+        ]
+        panels.append(
+            pairs(
+                written,
+                "kind",
+                {"simulated": "write_p50_s", "predicted": "model"},
+                scale=1e3,
+                title="Latency of writes",
+                x_label="median write latency [ms]",
+            )
+        )
     if len(down):
         down = down.assign(model=[predicted_held_up(index) for index in down["index"]])
-        panels.append(pairs(down, "kind", {"simulated": "held_up", "predicted": "model"}, scale=100.0,
-                            title="Writes while one of eight servers is down",
-                            x_label="writes that wait while 1 of 8 servers is down [%]"))
+        panels.append(
+            pairs(
+                down,
+                "kind",
+                {"simulated": "held_up", "predicted": "model"},
+                scale=100.0,
+                title="Writes while one of eight servers is down",
+                x_label="writes that wait while 1 of 8 servers is down [%]",
+            )
+        )
     if len(stale):
         missed = stale.groupby(["kind", "flush_s"], sort=False)["missed"].mean()
-        details += [f"With a {kind}{gathering(flush)}, {share:.1%} of the look-ups miss a record that was just read."
-                    for (kind, flush), share in missed.items()]
+        details += [
+            f"With a {kind}{gathering(flush)}, {share:.1%} of the look-ups miss a record that was just read."
+            for (kind, flush), share in missed.items()
+        ]
         late = stale[stale["index"] == "async"]
         said = np.array([predicted_stale(flush) for flush in late["flush_s"]]).reshape(-1, 2)
         late = late.assign(lag=said[:, 0], miss=said[:, 1])
         common = {"x_label": "time for which updates are gathered [s]", "mean": True}
         panels += [
-            lines(late, "flush_s", "lag_s", model="lag", scale=1e3, title="How late an asynchronous index is",
-                  y_label="mean lag of the index [ms]", **common),
-            lines(late, "flush_s", "missed", model="miss", scale=100.0, title="Look-ups that miss what was just seen",
-                  y_label="look-ups that miss a record [%]", **common),
+            lines(
+                late,
+                "flush_s",
+                "lag_s",
+                model="lag",
+                scale=1e3,
+                title="How late an asynchronous index is",
+                y_label="mean lag of the index [ms]",
+                **common,
+            ),
+            lines(
+                late,
+                "flush_s",
+                "missed",
+                model="miss",
+                scale=100.0,
+                title="Look-ups that miss what was just seen",
+                y_label="look-ups that miss a record [%]",
+                **common,
+            ),
         ] * bool(len(late))
     details += [
         f"On three {'live' if runtime == 'ray' else 'simulated'} servers with a {kind}{gathering(flush)}, a write "

@@ -154,39 +154,79 @@ def conclude(result: SweepResult) -> Conclusion:
     load, insert, size, join = (df[df["part"] == part] for part in PARTS)
     answers, columns, panels, table = [], {}, [], None
     if len(load):
-        load = load.assign(share=[100 * hottest(row.skew) for row in load.itertuples()],
-                           model=[predicted(row.store, row.skew) if row.store in MODELLED else None
-                                  for row in load.itertuples()])
+        load = load.assign(
+            share=[100 * hottest(row.skew) for row in load.itertuples()],
+            model=[predicted(row.store, row.skew) if row.store in MODELLED else None for row in load.itertuples()],
+        )
         most = load[load["share"] == load["share"].max()]
-        answers.append(f"If neighbouring keys are hot and one gets {load['share'].max():.0f}% of the writes, eight "
-                       f"servers reach {contrast(most)}.")
+        answers.append(
+            f"If neighbouring keys are hot and one gets {load['share'].max():.0f}% of the writes, eight "
+            f"servers reach {contrast(most)}."
+        )
         for skew in (load["skew"].min(), load["skew"].max()):
             name = f"operations per second, {shown(hottest(skew), 'share')} for one key"
             columns[name] = only(statistic("throughput_ops_s"), part="load", skew=skew)
-        panels.append(lines(load, "share", "throughput_ops_s", by="partitioning", model="model",
-                            title="Throughput when neighbouring keys are hot", y_label="operations per second",
-                            caption="In the model, no server is busier than it must be.", model_label="best possible",
-                            x_label="share of the writes that go to the hottest key [%]"))
+        panels.append(
+            lines(
+                load,
+                "share",
+                "throughput_ops_s",
+                by="partitioning",
+                model="model",
+                title="Throughput when neighbouring keys are hot",
+                y_label="operations per second",
+                caption="In the model, no server is busier than it must be.",
+                model_label="best possible",
+                x_label="share of the writes that go to the hottest key [%]",
+            )
+        )
     if len(insert):
         answers.append(f"Ascending keys reach {contrast(insert)}.")
         columns["operations per second, ascending keys"] = only(statistic("throughput_ops_s"), part="insert")
-        panels.append(pairs(insert, "partitioning", {"": "throughput_ops_s"}, title="Keys inserted in ascending order",
-                            x_label="operations per second, with ascending keys"))
+        panels.append(
+            pairs(
+                insert,
+                "partitioning",
+                {"": "throughput_ops_s"},
+                title="Keys inserted in ascending order",
+                x_label="operations per second, with ascending keys",
+            )
+        )
     if len(size):
         largest = size[size["size"] == size["size"].max()]
-        answers.append(f"A store of {size['size'].max():,} keys ends up in {shown(largest['partitions'].median())} "
-                       "partitions.")
+        answers.append(
+            f"A store of {size['size'].max():,} keys ends up in {shown(largest['partitions'].median())} partitions."
+        )
         table = compared(size, "size", {"partitions": statistic("partitions"), **FULLEST}, heading="keys")
         bounds = size.assign(model=size["size"] / SPLIT_KEYS)
-        panels.append(lines(bounds, "size", "partitions", model="model", title="Partitions of a growing store",
-                            caption=f"A partition splits above {SPLIT_KEYS} keys. In the model, all are full.",
-                            x_label="keys in the store", y_label="partitions", model_label="if all were full"))
+        panels.append(
+            lines(
+                bounds,
+                "size",
+                "partitions",
+                model="model",
+                title="Partitions of a growing store",
+                caption=f"A partition splits above {SPLIT_KEYS} keys. In the model, all are full.",
+                x_label="keys in the store",
+                y_label="partitions",
+                model_label="if all were full",
+            )
+        )
     if len(join):
         moved = join.groupby("partitioning", sort=False)["moved"].median()
         answers += [f"With {way}, a fifth server gets {share:.0%} of the keys." for way, share in moved.items()]
         table = compared(join, "partitioning", {"keys moved": statistic("moved", "share"), **FULLEST})
-        panels.append(pairs(join, "partitioning", {"": "moved"}, title="What a fifth server gets", scale=100.0,
-                            caption="Its fair share is 20%.", x_label="keys moved to the fifth server [%]"))
+        panels.append(
+            pairs(
+                join,
+                "partitioning",
+                {"": "moved"},
+                title="What a fifth server gets",
+                scale=100.0,
+                caption="Its fair share is 20%.",
+                x_label="keys moved to the fifth server [%]",
+            )
+        )
     if columns:
         table = compared(df[df["part"].isin(["load", "insert"])], "partitioning", columns)
     return Conclusion(answer=" ".join(answers[:2]), table=table, details=answers[2:], panels=panels)  # fmt: skip

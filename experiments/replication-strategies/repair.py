@@ -130,8 +130,7 @@ sweep = Sweep(
         "repairs": "Which repairs are on: read repair updates the replicas of a key that is read, hints are missed "
         "writes that a coordinator stores and delivers later, and anti-entropy compares Merkle trees in the "
         "background. The other values combine them, or use none.",
-        "after_s": "How long the load goes on after the partition has healed. Read repair only works during that "
-        "time.",
+        "after_s": "How long the load goes on after the partition has healed. Read repair only works during that time.",
     },
     biases=(
         "Hints are handed over every 0.25 s and trees compared every 0.5 s on average: production systems wait longer.",

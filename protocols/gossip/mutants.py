@@ -13,7 +13,7 @@ MUTANTS: tuple[Mutant, ...] = (
             (
                 "        self.items[item.key] = item\n        ctx.persist(",
                 "        if item.value is None:\n"
-                "            ctx.delete(f\"item:{item.key}\")\n"
+                '            ctx.delete(f"item:{item.key}")\n'
                 "            return self.items.pop(item.key, None) is not None\n"
                 "        self.items[item.key] = item\n        ctx.persist(",
             ),

@@ -20,9 +20,9 @@ from typing import Any
 import psutil
 
 import bench
+from bench.execution.worker import run_one
 from bench.runtime import ownray
 from bench.sweep import Sweep, SweepResult
-from bench.sweep.worker import run_one
 from bench.trial import Trial
 from tests.hosts import Hosts, three_hosts
 

@@ -19,11 +19,11 @@ from unittest import mock
 
 import msgspec
 
+from bench.execution.pools import RayTasks
+from bench.execution.worker import run_encoded
 from bench.provenance import ROOT
 from bench.run import run_trial
 from bench.sweep import Sweep
-from bench.sweep.pools import RayTasks
-from bench.sweep.worker import run_encoded
 from bench.trial import Result, Trial
 from tests.bench.runtime.ray.raylets import Raylets
 

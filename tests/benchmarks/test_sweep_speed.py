@@ -17,13 +17,13 @@ from unittest import mock
 import msgspec
 import pytest
 
+from bench.execution import worker as worker_module
+from bench.execution.pools import Processes, RayTasks
+from bench.execution.worker import run_encoded
 from bench.results.store import Description
 from bench.sweep import Options, Sweep
-from bench.sweep import runner as runner_module
-from bench.sweep import worker as worker_module
-from bench.sweep.pools import Processes, RayTasks
-from bench.sweep.runner import Runner
-from bench.sweep.worker import run_encoded
+from bench.sweep import phases as runner_module
+from bench.sweep.phases import Runner
 from bench.trial import Trial
 from bench.trial.presets import open_loop
 

@@ -7,10 +7,10 @@ import sys
 from pathlib import Path
 from typing import Any
 
+from bench.execution.worker import run_one
 from bench.provenance import ROOT
 from bench.results.answer import sentences
 from bench.sweep import Conclusion, Description, Row, SweepResult
-from bench.sweep.worker import run_one
 
 
 def script(name: str) -> Any:

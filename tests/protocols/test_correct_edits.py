@@ -251,20 +251,17 @@ LOST_DISK_EDITS = {
     "commit-votes no after losing its disk": (
         "transactions.commit.participant:Participant.work",
         "if self.silent:",
-        "if self.silent:\n"
-        '            ctx.send(source, Vote(name, self.life, "busy"))',
+        'if self.silent:\n            ctx.send(source, Vote(name, self.life, "busy"))',
     ),
     "percolator-refuses reads after losing its disk": (
         "transactions.percolator.server:Server.get",
         "if self.silent:",
-        "if self.silent:\n"
-        "            ctx.send(source, Got(message.number, None))",
+        "if self.silent:\n            ctx.send(source, Got(message.number, None))",
     ),
     "tcc-refuses a Try after losing its disk": (
         "transactions.tcc.participant:Participant.reserve",
         "if self.silent:",
-        "if self.silent:\n"
-        "            ctx.send(source, Tried(*place, False))",
+        "if self.silent:\n            ctx.send(source, Tried(*place, False))",
     ),
 }
 

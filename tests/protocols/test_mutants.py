@@ -75,9 +75,7 @@ BY_HAND = {
     ),
     ("isr", "restarted-follower-joins"): "test_isr_mistakes.test_a_follower_that_has_restarted_is_not_added",
     ("kafka", "producer-id-reused"): "test_kafka.test_a_restarted_producer_needs_a_new_id",
-    ("paxos", "gaps-closed-up"): (
-        "test_proposer.test_a_new_leader_proposes_what_may_be_chosen_and_fills_the_gaps"
-    ),
+    ("paxos", "gaps-closed-up"): ("test_proposer.test_a_new_leader_proposes_what_may_be_chosen_and_fills_the_gaps"),
     ("vr", "no-crash-vectors"): "test_recovery.test_a_promise_that_its_sender_has_forgotten",
     ("vr", "later-view-entered-with-half-its-log"): (
         "test_state_transfer.test_nothing_changes_until_the_log_of_a_later_view_is_whole"

@@ -80,9 +80,7 @@ def check(history: Sequence[Operation], budget_s: float = 20.0) -> Verdict:
         for row in one.reads:
             least, most = bounds.stale(history[row])
             if not least <= history[row].result <= most:
-                words = (
-                    f"{findings.who(row)} read {history[row].result}, and the updates allow {least} to {most}"
-                )
+                words = f"{findings.who(row)} read {history[row].result}, and the updates allow {least} to {most}"
                 findings.add("impossible-read", f"{where(one.key)}: {words}", row)
         note_divergence(one, findings)
         for value, row in one.values().items():

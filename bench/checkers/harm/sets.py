@@ -76,9 +76,7 @@ def _stale(one: Object, known: list[tuple[Hashable, Element]], run: Evidence) ->
                 until[value] = max(last, until.get(value, last))
             for value in sorted(until.keys() - read.result if present else until.keys() & read.result, key=repr):
                 if read.completed < until[value]:
-                    what = (
-                        f"lacked {value} after its add" if present else f"had {value} after its remove"
-                    )
+                    what = f"lacked {value} after its add" if present else f"had {value} after its remove"
                     stale.setdefault(number, f"a read of k{one.key} {at(read.invoked)} {what}")
                 elif until[value] < read.invoked:
                     del until[value]

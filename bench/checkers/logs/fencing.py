@@ -137,10 +137,7 @@ def check(holds: Holds, budget_s: float = 20.0) -> Verdict:
         one = int(then[np.argmax(end[then])])
         until = min(end[one], end[two])
         how_long = f"for {(until - begin[two]) / 1e9:.9g} s" if until < NEVER else "without end"
-        words = (
-            f"{holds.who(one)} and {holds.who(two)} both held {holds.which(two)} "
-            f"from {begin[two]} ns, {how_long}"
-        )
+        words = f"{holds.who(one)} and {holds.who(two)} both held {holds.which(two)} from {begin[two]} ns, {how_long}"
         found.append(Violation("exclusion", "overlap", words, (one, two)))
     found.extend(_tokens(holds))
     lasted = (end - begin)[real][end[real] < NEVER]

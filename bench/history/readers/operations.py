@@ -371,9 +371,7 @@ def one_at_a_time(operations: list[Operation]) -> list[Operation]:
     return found
 
 
-def _events(
-    source: Source, roles: Roles, rows: Iterator[tuple[int, dict[str, Any]]]
-) -> tuple[list[Operation], bool]:
+def _events(source: Source, roles: Roles, rows: Iterator[tuple[int, dict[str, Any]]]) -> tuple[list[Operation], bool]:
     """A table with a row for each event."""
     records = [(number, fields_of(source, number, row, roles)) for number, row in rows]
     recording = Recording(source, in_ns=source.in_seconds or any(fields.get("exact") for _, fields in records))

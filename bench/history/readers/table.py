@@ -70,10 +70,7 @@ def rows(source: Source) -> tuple[list[str], Iterator[tuple[int, dict[str, Any]]
             return False  # Redis refuses a lock so, and an empty cell would say nothing
         return _time(source, line, cell, separator, mark) if name in timed else _value(cell)
 
-    return header, (
-        (line, {name: typed(line, name, row) for name in row})
-        for line, row in _rows(source, text, *found)
-    )
+    return header, ((line, {name: typed(line, name, row) for name in row}) for line, row in _rows(source, text, *found))
 
 
 def _acquires(row: dict[str, str], roles: dict[str, str | None]) -> bool:

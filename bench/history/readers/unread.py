@@ -71,6 +71,4 @@ def _may_be_key(marks: list[Any], operations: list[Operation]) -> bool:
         for mark, each in zip(marks, operations, strict=True)
         if each.function in ("read", "get") and each.result not in (None, MISSING)
     ]
-    return bool(reads) and all(
-        value in written.get(key, {}).get(mark, ()) for key, mark, value in reads
-    )
+    return bool(reads) and all(value in written.get(key, {}).get(mark, ()) for key, mark, value in reads)

@@ -50,9 +50,7 @@ def run_against(trial: Trial, check: str) -> Failure | None:
     return Failure(trial, verdict, moment(verdict, record), record)
 
 
-def verdict_of(
-    check: str, trial: Trial, record: RunRecord, family: Family, models: tuple[str, ...]
-) -> Verdict | None:
+def verdict_of(check: str, trial: Trial, record: RunRecord, family: Family, models: tuple[str, ...]) -> Verdict | None:
     """The failing verdict of that check, or None; ``models``: the protocol's promises with the trial's parameters."""
     own = [verdict for verdict in (*record.verdicts, *judge_opinions(trial, record, family)) if verdict.name == check]
     if own:
@@ -61,4 +59,3 @@ def verdict_of(
         if verdict.name == check and verdict.verdict == "invalid":
             return verdict
     return None
-

@@ -66,5 +66,3 @@ class HandOver(Recovery):
 
     def _is_follower_of(self, epoch: int) -> bool:
         return self.status == FOLLOWING and epoch == self.current == self.promised
-
-

@@ -22,9 +22,7 @@ MUTANTS: tuple[Mutant, ...] = (
         name="conflict-with-own-write",
         why="The retry of a write that succeeded gets a 412, so its client reads again and adds a second time.",
         file="server",
-        edits=(
-            ('elif ctx.read(f"replaced:{put.account}/{put.if_match}") != put.id:', "else:"),
-        ),
+        edits=(('elif ctx.read(f"replaced:{put.account}/{put.if_match}") != put.id:', "else:"),),
         caught_by=("effects",),
         seed=1,
         params={"if_match": True},
@@ -33,9 +31,7 @@ MUTANTS: tuple[Mutant, ...] = (
         name="etag-from-a-clock",
         why="Two versions of one second have the same ETag, as they have the same Last-Modified.",
         file="server",
-        edits=(
-            ("old.version + 1", "ctx.wall() // 1_000_000_000"),
-        ),
+        edits=(("old.version + 1", "ctx.wall() // 1_000_000_000"),),
         caught_by=("effects",),
         seed=1,
         params={"if_match": True},

@@ -9,9 +9,7 @@ MUTANTS: tuple[Mutant, ...] = (
         name="key-not-reserved",
         why="A retry that arrives while the first try runs finds no stored reply, and runs too (mastodon#37879).",
         file="server",
-        edits=(
-            ("        self.reserved.add(charge.key)\n", ""),
-        ),
+        edits=(("        self.reserved.add(charge.key)\n", ""),),
         caught_by=("effects",),
         seed=1,
         params={"expiry_s": 86400.0, "work_s": 0.06},
@@ -60,9 +58,7 @@ MUTANTS: tuple[Mutant, ...] = (
         name="payload-not-compared",
         why="Another request with the same key gets the reply of the first, and is never carried out.",
         file="server",
-        edits=(
-            (" if first.charge == charge else MISMATCH", ""),
-        ),
+        edits=((" if first.charge == charge else MISMATCH", ""),),
         caught_by=("effects",),
         seed=1,
         params={"expiry_s": 86400.0, "key_bits": 10},
@@ -71,9 +67,7 @@ MUTANTS: tuple[Mutant, ...] = (
         name="conflict-taken-for-failure",
         why="A 409 says that the first try still runs: the customer is told of a failure, and is charged.",
         file="client",
-        edits=(
-            (" or reply.status == RUNNING", ""),
-        ),
+        edits=((" or reply.status == RUNNING", ""),),
         caught_by=("effects",),
         seed=1,
         params={"expiry_s": 86400.0, "work_s": 0.04},

@@ -117,9 +117,7 @@ class NothingLost(_OfChanges):
             if not _share(ended, holding):
                 continue
             heirs = {
-                at: held
-                for at, held in view.holdings.items()
-                if held.state in (SERVES, FENCED) and _share(ended, held)
+                at: held for at, held in view.holdings.items() if held.state in (SERVES, FENCED) and _share(ended, held)
             }
             for key, value in pairs.items():
                 where = position(key, config.placement, config.partitions)

@@ -16,9 +16,9 @@ import bench
 from bench.bundle.contents import Bundle, collect
 from bench.bundle.functions import name_of
 from bench.errors import UsageError
+from bench.execution.worker import bundle_of
 from bench.provenance import ROOT, code_version
 from bench.sweep import Sweep, load
-from bench.sweep.worker import bundle_of
 from bench.tune import Choice, Objective, Study
 from bench.tune.versions import script_hash
 

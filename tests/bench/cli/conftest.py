@@ -3,8 +3,8 @@ from click.testing import CliRunner
 
 from bench.checkers.verdict import Verdict
 from bench.cli import execute, hunt, main, violation
+from bench.execution.pools import Here
 from bench.history import HistoryBuilder
-from bench.sweep.pools import Here
 from bench.trial import Latency, Messages, Operations, Recovery, Result
 from bench.trial.record import RunRecord
 

@@ -21,8 +21,8 @@ from bench.cli.build import RunOptions, build_trial
 from bench.cli.command import command_of, same_trial
 from bench.cli.run_several import trials
 from bench.errors import UsageError
+from bench.execution.worker import ENTRY, bundle_of
 from bench.network.latency import Constant, Uniform
-from bench.sweep.worker import ENTRY, bundle_of
 from bench.trial import Trial
 from bench.trial.programs import server_names
 from tests.bench.runtime.maelstrom.test_programs import BROKEN, NODE

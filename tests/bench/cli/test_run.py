@@ -6,8 +6,8 @@ import pytest
 from bench.cli import execute, hunt
 from bench.cli.build import RunOptions, build_trial
 from bench.errors import HarnessError
+from bench.execution.pools import Here
 from bench.faults.spec import FaultRecord
-from bench.sweep.pools import Here
 from bench.trial import Bias, Floor, Latency, Operations
 from tests.bench.cli.conftest import HASH, outcome_of
 

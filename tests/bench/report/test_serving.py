@@ -235,7 +235,11 @@ def test_a_name_that_is_not_ours_is_refused(client: Client, host: str) -> None:
 def test_another_origin_may_link_to_a_page_and_fetch_nothing(client: Client) -> None:
     link = {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": "navigate", "Sec-Fetch-Dest": "document"}
     assert client.ask("/", **link).status == 200
-    for headers in (link | {"Sec-Fetch-Dest": "iframe"}, {"Sec-Fetch-Site": "same-site"}, {"Origin": "http://a.example"}):
+    for headers in (
+        link | {"Sec-Fetch-Dest": "iframe"},
+        {"Sec-Fetch-Site": "same-site"},
+        {"Origin": "http://a.example"},
+    ):
         assert client.ask(f"/{RUN}/result.json", **headers).status == 403
 
 

@@ -12,10 +12,10 @@ from pathlib import Path
 import pytest
 
 from bench.errors import UsageError
+from bench.execution.pools import connect
 from bench.provenance import ROOT
 from bench.runtime.embedded import LONGEST, SOCKET_PATH, installed, job_config, namesake, short_folder, unbroken
 from bench.runtime.ray.workers.cluster import Cluster
-from bench.sweep.pools import connect
 
 NAMES = ("bench.py", "numpy.py", "ray.py", "json.py", "protocols/__init__.py", "tests/__init__.py")
 
@@ -53,7 +53,7 @@ def test_a_file_that_hides_a_module_is_named(tmp_path: Path, monkeypatch: pytest
 
 def test_a_pool_of_processes_imports_what_is_installed(tmp_path: Path) -> None:
     program = (
-        "from bench.sweep.pools import Processes\n"
+        "from bench.execution.pools import Processes\n"
         "if __name__ == '__main__':\n"
         "    pool = Processes(1, 'bench.run:run_trial')\n"
         '    pool.submit(\'t\', b\'{"protocol": "raft", "duration": 1000000}\')\n'

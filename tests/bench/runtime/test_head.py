@@ -31,7 +31,7 @@ assert ray.get(ray.remote(lambda: os.environ["HOME"]).remote()) == os.environ["H
 """
 STARTS = {
     "run": ("from bench.runtime.ray.workers.cluster import Cluster; cluster = Cluster(None)", "cluster.close()"),
-    "sweep": ("from bench.sweep.pools import connect; connect(None)", "ray.shutdown()"),
+    "sweep": ("from bench.execution.pools import connect; connect(None)", "ray.shutdown()"),
 }
 UNGUARDED = """
 import os, pathlib, requests, time, ray

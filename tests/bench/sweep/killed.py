@@ -5,7 +5,8 @@ from __future__ import annotations
 import sys
 from pathlib import Path
 
-from bench.sweep import Options, Sweep, pools
+from bench.execution import pools
+from bench.sweep import Options, Sweep
 from bench.trial import Trial
 
 SEEDS = 20

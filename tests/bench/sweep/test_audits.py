@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from bench.execution.worker import needs_audits, run_one
 from bench.faults.spec import Nemesis
 from bench.run import run_trial
-from bench.sweep.worker import needs_audits, run_one
 from bench.trial import Trial
 from protocols.audit import Audit
 from protocols.family import Family

@@ -19,7 +19,7 @@ pytestmark = [pytest.mark.live, pytest.mark.long]
 GONE_S = 15.0
 """Left to themselves, Ray's agents stay for half a minute or more."""
 STARTS = {
-    "simulated": "from bench.sweep.pools import RayTasks; started = RayTasks()",
+    "simulated": "from bench.execution.pools import RayTasks; started = RayTasks()",
     "live": "from bench.run import open_session; started = open_session()",
 }
 

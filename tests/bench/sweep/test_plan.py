@@ -305,7 +305,7 @@ def test_cells_that_are_alike_are_said_to_be(tmp_path: Path, monkeypatch: pytest
 def test_the_order_of_live_trials_is_tested(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     from contextlib import contextmanager
 
-    from bench.sweep import live as live_module
+    from bench.execution import live as live_module
 
     runs = iter(range(1000))
 

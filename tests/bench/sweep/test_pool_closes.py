@@ -9,7 +9,7 @@ from bench.provenance import ROOT
 
 PROGRAM = """
 import os, struct
-from bench.sweep.pools import Processes
+from bench.execution.pools import Processes
 
 pool = Processes(1, work=max)
 pool.submit(0, "a")

@@ -13,9 +13,9 @@ from unittest.mock import MagicMock, Mock
 import pytest
 
 from bench.errors import HarnessError
-from bench.sweep import pools
-from bench.sweep.live import live_session
-from bench.sweep.pools import RETRIES, Here, RayTasks
+from bench.execution import pools
+from bench.execution.live import live_session
+from bench.execution.pools import RETRIES, Here, RayTasks
 from bench.trial import Trial
 
 

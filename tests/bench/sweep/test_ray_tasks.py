@@ -11,7 +11,7 @@ import msgspec
 import pytest
 
 from bench.errors import UsageError
-from bench.sweep.pools import RayTasks, connect
+from bench.execution.pools import RayTasks, connect
 from bench.trial import Result, Trial
 
 pytestmark = [pytest.mark.live, pytest.mark.slow]

@@ -21,14 +21,16 @@ import psutil
 import pytest
 
 from bench.errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, HarnessError, UsageError
+from bench.execution import live as live_module
+from bench.execution import pools
+from bench.execution.worker import run_one
 from bench.provenance import ROOT
 from bench.report.conclusions import order_of_live
 from bench.results.store import alone
 from bench.runtime.calibration import keep
-from bench.sweep import Options, Sweep, SweepResult, Threshold, pools, runner
-from bench.sweep import live as live_module
+from bench.sweep import Options, Sweep, SweepResult, Threshold
+from bench.sweep import phases as runner
 from bench.sweep.progress import Tally
-from bench.sweep.worker import run_one
 from bench.trial import Floor, Result, ServiceTimes, Trial
 
 from . import fake
@@ -273,7 +275,7 @@ def test_a_worker_that_dies_is_replaced_and_its_trial_run_again(
     def trial(nodes: int) -> Trial:
         return Trial(protocol="raft", nodes=nodes, params={"die_unless": str(flag)})
 
-    monkeypatch.setattr("bench.sweep.runner.FIRST_LOOK_S", -1.0)  # it would run in this very process
+    monkeypatch.setattr("bench.sweep.phases.FIRST_LOOK_S", -1.0)  # it would run in this very process
     result = run(sweep(trial=trial, seeds=6), tmp_path / "run", jobs=2)
     assert flag.exists()
     assert [row.result.error for row in result.rows] == [None] * 12
@@ -282,7 +284,7 @@ def test_a_worker_that_dies_is_replaced_and_its_trial_run_again(
 def test_a_trial_that_always_kills_its_worker_becomes_a_failed_row(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("bench.sweep.runner.FIRST_LOOK_S", -1.0)
+    monkeypatch.setattr("bench.sweep.phases.FIRST_LOOK_S", -1.0)
     result = run(sweep(grid={"nodes": [1], "fault": ["die"]}, seeds=3), tmp_path / "run", jobs=2)
     assert [bool(row.result.error) for row in result.rows] == [True] * 3
     assert "died" in (result.rows[0].result.error or ""), "in a process pool or as a Ray task"

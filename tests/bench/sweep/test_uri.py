@@ -16,7 +16,7 @@ from bench.errors import HarnessError, UsageError
 from bench.provenance import provenance
 from bench.results import mirror, store
 from bench.sweep import Options, Sweep, SweepResult
-from bench.sweep.runner import Runner
+from bench.sweep.phases import Runner
 from bench.trial import Trial
 from bench.uris import redacted
 

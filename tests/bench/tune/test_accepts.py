@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from bench.errors import UsageError
-from bench.sweep.worker import run_one
+from bench.execution.worker import run_one
 from bench.tune.api import TuneOptions, resolve, tune
 from bench.tune.scripts import load
 from bench.tune.starts import starts

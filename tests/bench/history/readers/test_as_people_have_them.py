@@ -301,8 +301,10 @@ def test_objects_in_any_layout(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "words"),
     [
-        (jsonl(STALE).replace('"process": 0', '"process": null', 1),
-         "line 1: it does not say which process it belongs to"),
+        (
+            jsonl(STALE).replace('"process": 0', '"process": null', 1),
+            "line 1: it does not say which process it belongs to",
+        ),
         (jsonl(STALE).replace('"f": "write"', '"f": ""', 1), "line 1: it does not say what was begun (f)"),
         ("client,key,value,start_ms,end_ms\n1,x,1,0,10\n", "no column says what was done (op): 'client', 'key'"),
         ("client,op,key,value\n1,write,x,1\n", "line 1: this is a table, and no column says when it began and ended"),

@@ -14,7 +14,7 @@ from ..errors import HarnessError
 from ..runtime.calibration import keep
 from ..stats.assess import failed, with_floor
 from ..trial import Floor, Result, Trial
-from .hosts import has_cluster
+from .cluster import has_cluster
 from .pools import RETRIES
 from .worker import ENTRY, run_one
 

@@ -83,7 +83,7 @@ def all_reserved() -> bool:
 
 def check_simulation(sender: Sender) -> None:
     """Raise :class:`UsageError` if a machine cannot simulate trials with the sender's code."""
-    sender.check(SIMULATION, ["bench.sweep.worker", "bench.run"])
+    sender.check(SIMULATION, ["bench.execution.worker", "bench.run"])
 
 
 def check_live(address: str | None, trials: Iterable[Trial]) -> None:

@@ -13,6 +13,11 @@ import msgspec
 
 from ..bundle import families, loading, programs
 from ..errors import UsageError
+from ..execution import cluster as hosts
+from ..execution import live
+from ..execution import parallel_live as lanes
+from ..execution.pools import Pool, choose, on_cluster
+from ..execution.worker import ENTRY, THEN, bundle_of, run_one
 from ..provenance import provenance
 from ..results.grid import Build, Cell, Point, same
 from ..results.mirror import shown
@@ -23,12 +28,9 @@ from ..stats.knee import Saturation
 from ..stats.looks import Precision
 from ..trial import Result, Trial
 from ..units import plural
-from . import hosts, lanes, live
 from .plan import Fixed, Plan, Saturating, UntilNarrow
-from .pools import Pool, choose, on_cluster
 from .preparing import default_folder, estimate_live_s
 from .progress import Board, Mean, Progress, make_progress
-from .worker import ENTRY, THEN, bundle_of, run_one
 
 FIRST_LOOK_S = 6.0
 FIRST_SHARE = 0.05

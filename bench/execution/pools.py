@@ -22,8 +22,8 @@ from ..runtime import ownray, receiving
 from ..runtime.embedded import start_forkserver
 from ..runtime.sending import Sender
 from ..waiting import limits, no_worker
-from .hosts import all_reserved, check_simulation, has_cluster
-from .hosts import connect as connect
+from .cluster import all_reserved, check_simulation, has_cluster
+from .cluster import connect as connect
 from .worker import ENTRY, bundle_of, run_encoded, start_worker
 
 RETRIES = 2

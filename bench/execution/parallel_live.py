@@ -117,7 +117,7 @@ class _Lane:
 
 
 class Lanes:
-    """Runs at most so many live trials at once; a :class:`bench.sweep.pools.Pool`."""
+    """Runs at most so many live trials at once; a :class:`bench.execution.pools.Pool`."""
 
     def __init__(
         self, most: int, entry: str = ENTRY, bundle: Bundle | None = None, trials: LiveTrials | None = None
@@ -138,7 +138,7 @@ class Lanes:
         return sum(lane.job is not None for lane in self._lanes.values())
 
     def submit(self, tag: Tag, trial: bytes) -> None:
-        """See :class:`bench.sweep.pools.Pool`. Trials start in :meth:`collect`."""
+        """See :class:`bench.execution.pools.Pool`. Trials start in :meth:`collect`."""
         decoded = msgspec.json.decode(trial, type=Trial)
         self._waiting.append(_Job(tag, decoded, () if self._trials is None else self._trials.session.demand(decoded)))
 
@@ -184,7 +184,7 @@ class Lanes:
         return ours
 
     def collect(self, timeout_s: float) -> list[Done]:
-        """See :class:`bench.sweep.pools.Pool`.
+        """See :class:`bench.execution.pools.Pool`.
 
         Raises:
             HarnessError: lanes die again and again, or Ray has died.
@@ -230,11 +230,11 @@ class Lanes:
         return answer, bool(lost)
 
     def remarks(self) -> list[str]:
-        """See :class:`bench.sweep.pools.Pool`."""
+        """See :class:`bench.execution.pools.Pool`."""
         return []
 
     def close(self) -> None:
-        """See :class:`bench.sweep.pools.Pool`: lanes end their sessions; one that is amid a trial is ended."""
+        """See :class:`bench.execution.pools.Pool`: lanes end their sessions; one that is amid a trial is ended."""
         for pipe, lane in self._lanes.items():
             if lane.job is not None:
                 lane.process.terminate()
