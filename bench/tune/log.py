@@ -17,6 +17,8 @@ from .. import limits
 from ..checkers import harm as harms
 from ..errors import UsageError
 from ..results.harmed import Harmed
+from ..results.store import RunFolder
+from ..trial import Result
 from ..trial.promises import only_liveness
 
 BEYOND = "beyond"
@@ -56,6 +58,8 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
         harm: what its clients lost; a harm that was not measured is absent.
         unchecked: it is valid although no safety property was checked.
         version: of the code and the script that measured it.
+        result: the whole result, which ``trials.jsonl`` leaves out. None for a function, and in folders of early
+            releases.
     """
 
     key: str
@@ -71,6 +75,7 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
     harm: dict[str, harms.Harm] = {}
     unchecked: bool = False
     version: str = ""
+    result: Result | None = None
 
     @property
     def harmful(self) -> bool:
@@ -103,6 +108,9 @@ class Log:
         self.path = folder / "trials.jsonl"
         self.kept: dict[str, Measurement] = {}
         self._read()
+        for row in RunFolder(folder).rows():
+            if row.key in self.kept:
+                self.kept[row.key] = msgspec.structs.replace(self.kept[row.key], result=row.result)
 
     def _read(self) -> None:
         if not self.path.exists():
@@ -137,8 +145,14 @@ class Log:
         if not listed:
             return
         with self.path.open("ab") as file:
-            file.write(b"".join(msgspec.json.encode(each) + b"\n" for each in listed))
+            file.write(b"".join(_line(each) for each in listed))
         self.kept.update({each.key: each for each in listed})
+
+
+def _line(found: Measurement) -> bytes:
+    fields = msgspec.structs.asdict(found)
+    del fields["result"]
+    return msgspec.json.encode(fields) + b"\n"
 
 
 def harm_of(found: Sequence[Measurement]) -> Harmed:

@@ -225,6 +225,7 @@ def measurement(key: str, point: Point, seed: int, result: Result, study: Study)
         took_s=result.took_s,
         harm=result.harm,
         unchecked=unchecked(result),
+        result=result,
     )
 
 

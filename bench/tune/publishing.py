@@ -79,7 +79,7 @@ def _reference(study: Study, result: StudyResult, folder: Path) -> list[Measurem
         return []
     first = [each for each in reversed(Log(folder).kept.values()) if each.seed == seed]
     found = [next(each for each in first if same_point(each.point, point)) for point in points]
-    return [msgspec.structs.replace(each, key="", version="", took_s=0.0) for each in found]
+    return [msgspec.structs.replace(each, key="", version="", took_s=0.0, result=None) for each in found]
 
 
 def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Path, target: Target) -> None:
