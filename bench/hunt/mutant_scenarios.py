@@ -21,7 +21,9 @@ from .shrink.untimed import play
 from .torture import torture
 
 FOLDER = Path(__file__).with_name("scenarios")
-SHRINK_S = 30.0
+SHRINK_S = 120.0
+MOST_STEPS = 200
+"""A longer schedule depends on the trace almost as much as a seed does."""
 
 
 def path_of(protocol: str, mutant: str) -> Path:
@@ -57,7 +59,8 @@ def scenario_works(protocol: str, mutant: str) -> bool:
 def write_scenario(protocol: str, mutant: Mutant, seed: int) -> bool:
     """Shrink the torture trial of a seed that catches the mutant to steps, and store them as its scenario.
 
-    Returns False, and stores nothing, if steps cannot show the violation: audits and liveness need a timed trial.
+    Returns False, and stores nothing, if no short list of steps shows the violation. Audits and liveness need a timed
+    trial.
     """
     trial = torture(protocol, seed, mutant.name)
     steps, _ = record_steps(trial, *prepare(trial))
@@ -66,7 +69,8 @@ def write_scenario(protocol: str, mutant: Mutant, seed: int) -> bool:
     if check is None:
         return False
     found = Shrunk(check, "")
-    if not shrink(trial, check, found, budget_s=SHRINK_S):
+    shrink(trial, check, found, budget_s=SHRINK_S)
+    if found.schedule is None or len(found.schedule.steps) > MOST_STEPS:
         return False
     path = path_of(protocol, mutant.name)
     path.parent.mkdir(parents=True, exist_ok=True)

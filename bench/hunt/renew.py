@@ -111,7 +111,8 @@ def _renew_one(protocol: str, mutant: Mutant, limit: int, rare: bool) -> bool:
         if not written:
             return False
     broken = has_scenario(protocol, mutant.name) and not shown
-    if broken or (not shown and seed > RARE):
+    # A rare mutant without a scenario whose seed still works has been tried before, and did not shrink to steps.
+    if broken or (not shown and seed > RARE and (rare or seed != mutant.seed)):
         if write_scenario(protocol, mutant, seed):
             say("wrote its scenario")
         elif broken:
@@ -129,7 +130,7 @@ def renew(protocol: str, mutants: Iterable[Mutant], limit: int, rare: bool = Fal
 @click.command()
 @click.argument("protocols", nargs=-1)
 @click.option("--limit", default=LIMIT, show_default=True, help="Seeds to try per mutant.")
-@click.option("--rare", is_flag=True, help="Also search for rare mutants whose scenario still works.")
+@click.option("--rare", is_flag=True, help="Give rare mutants both a seed and a scenario, even if one works.")
 @click.option("--unnoted", is_flag=True, help="Also search for mutants that have no seed yet (seed=0).")
 def main(protocols: tuple[str, ...], limit: int, rare: bool, unnoted: bool) -> None:
     """Renew the noted seed and the scenario of each mutant of PROTOCOLS where they no longer catch it."""

@@ -16,8 +16,8 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("election_safety",),
-        seed=383,
-        extremes=(),
+        seed=4,
+        extremes=("deposed",),
     ),
     Mutant(
         name="term-not-persisted",
@@ -46,8 +46,8 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("election_safety", "leader_completeness"),
-        seed=430,
-        extremes=(),
+        seed=4,
+        extremes=("deposed",),
     ),
     Mutant(
         name="old-term-committed-by-counting",
@@ -70,8 +70,8 @@ CORE: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("return (last_term, last_index) >= (my_term, my_index)", "return last_index >= my_index"),),
         caught_by=("leader_completeness", "state_machine_safety"),
-        seed=594,
-        extremes=(),
+        seed=1,
+        extremes=("deposed",),
     ),
     Mutant(
         name="commit-beyond-match",

@@ -23,8 +23,8 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("survival", "agreement", "linearizable"),
         params={"view_timeout_s": (0.02, 0.03)},
-        seed=107,
-        extremes=(),
+        seed=1,
+        extremes=("deposed",),
     ),
     Mutant(
         name="new-primary-keeps-its-log",

@@ -30,8 +30,8 @@ MUTANTS: tuple[Mutant, ...] = (
         file="recovery",
         edits=(("if len(self.histories) < self.quorum or", "if len(self.histories) < self.quorum - 1 or"),),
         caught_by=_LOST,
-        seed=115,
-        extremes=(),
+        seed=2,
+        extremes=("deposed",),
     ),
     Mutant(
         name="promise-not-persisted",

@@ -27,7 +27,6 @@ def written(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[tuple[str, 
     found: list[tuple[str, str, int]] = []
     monkeypatch.setattr(renew, "_write", lambda *what: found.append(what) or True)
     monkeypatch.setattr(mutant_scenarios, "FOLDER", tmp_path)
-    monkeypatch.setattr(mutant_scenarios, "SHRINK_S", 0.2)
     (tmp_path / "raft").mkdir()
     return found
 
