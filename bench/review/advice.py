@@ -6,11 +6,17 @@ from collections.abc import Mapping
 
 from ..durations.distribution import seconds_in
 from ..questions.own_keys import own_unit
+from ..questions.subjects.kafka import BROKERS, SET_DEFAULT
 from .cases import Case
 from .keys import CLUSTER, KEYS, Key
 
 _STANDBYS = ("synchronous-mode", "synchronous-mode-strict", "synchronous-node-count")
+_ENABLE_ELR = ("eligible.leader.replicas.version", "1 (by kafka-features.sh)")
 _CAUTIONS = {
+    _ENABLE_ELR: (
+        "Enabling eligible leader replicas can replace the brokers' min.insync.replicas with the controller's, which "
+        f"is 1 by default. First make the brokers' value N the cluster's default: {BROKERS} {SET_DEFAULT}"
+    ),
     ("synchronous_mode", "quorum"): "The value quorum needs Patroni 4.0 on every member; before that, set true.",
     ("default.replication.factor", "3"): (
         "Existing topics keep their replicas: add some with kafka-reassign-partitions.sh before you raise the minimum."
@@ -38,7 +44,7 @@ def in_own_keys(case: Case, advised: Mapping[str, str]) -> dict[str, str]:
         if zookeeper and zookeeper.value:  # so it is older than Kafka 4.0, and has no eligible leader replicas
             changed["flush"] = "yes"
         else:
-            found["eligible.leader.replicas.version"] = "1 (by kafka-features.sh)"
+            found.update([_ENABLE_ELR])
     if flush := changed.pop("flush", None):
         written = case.settings["flush"].name if "flush" in case.settings else "log.flush.interval.messages"
         found[written] = "1" if flush == "yes" else "(remove the key)"

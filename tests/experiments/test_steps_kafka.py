@@ -12,7 +12,7 @@ from pathlib import Path
 from bench.provenance import ROOT
 from bench.questions import Configuration
 from tests.bench.runtime.systems.clusters import starts
-from tests.bench.runtime.systems.existing.java_servers import WITHIN_S, OwnKafka
+from tests.bench.runtime.systems.existing.java_servers import WITHIN_S, OwnKafka, OwnKafkaController
 from tests.bench.runtime.systems.existing.servers import until
 from tests.docs.pages import blocks
 
@@ -30,6 +30,15 @@ def commands(step: Configuration, broker: OwnKafka) -> list[list[str]]:
     return [words for line in text.splitlines() if (words := shlex.split(line, comments=True))]
 
 
+def set_default(step: Configuration, broker: OwnKafka) -> None:
+    """Read the brokers' minimum with the step's first command, and put it for N into the second."""
+    (*describe, pipe, grep, pattern), alter = commands(step, broker)
+    assert (pipe, grep) == ("|", "grep")
+    reported = [line.split()[0] for line in broker.tool(*describe).splitlines() if re.search(pattern, line)]
+    highest = max(int(each.removeprefix("min.insync.replicas=")) for each in reported)
+    broker.tool(*(word.replace("=N", f"={highest}") for word in alter))
+
+
 def pairs(lines: Sequence[str]) -> dict[str, str]:
     return dict(line.partition("#")[0].strip().split("=") for line in lines if not line.startswith("#"))
 
@@ -37,8 +46,8 @@ def pairs(lines: Sequence[str]) -> dict[str, str]:
 class Operator:
     """One who follows the steps, and after each writes a record and looks for all earlier ones."""
 
-    def __init__(self, stack: ExitStack) -> None:
-        self.stack, self.first = stack, stack.enter_context(OwnKafka())
+    def __init__(self, stack: ExitStack, first: OwnKafka) -> None:
+        self.stack, self.first = stack, stack.enter_context(first)
         self.brokers, self.producer = [self.first], {"acks": "1"}
         self.written = [f"record {number}" for number in range(1000)]
         self.first.tool("kafka-topics.sh", "--bootstrap-server", self.first.bootstrap, "--create", "--topic", TOPIC,
@@ -51,6 +60,8 @@ class Operator:
             self.configure_producers(step.lines)
         elif "plan.json" in text:
             self.reassign(step)
+        elif "--entity-default" in text:
+            set_default(step, self.first)
         else:
             for words in commands(step, self.first):
                 self.first.tool(*words)
@@ -105,6 +116,13 @@ class Operator:
         entries = admin.describe_configs([topic])[topic].result().values()
         return {each.name: each.value for each in entries if each.source == ConfigSource.DYNAMIC_TOPIC_CONFIG.value}
 
+    def minimum(self, name: str) -> int:
+        """The min.insync.replicas of a topic, wherever it comes from."""
+        from confluent_kafka.admin import ConfigResource
+
+        admin, topic = self.first.admin(), ConfigResource("topic", name)
+        return int(admin.describe_configs([topic])[topic].result()["min.insync.replicas"].value)
+
     def in_sync(self) -> int:
         return len(self.first.admin().list_topics(TOPIC, WITHIN_S).topics[TOPIC].partitions[0].isrs)
 
@@ -121,7 +139,7 @@ def test_one_broker_becomes_three_that_acknowledge_together(tmp_path: Path) -> N
     text = "\n".join(line for step in steps for line in step.lines)
     assert all(each in text for each in ("plan.json", "--feature", "--add-config", "timeout.ms", "--delete-config"))
     with ExitStack() as stack:
-        operator = Operator(stack)
+        operator = Operator(stack, OwnKafka())
         for step in steps:
             operator.follow(step)
 
@@ -132,6 +150,24 @@ def test_one_broker_becomes_three_that_acknowledge_together(tmp_path: Path) -> N
         once = {"acks": operator.producer["acks"], "retries": 0}  # retries would hide the cause behind a timeout
         assert broker.produce(TOPIC, ["alone"], once) == ["NOT_ENOUGH_REPLICAS"]
         assert broker.records(TOPIC) == [*operator.written, "with two"]
+
+
+@starts("apache-kafka")
+def test_enabling_eligible_leader_replicas_keeps_the_minimum_of_other_topics(tmp_path: Path) -> None:
+    """The controller's file lacks the key, and the brokers' value is not that of the topic in the question."""
+    steps = printed("kafka-acks", "acks=all replicas=3 min-insync=2 elr=no", tmp_path)
+    assert any("--feature" in line for step in steps for line in step.lines)
+    with ExitStack() as stack:
+        controller = stack.enter_context(OwnKafkaController())
+        operator = Operator(stack, OwnKafka(1, controller, properties={"min.insync.replicas": 3}))
+        operator.first.tool(
+            "kafka-topics.sh", "--bootstrap-server", operator.first.bootstrap, "--create", "--topic", "payments"
+        )
+        assert operator.minimum("payments") == 3
+        for step in steps:
+            operator.follow(step)
+            assert operator.minimum("payments") == 3, step.where
+        assert operator.minimum(TOPIC) == 2
 
 
 def test_the_pages_of_both_servers_have_no_steps_of_their_own() -> None:

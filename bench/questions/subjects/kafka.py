@@ -9,6 +9,17 @@ from ...units import plural
 
 ALTER = "kafka-configs.sh --bootstrap-server HOST:9092 --alter --entity-type topics --entity-name TOPIC \\"
 FEATURES = "kafka-features.sh --bootstrap-server HOST:9092 upgrade --feature eligible.leader.replicas.version=1"
+BROKERS = "kafka-configs.sh --bootstrap-server HOST:9092 --entity-type brokers"
+SET_DEFAULT = "--entity-default --alter --add-config min.insync.replicas=N"
+# N stays a placeholder, because the input min-insync is one topic's value, which may override the brokers'.
+KEEP_MINIMUM = (
+    "# Without a cluster-wide min.insync.replicas, the next step creates one from the controller's file (1 by",
+    "# default). It overrides the brokers' values, so it can lower the minimum of every topic that sets none.",
+    f"{BROKERS} --describe --all | grep ' min.insync.replicas='",
+    "# N is the value that the brokers report, or the highest if they differ.",
+    f"{BROKERS} \\",
+    f"  {SET_DEFAULT}",
+)
 
 
 class Setting(NamedTuple):
@@ -77,7 +88,10 @@ def steps(now: Setting, best: Setting, *, brokers: int, needs_elr: bool) -> list
         )
         found.append(Configuration("the brokers of the topic", lines))
     if best.eligible and not now.eligible:
-        found.append(Configuration("the cluster's features (Kafka 4.0 or later)", (FEATURES,)))
+        found.append(Configuration("the cluster's default minimum (Kafka 4.0 or later)", KEEP_MINIMUM))
+        found.append(
+            Configuration("the cluster's features, once that default is set (Kafka 4.0 or later)", (FEATURES,))
+        )
     keys = [f"min.insync.replicas={best.min_insync}", f"unclean.leader.election.enable={str(best.unclean).lower()}"]
     keys += ["flush.messages=1"] * best.flush
     where = "the topic's configuration" + ", while all its replicas are in sync" * (best.minimum > now.minimum)

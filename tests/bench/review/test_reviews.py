@@ -219,6 +219,8 @@ def test_a_placeholder_for_a_timeout_leaves_the_verdict_on_losses() -> None:
 def test_advice_says_what_writing_the_key_does_not_do() -> None:
     assert "Patroni 4.0" in about(reviewed(sample("patroni.yml")), "synchronous_mode").text
     assert "Existing topics" in about(reviewed({"a.properties": "node.id=1\n"}), "default.replication.factor").text
+    older = reviewed({"a.properties": "node.id=1\ndefault.replication.factor=3\nmin.insync.replicas=2\n"}, elr="no")
+    assert "--entity-default --alter --add-config min.insync.replicas=N" in about(older, "elr").text
     assert "not a key" in about(reviewed(sample("etcd.yaml")), "initial-cluster").advised["members"]
 
 

@@ -60,10 +60,11 @@ class OwnJava(Own):
 class OwnKafka(OwnJava):
     """The first broker is the controller. ``advertised``: more listeners, each with the address that it claims.
 
-    The tests themselves use a listener without TLS, at ``port``.
+    The tests themselves use a listener without TLS, at ``port``. ``properties`` are merged into its file.
     """
 
     name = "apache-kafka"
+    first_roles = "broker,controller"
     names = tuple(f"QUORUMBENCH_KAFKA_{each}" for each in ("PASSWORD", "CACERT", "CERT", "KEY"))
     TOOLS: Mapping[str, str] = {
         "kafka-configs.sh": "org.apache.kafka.tools.ConfigCommand",
@@ -75,10 +76,15 @@ class OwnKafka(OwnJava):
     }
 
     def __init__(
-        self, number: int = 1, first: OwnKafka | None = None, advertised: Mapping[str, str] = {}, secure: bool = False
+        self,
+        number: int = 1,
+        first: OwnKafka | None = None,
+        advertised: Mapping[str, str] = {},
+        secure: bool = False,
+        properties: Mapping[str, object] = {},
     ) -> None:
         super().__init__(secure=secure)
-        self.number, self.first, self.advertised = number, first or self, advertised
+        self.number, self.first, self.advertised, self.properties = number, first or self, advertised, properties
         further = (*advertised, *["SECURE"] * secure, *["CONTROLLER"] * (first is None))
         self.ports = {"PLAIN": self.port} | {name: free_port() for name in further}
         self.bootstrap = f"{HOST}:{self.port}"
@@ -94,18 +100,18 @@ class OwnKafka(OwnJava):
     def install(self) -> None:
         super().install()
         listeners = {name: f"{HOST}:{port}" for name, port in self.ports.items()}
-        protocols = dict.fromkeys((*listeners, "CONTROLLER"), "PLAINTEXT") | {"SECURE": "SASL_SSL"}
+        protocols = dict.fromkeys((*listeners, "PLAIN", "CONTROLLER"), "PLAINTEXT") | {"SECURE": "SASL_SSL"}
         login = f'org.apache.kafka.common.security.plain.PlainLoginModule required user_me="{PASSWORD}";'
         properties = {
             "node.id": self.number,
-            "process.roles": "broker,controller" if self.first is self else "broker",
+            "process.roles": self.first_roles if self.first is self else "broker",
             "log.dirs": "data",
             "listeners": ",".join(f"{name}://{where}" for name, where in listeners.items()),
             "advertised.listeners": ",".join(f"{n}://{where}" for n, where in {**listeners, **self.advertised}.items()),
             "listener.security.protocol.map": ",".join(f"{name}:{each}" for name, each in protocols.items()),
             "inter.broker.listener.name": "PLAIN",
             "controller.listener.names": "CONTROLLER",
-            "controller.quorum.voters": f"1@{HOST}:{self.first.ports['CONTROLLER']}",
+            "controller.quorum.voters": f"{self.first.number}@{HOST}:{self.first.ports['CONTROLLER']}",
             "metric.reporters": "",
             "log.cleaner.dedupe.buffer.size": 2 << 20,
             "offsets.topic.num.partitions": 1,
@@ -120,6 +126,7 @@ class OwnKafka(OwnJava):
             "ssl.keystore.location": "pair",
             "ssl.truststore.type": "PEM",
             "ssl.truststore.location": "ca",
+            **self.properties,
         }
         (self.folder / "server.properties").write_text("".join(f"{k}={v}\n" for k, v in properties.items()))
         if self.first is self:
@@ -180,6 +187,19 @@ class OwnKafka(OwnJava):
         topics = [name for name in admin.list_topics(timeout=WITHIN_S).topics if not name.startswith("__")]
         groups = [each.group_id for each in admin.list_consumer_groups(request_timeout=WITHIN_S).result().valid]
         return dict.fromkeys(groups) | {name: name.startswith("quorumbench") or self.records(name) for name in topics}
+
+
+class OwnKafkaController(OwnKafka):
+    """A controller that is no broker, as in production. Give it to each broker as ``first``."""
+
+    first_roles = "controller"
+
+    def __init__(self) -> None:
+        super().__init__(number=0)
+        del self.ports["PLAIN"]
+
+    def ping(self) -> None:
+        socket.create_connection((HOST, self.ports["CONTROLLER"])).close()
 
 
 class OwnCassandra(OwnJava):
