@@ -91,7 +91,9 @@ def understood(name: str, value: object, known: Mapping[str, Input]) -> tuple[st
         UsageError: the name is unknown, or the value is empty.
     """
     key, unit = _meant(name, known)
-    text = _text(value, unit or known[key].unit)
+    # A number from Python is in the input's unit, unless the name is a system's key that has a unit of its own.
+    of_key = own_unit(name) if known[key].unit == "s" else ""
+    text = _text(value, unit or of_key or known[key].unit)
     if not text:
         raise UsageError(f"{name} has no value: give {known[key].form}")
     return key, text + unit * bool(_BARE.fullmatch(text))

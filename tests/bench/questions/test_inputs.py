@@ -10,7 +10,7 @@ from random import Random
 import pytest
 
 from bench.errors import UsageError
-from bench.questions import distribution, inputs, links
+from bench.questions import catalog, distribution, inputs, links
 from bench.questions.situation import read
 
 from .majority import Situation
@@ -114,6 +114,25 @@ class Keys:
 @pytest.mark.parametrize(("name", "system"), [("timeout", "a"), ("ticks", "b"), ("lockAtMostFor", "c")])
 def test_a_key_that_one_system_has_selects_it(name: str, system: str) -> None:
     assert read(Keys, [(name, 5)])[0].system == system
+
+
+@pytest.mark.parametrize(
+    ("question", "name", "number", "field", "seconds"),
+    [
+        ("kafka-acks", "request.timeout.ms", 3000, "request_timeout", 3),
+        ("kafka-acks", "request_timeout", 3, "request_timeout", 3),
+        ("election-timeout", "tickTime", 2000, "tick_time", 2),
+        ("election-timeout", "election_timeout", 2, "election_timeout", 2),
+        ("failover-timeout", "down-after-milliseconds", 5000.0, "down_after", 5),
+        ("lock-ttl", "px", 500, "ttl", 0.5),
+        ("lock-ttl", "ex", 500, "ttl", 500),
+    ],
+)
+def test_a_number_from_python_is_in_the_unit_of_its_key(
+    question: str, name: str, number: float, field: str, seconds: float
+) -> None:
+    given, _ = read(catalog.load(catalog.paths()[question]).situation, [(name, number)])
+    assert getattr(given, field) == seconds
 
 
 def test_a_key_from_a_configuration_file_brings_its_unit() -> None:
