@@ -48,7 +48,7 @@ def prepare(trial: Trial) -> tuple[Family, Any, Any]:
     trial.validate()
     family = load_family(trial.protocol, trial.mutant)
     if trial.protocol in protocol_names() and (is_users(family) or trial.protocol in families.FILES):
-        check_family(family)
+        check_family(family, decoding=trial.runtime != "sim" or trial.codec)
     server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
     if trial.link == "packets" and real_system(trial.protocol) is None:
         raise UsageError(f"link 'packets' is for real systems, and {trial.protocol} is a protocol: use tcp or ray")

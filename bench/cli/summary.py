@@ -249,6 +249,8 @@ def print_summary(out: Console, result: Result, kept: str | None) -> None:
     out.print(_line("checks", _checks(result)))
     for place, (name, reason) in enumerate(sorted(result.not_applicable.items())):
         out.print(_line("" if place else "did not apply", f"{name}: {reason}"))
+    for warning in result.warnings:
+        out.print(_line("warning", Text(warning, "yellow")))
     if result.trace_hash is not None:
         out.print(_line("trace", f"{result.trace_hash} ({number(result.events)} events in {duration(result.took_s)})"))
     if kept is not None:

@@ -7,8 +7,9 @@ import inspect
 import os
 import re
 import traceback
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from types import FrameType
 from typing import Any
 
 import msgspec
@@ -34,30 +35,46 @@ def is_users(family: Family) -> bool:
     return not (is_ours(family.server.__module__) and is_ours(family.client.__module__))
 
 
-def check_family(family: Family) -> None:
-    """Raise :class:`UsageError` for a declaration that cannot run in both runtimes."""
+def check_family(family: Family, *, decoding: bool = True) -> None:
+    """Raise :class:`UsageError` for a declaration that cannot run. ``decoding``: the run decodes its messages."""
     for field, role in (("server", family.server), ("client", family.client)):
         if role is Node:
             stock = ", such as protocols.consensus.clients.LogClient" if field == "client" else ""
             raise UsageError(f"the protocol {family.name!r} has no {field}: set Family.{field} to a node class{stock}")
-        _check_role(role)  # type: ignore[arg-type]  # mypy takes classes for unhashable
+    if decoding and (problems := undecodable(family)):
+        raise UsageError(problems[0])
     for name in family.excludes:
         if name not in EXCLUDABLE:
             raise unknown_name(f"fault in Family.excludes of {family.name}", name, EXCLUDABLE)
 
 
+def undecodable(family: Family) -> list[str]:
+    """A sentence for each role that declares a type which only the simulator can use."""
+    found = (_undecodable(role) for role in (family.server, family.client))  # type: ignore[arg-type]  # unhashable to mypy
+    return list(filter(None, found))
+
+
 @functools.lru_cache(maxsize=256)
-def _check_role(role: type[Node]) -> None:
+def _undecodable(role: type[Node]) -> str:
     for kind in (*message_types(role), *role.stored.values(), role):
         try:
             message_decoder(role) if kind is role else _decoder(kind)
         except TypeError as error:
             culprit = kind if isinstance(kind, type) else role
-            raise UsageError(f"{_defined_at(culprit)}: {culprit.__name__} cannot be decoded on Ray: {error}") from None
+            return f"{_defined_at(culprit)}: {culprit.__name__} cannot be decoded on Ray: {error}"
+    return ""
 
 
-def check_value(value: Any, kind: Any, what: str) -> None:
-    """Raise :class:`ConventionError` unless the value can be encoded, and is the same when decoded as that type."""
+def check_encodable(message: Any) -> None:
+    """Raise :class:`ConventionError` for a message that no runtime can send: the simulator hashes its encoding."""
+    try:
+        _encode(message)
+    except (msgspec.MsgspecError, TypeError, OverflowError) as error:
+        raise ConventionError(f"a field of {type(message).__name__} cannot be encoded: {error}") from None
+
+
+def mismatch(value: Any, kind: Any, what: str) -> str:
+    """Why the value would not be the same after Ray has encoded it and decoded it as that type; empty if it would."""
     try:
         decoded = _decoder(kind).decode(_encode(value))
     except (msgspec.MsgspecError, TypeError, OverflowError) as error:
@@ -65,24 +82,55 @@ def check_value(value: Any, kind: Any, what: str) -> None:
         if isinstance(value, msgspec.Struct) and value.__struct_config__.array_like:
             names = ("",) * (value.__struct_config__.tag is not None) + value.__struct_fields__
             said = re.sub(r"\$\[(\d+)]", lambda place: f"$.{names[int(place[1])]}", said)
-        raise ConventionError(f"{what} does not match its declared type, which Ray needs: {said}") from None
+        return f"{what} does not match its declared type, which Ray needs: {said}"
     if decoded != value and repr(decoded) != repr(value):  # NaN is unequal to itself
-        raise ConventionError(f"{what} does not match its declared type: on Ray, {value!r} would become {decoded!r}")
+        return f"{what} does not match its declared type: on Ray, {value!r} would become {decoded!r}"
+    return ""
+
+
+def users_line(frames: Iterable[tuple[FrameType, int]]) -> str:
+    """``FILE:LINE`` of the first of these frames that runs a user's code; empty if none does."""
+    for frame, line in frames:
+        if not is_ours(_module(frame)):
+            return f"{os.path.relpath(frame.f_code.co_filename)}:{line}"
+    return ""
 
 
 @contextmanager
 def naming_the_line(family: Family) -> Iterator[None]:
-    """Turn a :class:`ConventionError` into a :class:`UsageError` that names the user's line."""
+    """Turn a :class:`ConventionError`, or an error caused by a view, into a :class:`UsageError` with the line."""
     try:
         yield
-    except ConventionError as error:
-        place = _defined_at(family.server.inspect)  # invariants read a view after the user's code has returned
-        for frame, line in traceback.walk_tb(error.__traceback__):
-            if frame.f_globals is not globals() and not is_ours(frame.f_globals.get("__name__", "")):
-                place = f"{os.path.relpath(frame.f_code.co_filename)}:{line}"
-        if family.server.inspect is Node.inspect and "inspect" in str(error):
+    except Exception as error:
+        frames = list(traceback.walk_tb(error.__traceback__))
+        problem = str(error) if isinstance(error, ConventionError) else _wrong_view(family, error, frames)
+        if not problem:
+            raise
+        # Invariants read a view after the user's code has returned.
+        place = users_line(reversed(frames)) or _defined_at(family.server.inspect)
+        if family.server.inspect is Node.inspect and "inspect" in problem:
             place = _defined_at(family.server)
-        raise UsageError(f"{place}: {error}") from None
+        raise UsageError(f"{place}: {problem}") from None
+
+
+def _wrong_view(family: Family, error: Exception, frames: Sequence[tuple[FrameType, int]]) -> str:
+    """What is wrong with a user's ``inspect``, if it raised the error or a built-in reader of its view did.
+
+    The runtime catches what handlers raise, so code of a protocol that lets an error out was looking at a view.
+    """
+    if is_ours(family.server.inspect.__module__):
+        return ""
+    said = f"{type(error).__name__}: {error}"
+    if any(frame.f_code.co_name == "inspect" and not is_ours(_module(frame)) for frame, _ in frames):
+        return f"inspect raised {said}"
+    reader = frames[-1][0]
+    if _module(reader).startswith("protocols.") and isinstance(error, TypeError | AttributeError | LookupError):
+        return f"inspect returns a view that {reader.f_code.co_qualname} cannot read: {said}"
+    return ""
+
+
+def _module(frame: FrameType) -> str:
+    return str(frame.f_globals.get("__name__", ""))
 
 
 def _defined_at(definition: Any) -> str:

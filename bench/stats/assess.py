@@ -151,6 +151,7 @@ def assess(
         | figures(history, kind_of(trial.workload, family)),
         metrics=tradeoffs.measure(trial, record, family),
         stated=stated(trial, family),
+        warnings=record.warnings,
         faults=faults,
         costs=record.costs,
         projection=project(record.costs),

@@ -17,6 +17,7 @@ from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXI
 from ..faults.spec import Byzantine, FaultRecord, Nemesis, StoredFault
 from ..network.spec import Network
 from ..workload.spec import Workload
+from .checks import Checks
 from .existing import Existing
 from .figures import ClientOutage, Detection, FaultRecovery, Latency, Messages, Operations, Recovery, Timeline
 from .harness import Bias, ClockReport, Cpus, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
@@ -241,7 +242,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         trial: ``complete``, or ``void``: its metrics are meaningless, for ``void_reason``.
         verdict: merged over ``checks``; ``none`` only for a computed cell of a sweep that ran no trial.
         examined: for each of ``checks`` that counts it, how many operations, events or states it looked at.
-        not_applicable: the checks that had nothing to examine, each with the reason. They are not among ``checks``.
+        not_applicable: the checks that had nothing to examine, each with the reason. ``checks`` does not list them, but
+            ``checks[name]`` gives ``did not apply``.
         harm: what clients lost, promised or not, by the names of :data:`bench.checkers.harm.WORDS`. A harm that was not
             measured is absent. It never changes the verdict.
         harm_reason: why the harm breaks no promise, as a clause; empty without harm, and after a violation.
@@ -259,6 +261,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             the name of the check and of the metric, ``bounded-staleness.stale_share``.
         metrics: those of :data:`bench.stats.tradeoffs.NAMES` that apply, such as ``needless_elections``.
         stated: sentences to show beside the numbers, such as an assumed service time.
+        warnings: (sim) likely mistakes in a user's protocol that did not stop the run, each with its line.
         clock: (ray) None if all processes shared the driver's clock.
         time_series: (second, ok operations, p99 s) from the start of the load.
         timeline: (ray) the load in at most 200 steps of at least 100 ms.
@@ -329,6 +332,11 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     error: str | None = None
     spec: Trial
     provenance: dict[str, Any] = {}
+    warnings: tuple[str, ...] = ()
+
+    def __post_init__(self) -> None:
+        if self.not_applicable:  # msgspec also calls this when it decodes a stored result
+            msgspec.structs.force_setattr(self, "checks", Checks(self.checks, self.not_applicable))
 
     @property
     def harmful(self) -> bool:

@@ -79,6 +79,7 @@ class RunRecord:
         discarded: (sim) the values of all writes that the servers undid; None if no invariant tracks them.
         logs: (programs) the stderr of each server.
         cut_short: (programs) why the run ended before its history could be judged; empty if it did not.
+        warnings: (sim) see :attr:`bench.trial.Result.warnings`.
     """
 
     history: History
@@ -115,6 +116,7 @@ class RunRecord:
     discarded: set[bytes] | None = None
     logs: dict[str, bytes] = field(default_factory=dict)
     cut_short: str = ""
+    warnings: tuple[str, ...] = ()
 
 
 QUIET = 500_000_000

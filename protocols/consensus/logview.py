@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import reprlib
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -49,14 +50,25 @@ def log_view(view: Any) -> LogView:
     """The view in its standard form.
 
     Raises:
-        ConventionError: it lacks a field.
+        ConventionError: it lacks a field, or one is of the wrong kind.
     """
-    if type(view) is LogView and view.role in ("follower", "leader", "candidate"):
+    if (
+        type(view) is LogView
+        and view.role in ("follower", "leader", "candidate")
+        and type(view.log) is list
+        and type(view.term) is type(view.commit) is type(view.first) is int
+    ):
         return view
     if missing := [name for name in REQUIRED if shown(view, name) is None]:
         raise ConventionError(f"inspect shows no {', '.join(missing)}: return LogView({', '.join(REQUIRED)})")
     term, log, commit = shown(view, "term"), shown(view, "log"), shown(view, "commit")
-    return LogView(role_of(view), term, log, commit, shown(view, "first", 1))
+    first = shown(view, "first", 1)
+    if isinstance(log, str | bytes) or not (hasattr(log, "__len__") and hasattr(log, "__getitem__")):
+        raise ConventionError(f"inspect shows log={reprlib.repr(log)}, but log must hold the entries, as a list does")
+    for name, index in (("commit", commit), ("first", first)):
+        if not hasattr(index, "__index__"):
+            raise ConventionError(f"inspect shows {name}={reprlib.repr(index)}, but {name} must be an index, an int")
+    return LogView(role_of(view), term, log, commit, first)
 
 
 def term_of(entry: Any) -> int:

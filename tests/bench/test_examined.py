@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import pickle
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import pytest
 from click.testing import CliRunner
 
@@ -54,6 +56,19 @@ def test_an_invariant_is_valid_only_where_it_could_fail(
     without = run(protocol, param=off)
     assert check in without.not_applicable and check not in without.checks
     assert run(protocol, param=on).checks[check] == "valid"
+
+
+def test_a_check_that_did_not_apply_is_found_by_name_but_not_listed() -> None:
+    result = run("raft")
+    stored = msgspec.json.encode(result)
+    copies = (msgspec.json.decode(stored, type=Result), pickle.loads(pickle.dumps(result)))
+    for each in (result, *copies, msgspec.structs.replace(result, reruns=1)):
+        assert each.checks["snapshot_safety"] == each.checks.get("snapshot_safety") == "did not apply"
+        assert "snapshot_safety" not in each.checks and set(each.checks.values()) == {"valid"}
+        assert each.checks == json.loads(stored)["checks"] == msgspec.to_builtins(each)["checks"]
+        assert each.checks.get("snapshot_safty") is None
+        with pytest.raises(KeyError):
+            each.checks["snapshot_safty"]
 
 
 def test_staleness_without_a_bound_is_a_metric_and_no_check() -> None:

@@ -44,8 +44,10 @@ def disturbances(trial: Result) -> list[str]:
 
 
 def cautions(result: SweepResult, groups: Sequence[Group]) -> list[str]:
-    """What disturbed the live trials, and why trials of these groups are overloaded, void or failed."""
-    said = _disturbed(live.live(result.rows))
+    """Warnings about the protocol, what disturbed the live trials, and why trials are overloaded, void or failed."""
+    # One for each line of the protocol, although the values that they quote differ between trials.
+    warnings = {each.partition(": ")[0]: each for row in result.rows for each in row.result.warnings}
+    said = [*(f"Warning: {each}." for each in warnings.values()), *_disturbed(live.live(result.rows))]
     if repeated := sum(row.result.reruns > 0 for row in result.rows):
         said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
     trials = [(group, each) for group in groups for each in group.trials if each.trial == "void" or overloaded(each)]

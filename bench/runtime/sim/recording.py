@@ -80,6 +80,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
         },
         figures=figures,
         discarded=next((each.discarded() for each in world.invariants if hasattr(each, "discarded")), None),
+        warnings=tuple(run.checking.warnings.values()),
         took_s=took,
     )
 

@@ -28,11 +28,11 @@ from ...trial.record import QUIET, RunRecord
 from ...trial.timing import timing_of
 from ...workload.final import FinalRead, Order, Seen, final_read
 from ...workload.loads import kind_of, make_load
-from ..conventions import is_users, naming_the_line
+from ..conventions import is_users, naming_the_line, undecodable
 from ..leadership import ready_mark, server_of
 from ..phases import CALM, PROBES, awaited, end_quietly, liveness, settling
 from ..readback import comes_first, read_back
-from .checked import CheckedEngine
+from .checked import CheckedEngine, Checking
 from .converging import converge, never_catches_up
 from .faults import Injector
 from .machine import Machine
@@ -69,8 +69,11 @@ class Simulation:
             codec=trial.codec,
             on_reply=self._reply,
         )
+        self.checking = Checking(decoding=trial.codec)
         if is_users(family):
-            self.world.engine_type = CheckedEngine
+            self.world.engine_type = partial(CheckedEngine, self.checking)
+            for warning in undecodable(family):
+                self.checking.warn(warning)
         self.world.add_audits(family.own_audits() if trial.invariants and audits else ())
         clocks = first_clocks(trial.seed, trial.clock_offset, trial.clock_drift_ppm)
 
@@ -224,6 +227,7 @@ class Simulation:
         self.world.request(machine, operation, request)
 
     def _reply(self, node: str, operation: int, outcome: Outcome, at: int) -> None:
+        self.checking.answered = True
         """A client answered; ``at`` may lie a little ahead of now, by the CPU time of its batch."""
         client = self._where.pop(operation, None)
         if client is None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import msgspec
@@ -12,6 +13,7 @@ from click.testing import CliRunner
 import bench
 from bench import lab
 from bench.cli import main
+from bench.cli.summary import console, print_summary
 from bench.errors import UsageError
 from bench.hunt.blame import needed_faults
 from bench.hunt.playing import glance_of
@@ -38,30 +40,84 @@ def typed(command: str) -> tuple[int, str]:
     return ended.exit_code, " ".join(ended.output.split())
 
 
+def line_of(file: str, part: str) -> int:
+    return next(number for number, text in enumerate(Path(file).read_text().splitlines(), 1) if part in text)
+
+
 @pytest.mark.parametrize(
     ("old", "new", "line", "said"),
     [
         ("timeout_s) * SECOND", "timeout_s)", 'ctx.set_timer("election"', "takes nanoseconds"),
-        ("self.config.heartbeat_s * SECOND", "50", 'ctx.set_timer("heartbeat"', "takes nanoseconds"),
-        ('set_term(ctx, term, "")', "set_term(ctx, term, None)", 'persist("voted_for"', "Expected `str`, got `None`"),
-        ("Appended(self.term, True, index)", "Appended(self.term, 1, index)", "term, 1, index", "`bool`.*success"),
-        ("entries = tuple(self.log", "entries = list(self.log", "ctx.send(peer, Append(", "on Ray, .* would become"),
+        ("Appended(self.term, True, index)", "Appended(self.term, ctx, index)", "ctx, index)", "cannot be encoded"),
         ('"voted_for": str, ', "", 'persist("voted_for"', "'voted_for' is not declared in `stored`"),
-        ("    success: bool", "    success: str | bytes", "class Appended", "cannot be decoded on Ray"),
         (SHOWN, 'return {"role": self.role}', "def inspect", "inspect shows no term, log, commit"),
+        (SHOWN, SHOWN.replace("self.log", "len(self.log)"), "def inspect", "log must hold the entries"),
+        (SHOWN, "return vars(self) | {'log': len(self.log)}", "def inspect", "log must hold the entries"),
+        (SHOWN, SHOWN.replace("self.commit", "str(self.commit)"), "def inspect", "commit must be an index"),
+        (SHOWN, SHOWN.replace("self.commit", "self.commit, None"), "def inspect", "first must be an index"),
+        (SHOWN, SHOWN.replace("self.term", "[self.term]"), "def inspect", "cannot read: TypeError: unhashable"),
+        (SHOWN, SHOWN.replace("self.log", "dict(enumerate(self.log, 1))"), "def inspect", "cannot read: KeyError"),
     ],
 )
-def test_a_broken_convention_names_its_line(old: str, new: str, line: str, said: str) -> None:
+def test_what_cannot_run_is_refused_with_its_line(old: str, new: str, line: str, said: str) -> None:
     file = written((old, new))
-    number = next(number for number, text in enumerate(Path(file).read_text().splitlines(), 1) if line in text)
-    with pytest.raises(UsageError, match=f"mine.py:{number}: .*{said}"):
+    with pytest.raises(UsageError, match=f"mine.py:{line_of(file, line)}: .*{said}"):
         bench.run_trial(file, **LOAD)
+
+
+def test_an_inspect_that_raises_is_named() -> None:
+    file = written((SHOWN, "return self.view"), (DECLARED, f"{DECLARED}, leader=None"))
+    with pytest.raises(UsageError, match=f"mine.py:{line_of(file, 'self.view')}: inspect raised AttributeError"):
+        bench.run_trial(file, **LOAD)
+
+
+FLOAT = ("Appended(self.term, True, index)", "Appended(float(self.term), True, index)")
+UNION = ("    success: bool", "    success: str | bytes")
+HEARTBEAT = 'ctx.set_timer("heartbeat"'
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "line", "said"),
+    [
+        ("self.config.heartbeat_s * SECOND", "5_000", HEARTBEAT, "takes nanoseconds"),
+        ("self.config.heartbeat_s * SECOND", "0.05", HEARTBEAT, "takes nanoseconds"),
+        (*FLOAT, "float(self.term)", "Expected `int`, got `float`.*term"),
+        ('"voted_for": str', '"voted_for": int', 'persist("voted_for"', "Expected `int`, got `str`"),
+        ("entries = tuple(self.log", "entries = list(self.log", "ctx.send(peer, Append(", "on Ray, .* would become"),
+        (*UNION, "class Appended", "cannot be decoded on Ray"),
+    ],
+)
+def test_what_only_looks_wrong_or_would_fail_on_ray_runs_with_a_warning(
+    old: str, new: str, line: str, said: str
+) -> None:
+    file = written((old, new))
+    result = bench.run_trial(file, **LOAD | {"rate": 200, "duration": 0.25}).result
+    assert result.verdict == "valid"
+    assert any(re.match(f"mine.py:{line_of(file, line)}: .*{said}", each) for each in result.warnings), result.warnings
+
+
+@pytest.mark.parametrize("edit", [FLOAT, UNION])
+def test_a_run_that_decodes_its_messages_refuses_a_wrong_type(edit: tuple[str, str]) -> None:
+    trial = msgspec.structs.replace(bench.make_trial(written(edit), **LOAD), codec=True)
+    with pytest.raises(UsageError, match=r"mine\.py:\d+: .*Ray"):
+        bench.run_trial(trial)
+
+
+@pytest.mark.long
+def test_a_sweep_shows_each_warning_once() -> None:
+    code, said = typed(f"sweep {written(FLOAT)} nodes=3,5 {SMALL} --runtime sim --seeds 1 --duration 1 --jobs 1")
+    assert code == 0 and said.count("Warning: mine.py:") == 1, said
+
+
+def test_the_summary_shows_a_warning(capsys: pytest.CaptureFixture[str]) -> None:
+    print_summary(console(), bench.run_trial(written(FLOAT), duration=1, **LOAD).result, None)
+    assert re.search(r"warning +mine\.py:\d+: a field of Appended", capsys.readouterr().out)
 
 
 def test_elections_are_counted_from_a_dict_without_marks() -> None:
     file = written((SHOWN, 'return {"role": self.role, "term": self.term, "log": self.log, "commit": self.commit}'))
     result = bench.run_trial(file, duration=2, fault="crash leader at 500ms for 1s", **LOAD).result
-    assert (result.verdict, result.leader_changes) == ("valid", 1)
+    assert (result.verdict, result.leader_changes, result.warnings) == ("valid", 1, ())
     assert None not in (result.recovery_s.detect, result.recovery_s.elect, result.recovery_s.commit)
 
 
