@@ -24,8 +24,9 @@ from .python import Run, run_trial
 from .results.figure import figure_of
 from .results.store import extra
 from .run import real_system, session_alive
+from .summary.metrics import OUTAGE, short_names
 from .trial import Result, Trial
-from .tune.metrics import OUTAGE, objective, short_names
+from .tune.metrics import objective
 
 if TYPE_CHECKING:
     from pytest_benchmark.fixture import BenchmarkFixture

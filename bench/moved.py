@@ -177,6 +177,8 @@ MOVED = {
     "bench.sweep.hosts": "bench.execution.cluster",
     "bench.sweep.worker": "bench.execution.worker",
     "bench.sweep.runner": "bench.sweep.phases",
+    "bench.stats.separation": "bench.stats.significance",
+    "bench.report.outages": "bench.results.outages",
 }
 """Old name of a module, or of a package with all that is in it -> where it lies now."""
 

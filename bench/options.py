@@ -15,6 +15,8 @@ from .uris import local_path
 
 F = TypeVar("F", bound=Callable[..., Any])
 
+WANT_HELP = "What to choose a setting by, such as 'p99 <= 50ms, then outage'. Exit code 4 if none meets it."
+
 
 class SectionedOption(click.Option):
     """An option that says under which heading of the help it stands."""

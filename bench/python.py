@@ -223,6 +223,7 @@ def run_sweep(
     precision: float | None = None,
     runtime: str | None = None,
     wait: float | None = None,
+    want: str = "",
     **options: Any,
 ) -> SweepResult:
     """Run a sweep, or what is left of it: ``run_sweep("raft", {"nodes": [3, 5]}, latency="2ms").frame()``.
@@ -238,6 +239,7 @@ def run_sweep(
         precision: instead of seeds: add them until each cell's interval is within +- this share of its median.
         runtime: ``sim`` or ``ray``, to use only that one. With ``ray``, ``seeds`` counts live trials.
         wait: seconds to wait for the cluster's CPUs before processes share cores.
+        want: the goal by which :func:`bench.sweep.summarize` chooses a setting, as ``--want`` takes it.
         options: of every trial, as in :func:`make_trial`. A script's sweep takes only ``fault``.
 
     Raises:
@@ -257,7 +259,7 @@ def run_sweep(
     axes = {name: _axis(name, values) for name, values in (grid or {}).items()}
     folder = None if out is None else folder_for(out)
     how = Options(seeds, live, runtime=runtime, jobs=jobs, address=address, out=folder, precision=precision, plain=True)
-    how, script = replace(how, wait_s=wait), ""
+    how, script = replace(how, wait_s=wait, want=want), ""
     if isinstance(sweep, (str, Path)) and (path := script_of(sweep)) is not None:
         script, sweep = path.stem, load(path)
     if not isinstance(sweep, Sweep):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cached_property
 from typing import Any
@@ -11,7 +11,7 @@ from typing import Any
 from protocols.family import Family
 
 from ..errors import UsageError, unknown_name
-from ..results.grid import UNUSED
+from ..results.grid import UNUSED, listed
 from ..trial import Trial
 from ..trial.mutation import load_family
 from ..trial.params import Parameter, check_units, describe, format_value, parse_param
@@ -159,6 +159,15 @@ class Subject:
             for protocol in self.protocols
             if (ratio := self.ratio(name, protocol)) is not None
         ]
+
+    def reach(self, axes: Iterable[str]) -> list[str]:
+        """A sentence for each parameter, among ``--param`` and these axes, that only some of the protocols have."""
+        said = []
+        for name in (*(text.partition("=")[0].strip() for text in self.options.get("param", ())), *axes):
+            reached = [protocol for protocol in self.protocols if self.applies(name, protocol)]
+            if name in self.parameters and (others := [each for each in self.protocols if each not in reached]):
+                said.append(f"{name} reaches only {listed(reached)}. It is no parameter of {listed(others)}.")
+        return said
 
     def trial(self, /, **point: Any) -> Trial:
         """The trial that ``bench run`` would run with these values. ``protocol`` and ``seed`` may be among them.

@@ -12,6 +12,7 @@ from ..errors import UsageError
 from ..faults.notation import parse_fault
 from ..results.grid import axis_title
 from ..run import prepare
+from ..summary.metrics import column_of
 from ..trial import Trial
 from ..trial.claims import stated
 from ..trial.mutation import load_family
@@ -81,7 +82,7 @@ def study_of(
         confirm=20,
         finalists=4,
         runtime=runtime,
-        stated=[sentence for name in single for sentence in subject.lower_end(name)],
+        stated=[*(sentence for name in single for sentence in subject.lower_end(name)), *subject.reach(texts)],
         command=shlex.join([*typed, *values, *arguments(dict(subject.options))]),
     )
     study.validate()
@@ -147,7 +148,7 @@ def _objectives(given: Mapping[str, Any]) -> list[Objective]:
         names = ["outage", "p99"]
     else:
         names = ["p99"] if given.get("rate") else ["throughput", "p99"]
-    return [metrics.objective(metrics.column_of(name), name) for name in names]
+    return [metrics.objective(column_of(name), name) for name in names]
 
 
 def _defaults(subject: Subject, ranges: Mapping[str, Range]) -> list[Default]:

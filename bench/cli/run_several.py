@@ -9,7 +9,7 @@ from rich.table import Table
 from rich.text import Text
 
 from ..errors import UsageError, worst_exit
-from ..report.outages import outages_text
+from ..results.outages import outages_text
 from ..run import run_trial
 from ..trial import Result, Trial
 from ..trial.outages import writes_back

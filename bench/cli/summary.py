@@ -13,8 +13,8 @@ from ..checkers import harm
 from ..console import Console
 from ..faults.notation import exact_duration
 from ..report.logs import LOGS
-from ..report.outages import outages_text
 from ..report.protocol_metrics import beyond_clock_bound, matters
+from ..results.outages import outages_text
 from ..run import real_system
 from ..runtime.leadership import ELECTED
 from ..stats.bias import doubts

@@ -11,7 +11,7 @@ import click
 
 from .. import waiting
 from ..errors import UsageError
-from ..options import NUMBER, SectionedCommand, option, verb
+from ..options import NUMBER, WANT_HELP, SectionedCommand, option, verb
 from .trial_options import OPTIONS, take, trial_options
 
 if TYPE_CHECKING:
@@ -99,6 +99,7 @@ Examples:
     metavar="FOLDER|URI",
     help="Output folder or URI. If it holds trials, they are resumed.  [default: a new one in runs/]",
 )
+@option("Output", "--want", metavar="GOAL", help=f"{WANT_HELP}  [default: none]")
 @option("Output", "--show", multiple=True, metavar="METRIC,...", help="More columns for the table.  [default: none]")
 @option("Output", "--note", multiple=True, metavar="TEXT", help="A sentence for the report's first screen; repeatable.")
 @option("Output", "--baseline", metavar="RUN", help="Compare with an earlier run; exit code 4 for a regression.")
@@ -187,6 +188,7 @@ def _options(given: dict[str, Any]) -> Options:
         cells=given["cells"],
         publish="" if given["publish"] and given["publish_as"] is None else given["publish_as"],
         fail_on_harm=given["fail_on_harm"],
+        want=given["want"] or "",
         show=given["show"],
         notes=given["note"],
     )

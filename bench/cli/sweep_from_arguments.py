@@ -125,6 +125,7 @@ def protocol_sweep(
         live=LIVE,
         metric="p99_s",
         stated=[sentence for name in numeric for sentence in subject.lower_end(name)]
+        + subject.reach(axes)
         + [programs.ALIKE] * (len(protocols) > 1 and any(map(is_program, protocols))),
         command=shlex.join(["bench", "sweep", *typed, *(f"{name}={text}" for name, text in axes.items()), *fixed]),
         fixed=shlex.join([*(f"{name}=..." for name in sorted(axes)), *fixed]),

@@ -13,7 +13,8 @@ from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..results.grid import describe
 from ..results.mirror import fetched
-from ..results.result import SweepResult, Threshold
+from ..results.result import SweepResult
+from ..summary.thresholds import Threshold
 from ..trial import Result
 from ..units import plural
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ..stats.separation import FEWEST
+from ..stats.significance import FEWEST
 
 ALIKE = "This grid cannot distinguish these cells by "
 

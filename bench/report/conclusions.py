@@ -11,26 +11,23 @@ from typing import TYPE_CHECKING
 import numpy as np
 
 from ..results.grid import axis_title, describe, same
-from ..results.harmed import Harmed
 from ..results.mirror import shown
 from ..results.result import Conclusion, SweepResult, more_is_better, observed, observed_value
 from ..results.store import Row, extra, metrics
-from ..stats.groups import Ranking, rank, warnings_of
-from ..stats.intervals import Interval
+from ..stats.groups import Ranking, rank
 from ..stats.looks import Look, look
 from ..stats.order import Order, order_effect
-from ..stats.separation import FEWEST, below
+from ..stats.significance import below
+from ..summary import summarize
 from ..units import plural
+from .recommendation import recommendation
 from .saturation import knees, setting_text
 
 if TYPE_CHECKING:
     import pandas as pd
 
-ALPHA = 0.05
 FEW_DETAILS = 3
 """That many are an answer where a script has none, as for a single cell."""
-VIOLATE = "violate what they promise"
-"""The words by which a report knows that an answer already begins with its violations."""
 TRANSIENT = 0.05
 """Share of the load: a transient that outlasts the warm-up by more than this is reported."""
 
@@ -60,44 +57,19 @@ def concluded(
         few = 0 < len(found.details) <= FEW_DETAILS
         told = {"answer": " ".join(found.details), "details": ()} if few else {"answer": answer(result)}
         found = replace(found, **told)
+    elif result.description.want:  # the script does not know the user's goal
+        found = replace(found, answer=answer(result), details=(found.answer, *found.details))
     beware = [sentence for sentence in remarks(result) if sentence not in found.answer]
     return replace(found, details=(*found.details, *beware)), problem
 
 
 def answer(result: SweepResult) -> str:
-    """The knees that were searched, or which cell is best by the sweep's metric, in words."""
+    """The knees that were searched, or the setting that one would choose, in words."""
     if not result.rows:
         return "No trial finished."
     if result.description.saturation is not None:
-        return "\n".join(_knees(result))
-    if result.description.command:
-        from .benchmark.lead import lead
-
-        return lead(result)
-    broken = violated(result)
-    if not broken:
-        return _ranked(result, ranking(result))
-    metric = result.description.metric
-    sound = {label: values for label, values in samples(result, metric).items() if label not in broken}
-    named = "; ".join(broken) if len(broken) <= 3 else f"{'; '.join(broken[:3])} and {len(broken) - 3} more"
-    words = f"{len(broken)} of {plural(len(result.description.points), 'cell')} {VIOLATE} ({named})"
-    if len(sound) < 2:
-        return f"{words}; fewer than two others are left to compare."
-    ranked = rank(sound, axis_title(metric), highest=more_is_better(metric))
-    return f"{words} and are not ranked. Of the others: {_ranked(result, ranked)}"
-
-
-def _ranked(result: SweepResult, ranked: Ranking) -> str:
-    """The ranking in words; a cell is never called the best without its harm."""
-    lost = Harmed.of(row.result for row in result.rows if describe(row.point) == ranked.best).text()
-    return ranked.sentence() + (f" The best cell did {lost}." if lost and not ranked.indistinguishable else "")
-
-
-def violated(result: SweepResult) -> list[str]:
-    """The cells, in words, with a violation in any trial: whatever their figures, they are no choice."""
-    frame = result.frame()
-    cells = frame[(frame["verdict"] == "invalid") & (frame["cell"] >= 0)]["cell"]
-    return [describe(result.description.points[int(cell)]) for cell in sorted(set(cells))]
+        return "\n".join(knee_lines(result))
+    return recommendation(summarize(result))
 
 
 def ranking(result: SweepResult, metric: str | None = None, q: float = 0.5, runtime: str | None = None) -> Ranking:
@@ -128,19 +100,11 @@ def samples(result: SweepResult, metric: str, runtime: str | None = None) -> dic
 
 
 def remarks(result: SweepResult) -> list[str]:
-    """Sentences on cells that cannot be told apart, few trials, order, warm-up, and intervals that stayed wide."""
+    """Sentences on the order of live trials, the warm-up, and intervals that stayed wide."""
     if not result.rows:
         return []
     metric = result.description.metric
-    by_cell = {label: values.dropna() for label, values in samples(result, metric).items()}
     found: list[str] = []
-    if result.description.command:  # its answer compares all metrics, and its table explains its own intervals
-        by_cell = {}
-    if alike_by(result):
-        ranked = ranking(result)
-        if ranked.indistinguishable:
-            found.append(ranked.sentence())
-    found += warnings_of([_counted(values) for values in by_cell.values() if len(values)])
     order = order_of_live(result, metric)
     if order is not None and order.known:
         found.append("Live trials reuse the same processes. " + order.sentence(axis_title(metric)))
@@ -154,28 +118,12 @@ def alike_by(result: SweepResult) -> str:
         return ""
     every = (values.dropna() for values in samples(result, described.metric).values())
     known = sorted((values for values in every if len(values)), key=np.median)
-    if len(known) < 2 or not _alike(known):
+    if len(known) < 2:
         return ""
-    level = 1 - ALPHA / math.comb(len(known), 2)  # the extremes are chosen from all pairs
-    if any(below(known[0], each, level) or below(each, known[-1], level) for each in known):
+    pairs = math.comb(len(known), 2)  # the extremes are chosen from all pairs
+    if any(below(known[0], each, pairs) or below(each, known[-1], pairs) for each in known):
         return ""
     return axis_title(described.metric)
-
-
-def _counted(values: pd.Series[float]) -> Interval:
-    """Only the number of trials matters: an interval would cost a bootstrap."""
-    return Interval(math.nan, math.nan, math.nan, 0.95, len(values), "none")
-
-
-def _alike(values: Sequence[pd.Series[float]]) -> bool:
-    """Whether the cells may be alike: a cheap test before the expensive one."""
-    from scipy import stats
-
-    known = [each.to_numpy() for each in values if len(each)]
-    if len(known) < 2 or min(map(len, known)) < FEWEST:
-        return True
-    together = np.concatenate(known)
-    return bool((together == together[0]).all()) or float(stats.kruskal(*known).pvalue) >= ALPHA
 
 
 def order_of_live(result: SweepResult, metric: str) -> Order | None:
@@ -261,7 +209,8 @@ def _warm_up(rows: Sequence[Row]) -> list[str]:
     ]
 
 
-def _knees(result: SweepResult) -> list[str]:
+def knee_lines(result: SweepResult) -> list[str]:
+    """Where each setting of a search for saturation saturates, a line each."""
     asked = result.description.saturation
     assert asked is not None
     name = axis_title(asked.metric)

@@ -3,23 +3,21 @@
 from __future__ import annotations
 
 import base64
-import math
 from dataclasses import dataclass
 from typing import Any
 
 import msgspec
-import numpy as np
 
 from ..literal import to_csv
 from ..results.harmed import Harmed
 from ..results.result import SweepResult, observed
+from ..stats.intervals import interval
 from ..trial import Result
-from .model import groups, interval_of, world
+from .model import groups, world
 
 MOST_BYTES = 1_200_000
 """Of one download; what is larger stays in the run's folder."""
 WITH_INTERVAL = ("throughput_ops_s", "p99_s", "unavailable_s")
-"""A bootstrap each: a large grid cannot afford one for every column."""
 MEDIANS = ("p50_s", "p999_s", "detect_s", "elect_s", "commit_s", "p99_back_s", "messages_per_operation")
 
 
@@ -71,7 +69,7 @@ def cells_csv(result: SweepResult) -> Download | None:
 def cells_frame(result: SweepResult) -> Any:
     """One row for each cell and world: counts, medians, and the 95% intervals of those that matter most.
 
-    Of fewer than 8 trials the interval is that of the mean. Harm is summed over all trials of a cell. The sweep's own
+    Of up to five trials the interval is their range. Harm is summed over all trials of a cell. The sweep's own
     metric always has its interval, and a computed sweep has the median of everything that its function returns.
     """
     import pandas as pd
@@ -89,8 +87,8 @@ def cells_frame(result: SweepResult) -> Any:
         line |= {word: int((mine["verdict"] == word).sum()) for word in ("valid", "invalid", "unknown")}
         for metric in with_interval:
             values = [float(value) for value in observed(complete, metric).dropna()]
-            found = interval_of(values)
-            line |= {f"{metric}_median": float(np.median(values)) if values else math.nan}
+            found = interval(values)
+            line |= {f"{metric}_median": found.estimate}
             line |= {f"{metric}_low": found.low, f"{metric}_high": found.high}
         line |= {f"{metric}_median": float(observed(complete, metric).median()) for metric in medians}
         found_harm = Harmed.of(row.result for row in rows)

@@ -1,4 +1,4 @@
-"""The first screen of a report: at most two sentences and a short table. Pages, Markdown and the terminal share it."""
+"""The first screen of a report: a short answer and a short table. Pages, Markdown and the terminal share it."""
 
 from __future__ import annotations
 
@@ -12,15 +12,17 @@ from ..literal import one_line
 from ..results.answer import Comparison, sentences
 from ..results.result import SweepResult
 from ..results.terminal import GAP, table_text, terminal_width, wrapped_text
+from ..summary import summarize
+from ..summary.sweeps import measures_of
 from ..units import plural
 from . import advice, model, single_trial
 from .basis import ALIKE, basis
 from .benchmark import conditions
-from .benchmark.groups import groups_of
-from .benchmark.lead import lead as benchmark_lead
-from .benchmark.table import Scores, scores_of
-from .conclusions import VIOLATE, alike_by
-from .digest import MOST_ROWS, digest, trial_digest
+from .benchmark.table import scores_of
+from .conclusions import alike_by, knee_lines
+from .digest import MOST_ROWS, trial_digest
+from .recommendation import recommendation
+from .table import Table
 
 MOST_CHARACTERS = 480
 """Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""
@@ -32,13 +34,13 @@ class Opening:
     """How a report begins.
 
     Attributes:
-        lead: at most two sentences.
+        lead: the answer of the summary, or at most two sentences of a script's own.
         rest: what the answer says beyond them, line by line.
         table: at most :data:`MOST_ROWS` rows; None if there is nothing to tabulate.
         note: how many trials the table rests on, how to read it, and how many rows it leaves out.
         whole: the table with all its rows, if it was shortened.
         warnings: sentences on harm, which are never folded.
-        scores: the table of a benchmark; None if nothing ran live and the sweep has a script.
+        scores: the table of the summary. Beside a script's own table it has only the cells that ran live.
         facts: sentences on where and how the trials ran.
         cautions: sentences on disturbed, overloaded, void and failed trials.
     """
@@ -49,7 +51,7 @@ class Opening:
     note: str = ""
     whole: Comparison | None = None
     warnings: tuple[str, ...] = ()
-    scores: Scores | None = None
+    scores: Table | None = None
     facts: tuple[str, ...] = ()
     cautions: tuple[str, ...] = ()
 
@@ -97,17 +99,6 @@ def split(lines: Sequence[str]) -> tuple[str, tuple[str, ...]]:
     return (" " if lead and lead[0].endswith((".", "!", "?")) else "\n").join(lead), tuple(left)
 
 
-def answer_lines(result: SweepResult, answer: str) -> list[str]:
-    """The whole answer: violations, then what the script says, or else what follows from the rows."""
-    if result.description.command and result.rows and not answer.strip():
-        answer = benchmark_lead(result)
-    if answer.strip():
-        told = VIOLATE in sentences(answer)[0]
-        return [*([] if told else advice.violated(result)), *answer.splitlines()]
-    trial = single_trial.only(result)
-    return [single_trial.answer(trial)] if trial is not None else advice.answer(result).splitlines()
-
-
 def _sizes(result: SweepResult) -> list[tuple[str, int]]:
     """The world of each cell, and its complete trials."""
     return [
@@ -117,23 +108,34 @@ def _sizes(result: SweepResult) -> list[tuple[str, int]]:
 
 
 def opening(result: SweepResult, answer: str, table: Comparison | None) -> Opening:
-    """The opening of a sweep or a single trial. Without a ``table`` of the script's own, one is made from the rows."""
-    trial, note = single_trial.only(result), ""
-    groups, described = groups_of(result), result.description
-    covered = bool(groups) and sum(len(group.trials) for group in groups) == len(result.rows)
-    # Where the benchmark's table has every cell, it takes the sweep's metric as a column and replaces the digest.
-    more = dict.fromkeys([*described.shown, *[described.metric] * (covered and table is None)])
-    itemized = table is None and trial is not None  # the metrics of a single trial
-    if table is None and not covered:
-        table, note = (trial_digest(trial), "") if trial is not None and trial.protocol else digest(result)
-    lines = answer_lines(result, answer)
-    if table is not None and not itemized:
-        said = any(ALIKE in line for line in lines)
-        note = f"{basis(_sizes(result), alike_by='' if said else alike_by(result))} {note}".strip()
-    found = Opening.of(lines, table, note, advice.harmed(result))
+    """The opening of a sweep or a single trial. Where a script gives no answer or no table, the summary does."""
+    described, trial, groups = result.description, single_trial.only(result), conditions.benchmarked(result)
+    violations, lines = advice.violated(result), answer.strip().splitlines()
+    note, scores, ruled = "", None, ""
+    if trial is not None and trial.protocol and not groups and table is None:
+        table = trial_digest(trial)
+        lines = [*violations, *lines] if lines else [single_trial.answer(trial)]
+        violations = []
+    elif table is None or not lines or described.want:
+        summary = summarize(result)
+        groups, searched = list(summary.groups), described.saturation is not None
+        if result.rows and searched:
+            lines = lines or knee_lines(result)
+        else:
+            ruled = recommendation(summary) if result.rows else "No trial has finished."
+            lines = lines or ruled.splitlines()
+        winners = [each.winner for each in summary.decisions if each.winner] if lines == ruled.splitlines() else []
+        scores = scores_of(groups, summary.measures, winners) if groups else None
+    else:
+        scores = scores_of(groups, measures_of(groups, described.shown)) if groups else None
+        alike = "" if any(ALIKE in line for line in lines) else alike_by(result)
+        note = basis(_sizes(result), alike_by=alike)
+    found = Opening.of([*violations, *lines], table, note, advice.harmed(result))
+    if lines == ruled.splitlines():  # its last sentences qualify the first, so none is folded away
+        found = replace(found, lead="\n".join([*violations, *lines]), rest=())
     found = replace(
         found,
-        scores=scores_of(groups, list(more)) if groups else None,
+        scores=scores,
         facts=tuple(conditions.facts(result, groups)),
         cautions=tuple(conditions.cautions(result, groups)),
     )

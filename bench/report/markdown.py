@@ -107,7 +107,7 @@ def _results(result: SweepResult) -> list[str]:
     elif result.rows and trial is None:
         parts.append(table(model.cell_table(result)))
         parts.append(
-            "*Medians over complete trials; in brackets the 95% interval, or the range of fewer than 8 trials. Latency "
+            "*Medians over complete trials; in brackets the 95% interval, or the range of up to 5 trials. Latency "
             "is measured from the intended start.*"
         )
     return [*parts, f"▲ {plain(bound)}" * bool(bound)]

@@ -1,22 +1,24 @@
-"""What the template shows: tables of formatted cells with the raw value to sort by."""
+"""The tables of a report that list every cell, every notable trial and every check."""
 
 from __future__ import annotations
 
-import functools
 import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import replace
 from typing import Any
 
 from ..checkers import harm as harms
 from ..results.grid import axis_title, in_seconds, show
 from ..results.harmed import COLUMNS, UNCHECKED, Harmed
-from ..results.result import UNRECOVERED, SweepResult, observed
+from ..results.result import UNRECOVERED, SweepResult
 from ..results.store import Row, metrics
-from ..stats.intervals import FEW, Interval, interval, median_interval
+from ..summary.metrics import Measure, script_measure
 from ..trial import Result, promises
 from ..units import plural
+from .table import Cell as Cell
+from .table import Column as Column
+from .table import Table as Table
 
 BOUND = ("throughput_ops_s",)
 """What a floor bounds: marked where it did."""
@@ -25,36 +27,6 @@ BEYOND = "beyond"
 SYMBOLS = {"valid": "✓", "invalid": "✗", "unknown": "?"}
 MOST_TRIALS = 200
 """Trials listed one by one; the Parquet files hold the rest."""
-
-
-@dataclass(frozen=True)
-class Cell:
-    """One cell of a table: text, the value it sorts by, a class for its look, and where in the page it leads."""
-
-    text: str
-    value: float | str = ""
-    look: str = ""
-    title: str = ""
-    link: str = ""
-
-
-@dataclass(frozen=True)
-class Column:
-    """A column: heading, explanation, whether its heading stands upright to save room, and whether to filter by it."""
-
-    name: str
-    title: str = ""
-    upright: bool = False
-    numeric: bool = True
-    facet: bool = False
-
-
-@dataclass
-class Table:
-    """Columns and rows of cells."""
-
-    columns: list[Column]
-    rows: list[list[Cell]] = field(default_factory=list)
 
 
 def seconds_text(value: float | None) -> str:
@@ -96,29 +68,19 @@ def figure_cell(value: float | None, text: Callable[[float | None], str] = secon
     return Cell(text(value), _sortable(value), "number", title)
 
 
-@functools.lru_cache(maxsize=4096)
-def _interval(values: tuple[float, ...]) -> Interval:
-    return interval(values)
-
-
-def interval_of(values: Sequence[float]) -> Interval:
-    """As :func:`bench.stats.intervals.interval`; figures, tables and files of one report ask for the same ones."""
-    return _interval(tuple(values))
-
-
-def _with_interval(values: Sequence[float]) -> Cell:
-    """Median with its interval; of few trials with their range, as a t interval of two says nothing."""
-    found = interval_of(values) if len(values) >= FEW else median_interval(values)
-    if found.n == 0 or (not found.known and found.n == 1):
-        return figure_cell(found.estimate)
-    low, high = (min(values), max(values)) if found.few else (found.low, found.high)
-    if math.isinf(low):
-        return figure_cell(found.estimate)
-    span = seconds_text(low), seconds_text(high)
-    first = span[0].split(" ")[0] if span[0].split(" ")[-1] == span[1].split(" ")[-1] else span[0]
-    word = "median and range" if found.few else f"median and {found.level:.0%} interval ({found.method})"
-    text = f"{seconds_text(found.estimate)} ({first}–{span[1]})"
-    return Cell(text, _sortable(found.estimate), "number", f"{word} of {plural(found.n, 'trial')}")
+def _estimated(metric: Measure, rows: Sequence[Row], kind: str) -> Cell:
+    """A median as the summary estimates it, with its interval if that is asked for."""
+    found, text = metric.of(row.result for row in rows), number_text if kind == "number" else seconds_text
+    if found is None:
+        return figure_cell(None)
+    cell = figure_cell(found.value, text)
+    if found.at_most:
+        return replace(cell, text=f"< {cell.text}", title="too short for this load to detect")
+    if kind != "interval" or not math.isfinite(found.low):
+        return cell
+    low, high = text(found.low), text(found.high)
+    first = low.split(" ")[0] if low.split(" ")[-1] == high.split(" ")[-1] else low
+    return replace(cell, text=f"{cell.text} ({first}–{high})", title=f"of {plural(len(found.readings), 'trial')}")
 
 
 # --- one row a cell -------------------------------------------------------------------------------------------------
@@ -181,11 +143,8 @@ def cell_table(result: SweepResult) -> Table:
     medians = (*_own(result), *MEDIANS) if trials else _own(result)
     columns += [Column(name, f"{explained}; median over trials") for name, _, explained, _ in medians]
     table = Table(columns)
-    frame = result.frame()
     for cell, runtime, rows in groups(result):
         point = result.description.points[cell]
-        mine = frame[(frame["cell"] == cell) & (frame["runtime"] == runtime)]
-        complete = mine[mine["trial"] == "complete"]
         cells = [_axis(name, point[name]) for name in axes]
         cells += [Cell(world(runtime), runtime)] * two_worlds(result)
         cells.append(_count(rows))
@@ -193,14 +152,10 @@ def cell_table(result: SweepResult) -> Table:
             cells.append(_verdict([row.result for row in rows]))
         cells += [_harm([row.result for row in rows])] * len(harm)
         for _, column, _, kind in medians:
-            if kind == "interval":
-                cells.append(_with_interval([float(value) for value in observed(complete, column).dropna()]))
-            else:
-                value = float(observed(complete, column).median()) if len(complete) else math.nan
-                cells.append(figure_cell(value, number_text if kind == "number" else seconds_text))
-                if column in BOUND and (bound := sum(row.result.harness_bound for row in rows)):
-                    title = f"{bound} of {plural(len(rows), 'trial')} are bounded by the harness"
-                    cells[-1] = replace(cells[-1], text=f"{cells[-1].text} ▲", look="number warn", title=title)
+            cells.append(_estimated(script_measure(column, [row.result for row in rows]), rows, kind))
+            if column in BOUND and (bound := sum(row.result.harness_bound for row in rows)):
+                title = f"{bound} of {plural(len(rows), 'trial')} are bounded by the harness"
+                cells[-1] = replace(cells[-1], text=f"{cells[-1].text} ▲", look="number warn", title=title)
         table.rows.append(cells)
     return _without_empty(table)
 

@@ -11,9 +11,10 @@ from ..results import harmed
 from ..results.grid import PART, UNUSED, axis_title, show, with_unit
 from ..results.result import Panel, SweepResult, observed
 from ..results.store import metrics
+from ..summary.cells import LOADS
 from ..units import plural
 from . import plots
-from .saturation import LOADS, curve_panel
+from .saturation import curve_panel
 
 if TYPE_CHECKING:
     import pandas as pd
@@ -82,7 +83,7 @@ def general_panels(result: SweepResult, *, curves: bool = False) -> list[Panel]:
         panels.append(
             Panel(
                 name[:1].upper() + name[1:],
-                "Median over trials with its 95% interval (with fewer than 8 trials, mean and range). Rows: "
+                "Median over trials with its 95% interval (of up to 5 trials, their range). Rows: "
                 f"{rows_are}.",
                 lambda: plots.dots(
                     [
@@ -114,7 +115,7 @@ def general_panels(result: SweepResult, *, curves: bool = False) -> list[Panel]:
             Panel(
                 "Response time, p99",
                 "Measured from the intended start, so waiting during an outage is included. Median over trials with "
-                f"its 95% interval (with fewer than 8 trials, mean and range). Rows: {rows_are}.{missing}",
+                f"its 95% interval (of up to 5 trials, their range). Rows: {rows_are}.{missing}",
                 lambda: plots.dots(
                     [
                         (labels[cell], _of(complete, cell, "sim", "p99_s"), _of(complete, cell, "ray", "p99_s"))
@@ -147,7 +148,7 @@ def _extremes(result: SweepResult, frame: pd.DataFrame) -> list[Panel]:
         Panel(
             f"The lowest and highest {axis_title(metric)}",
             f"{len(cells)} of {len(labels):,} cells. Median with its 95% interval over the trials that observed it "
-            f"(with fewer than 8, mean and range). Rows: {label_title(result)}.",
+            f"(of up to 5, their range). Rows: {label_title(result)}.",
             lambda: plots.dots(rows, x_label=with_unit(metric), names=("simulated", "live")),
         )
     ]

@@ -18,8 +18,8 @@ from xml.sax.saxutils import escape
 import numpy as np
 
 from ..literal import printable
+from ..stats.intervals import interval
 from .labels import as_typed
-from .model import interval_of
 from .scales import nice_log, plain_log, round_steps
 
 if TYPE_CHECKING:
@@ -210,7 +210,7 @@ def dots(
     names: tuple[str, str],
     log: bool = False,
 ) -> Figure:
-    """For each row the median of two groups with its 95% interval; of few values the mean and their range."""
+    """For each row the median of two groups with its 95% interval, or the range of a few values."""
     from matplotlib.figure import Figure
 
     with style() as palette:
@@ -222,11 +222,11 @@ def dots(
         for i, (name, marker, colour) in enumerate(((names[0], "o", palette[0]), (names[1], "D", palette[1]))):
             for position, row in enumerate(rows):
                 values = (row[1], row[2])[i]
-                found = interval_of(values)
+                found = interval(values)
                 if found.n == 0:
                     continue
                 y = position + (i - 0.5) * apart
-                low, high = (min(values), max(values)) if found.few else (found.low, found.high)
+                low, high = (found.low, found.high) if found.known else (found.estimate, found.estimate)
                 axes.plot([low, high], [y, y], color=colour, linewidth=1.6, zorder=3)
                 top = max(top, found.estimate, high)
                 (marks[name],) = axes.plot(

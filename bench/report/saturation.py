@@ -11,14 +11,11 @@ from ..results.result import Panel, SweepResult, carried_value
 from ..results.store import Row
 from ..stats.intervals import interval
 from ..stats.knee import CurvePoint, Knee, judge, knee
+from ..summary.cells import LOADS
 from .labels import as_typed
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
-
-LOADS = ("rate", "clients")
-"""Axes that are a load: of an open loop, and of a closed one."""
-
 
 def load_axis(result: SweepResult) -> str:
     """The axis that is the load.
@@ -151,7 +148,7 @@ def curve_panel(
     bound = f" The horizontal line is the bound, {spaced(asked.at_most)}; triangles are the knees." if asked else ""
     return Panel(
         title=title,
-        caption=f"Medians over trials with their 95% intervals (with fewer than 8 trials, means with t intervals): "
+        caption=f"Medians over trials with their 95% intervals (of up to 5 trials, their range): "
         f"{_name(metrics[0])} as a solid line, {_name(metrics[1])} dashed.{model}{bound} Points where the system did "
         "not keep up are not drawn. Latency is logarithmic.",
         draw=lambda: _draw(result, predict, label, metrics),

@@ -33,7 +33,7 @@ def _load(trial: Trial) -> str:
     return f"{clients}, open loop: {number_text(load.rate)} operations per second, {load.arrival} arrivals"
 
 
-def _family(trial: Trial) -> Family | None:
+def family_of(trial: Trial) -> Family | None:
     """None if it is not installed. Opening a stored run never runs the protocol file that it names."""
     try:
         return load_family(trial.protocol)
@@ -43,7 +43,7 @@ def _family(trial: Trial) -> Family | None:
 
 def asked(trial: Trial) -> Mix:
     """What clients ask for, with the share of each function."""
-    if (family := _family(trial)) is None:
+    if (family := family_of(trial)) is None:
         return trial.workload.functions or (trial.workload.mix if trial.workload.kind == REGISTER else ())
     kind = kind_of(trial.workload, family)
     return trial.workload.mix if kind.name == REGISTER else mix_of(trial.workload, kind, served(kind, family))
@@ -54,13 +54,14 @@ def _operations(trial: Trial) -> str:
     mix = ", ".join(f"{share:.0%} {name}" for name, share in asked(trial))
     skew = f" ({load.skew:g})" if load.distribution in ("zipfian", "latest") else ""
     keys = f"{load.keys} key{'s' if load.keys != 1 else ''}, {load.distribution}{skew}"
-    if (family := _family(trial)) is None:
+    if (family := family_of(trial)) is None:
         return f"{mix}; {keys}" if mix else keys
     of = kind_of(load, family).name
     return f"{mix}; {keys}" + (f"; values of {load.value_bytes} bytes" if of == REGISTER else f"; {of}")
 
 
-def _network(trial: Trial) -> str:
+def network_text(trial: Trial) -> str:
+    """The injected delay, loss and limits."""
     network, plain = trial.network, Network()
     if network.regions is not None:
         parts = [f"regions {', '.join(network.regions.names)}"]
@@ -77,7 +78,8 @@ def _network(trial: Trial) -> str:
     return ", ".join(parts)
 
 
-def _faults(trial: Trial) -> str:
+def faults_text(trial: Trial) -> str:
+    """The scheduled and the random faults, or ``none``."""
     texts = [format_fault(fault) for fault in trial.faults]
     told = [*texts[:FAULTS_SHOWN], *[f"{len(texts) - FAULTS_SHOWN} more"] * (len(texts) > FAULTS_SHOWN)]
     if trial.nemesis is not None:
@@ -112,8 +114,8 @@ FIELDS: tuple[tuple[str, Callable[[Trial], str]], ...] = (
     ("parameters", _params),
     ("load", _load),
     ("operations", _operations),
-    ("network", _network),
-    ("faults", _faults),
+    ("network", network_text),
+    ("faults", faults_text),
     ("duration", _duration),
     ("links", lambda trial: _LINKS[trial.link] if trial.runtime == "ray" else ""),
 )

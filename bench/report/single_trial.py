@@ -6,11 +6,11 @@ from pathlib import Path
 
 from ..history.emitted import STORED, Events
 from ..history.history import History
+from ..results.outages import longer_outages, outages_text
 from ..results.result import UNRECOVERED, SweepResult
 from ..trial import Result, promises
 from ..trial.programs import is_program, subject
 from .model import Cell, Column, Table, figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
-from .outages import longer_outages, outages_text
 from .protocol_metrics import matters
 
 CLEAN = "No violation was found."

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable
+from numbers import Real
 
 from ..errors import unknown_name
 from ..stats import tradeoffs
 from ..trial import Result
-from .result import LATENCIES
 from .store import CENSORED, extra, flat
+
+HIGHEST = ("throughput_ops_s", "ok", "served", "served_while_down", "stream_sources", "accuracy")
+"""Metrics of which more is better, beside the rates that scripts measure; of all others, less is better."""
+LATENCIES = ("p50_s", "p90_s", "p99_s", "p999_s", "max_s")
 
 Figure = str | Callable[[Result], float | None]
 """A column of :func:`bench.results.store.flat` (of a pure function: a key of what it returns), or a function of
@@ -17,21 +21,26 @@ a result: seconds, a count, a rate; 0 or 1 for whether something happened; infin
 for not observed."""
 
 
-def figure_of(result: Result, figure: Figure) -> float:
+def more_is_better(metric: str) -> bool:
+    """Whether the highest value of a metric is the best: of rates (``..._ops_s``) it is."""
+    return metric in HIGHEST or metric.endswith("_ops_s")
+
+
+def figure_of(result: Result, figure: Figure, *, optional: bool = False) -> float:
     """A figure of a trial: infinite where it was longer than could be observed, NaN where it was not observed at all.
 
     Raises:
-        UsageError: there is no such column.
+        UsageError: there is no such column, and it is not ``optional``.
     """
     if callable(figure):
         value = figure(result)
         return math.nan if value is None else float(value)
     columns = {**extra(result), **flat(result)}
-    if figure not in columns and figure not in tradeoffs.NAMES and "." not in figure:
+    if figure not in columns and figure not in tradeoffs.NAMES and "." not in figure and not optional:
         raise unknown_name("figure", figure, columns)
     value = columns.get(figure)
     if figure in CENSORED and columns[CENSORED[figure]]:
         return math.inf
     if value is None:
         return math.inf if figure in LATENCIES and result.latency_s.censored > 0 else math.nan
-    return float(value)
+    return float(value) if isinstance(value, Real) else math.nan

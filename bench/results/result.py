@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 import math
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -16,6 +17,9 @@ from ..trial import Result
 from ..units import plural
 from . import harmed, hosts
 from .answer import Comparison
+from .figure import LATENCIES as LATENCIES
+from .figure import figure_of
+from .figure import more_is_better as more_is_better
 from .grid import listed
 from .mirror import fetched, shown
 from .store import CENSORED, Description, Row, RunFolder, extra, flat, metrics
@@ -136,16 +140,6 @@ def _frozen_point(point: Mapping[str, Any]) -> tuple[tuple[str, Any], ...]:
     return tuple(sorted(point.items()))
 
 
-HIGHEST = ("throughput_ops_s", "ok", "served", "served_while_down", "stream_sources")
-"""Metrics of which more is better, beside the rates that scripts measure; of all others, less is better."""
-LATENCIES = ("p50_s", "p90_s", "p99_s", "p999_s", "max_s")
-
-
-def more_is_better(metric: str) -> bool:
-    """Whether the highest value of a metric is the best: of rates (``..._ops_s``) it is."""
-    return metric in HIGHEST or metric.endswith("_ops_s")
-
-
 def observed(frame: pd.DataFrame, metric: str) -> pd.Series[float]:
     """A metric of the complete trials of a frame, for medians and other order statistics over trials.
 
@@ -170,17 +164,9 @@ def observed_value(result: Result, metric: str) -> float:
     Raises:
         UsageError: there is no such metric; the nearest is named.
     """
-    row = {**extra(result), **flat(result)}
-    if metric not in row and result.error is None:  # a trial that failed has none of its script's figures
+    if metric not in extra(result) and result.error is None:  # a trial that failed has none of its script's figures
         check_metric(metric)
-    if result.trial != "complete":
-        return math.nan
-    if metric in CENSORED and row[CENSORED[metric]]:
-        return math.inf
-    value = row.get(metric)
-    if value is None:
-        return math.inf if metric in LATENCIES and result.latency_s.censored > 0 else math.nan
-    return float(value)
+    return figure_of(result, metric, optional=True) if result.trial == "complete" else math.nan
 
 
 def carried_value(result: Result, metric: str) -> float:
@@ -188,7 +174,7 @@ def carried_value(result: Result, metric: str) -> float:
 
     NaN where a trial says nothing of the system, or its verdict is not known.
     """
-    if result.trial == "void" and result.error is None and (result.void_reason or "").startswith(SHORT):
+    if result.overloaded or (result.void_reason or "").startswith(SHORT):
         return math.inf
     return math.nan if result.verdict == "unknown" else observed_value(result, metric)
 
@@ -273,46 +259,6 @@ class Conclusion:
     table: Comparison | None = None
 
 
-@dataclass(frozen=True)
-class Threshold:
-    """A bound on a cell's median that the sweep must keep; exit code 4 where it does not.
-
-    A trial in which the metric was longer than could be observed counts as infinite (:func:`observed`).
-
-    Attributes:
-        metric: a column of :meth:`SweepResult.frame`.
-        at_most, at_least: bounds, None for none.
-        worse_by: share by which the median may be worse than that of a ``--baseline``; without one, not at all.
-    """
-
-    metric: str
-    at_most: float | None = None
-    at_least: float | None = None
-    worse_by: float | None = None
-
-    def broken_by(self, result: SweepResult) -> list[str]:
-        """One sentence for each cell and world whose median over complete trials is out of bounds."""
-        from .grid import describe
-
-        frame = result.frame()
-        if frame.empty:
-            return []
-        if self.metric in harmed.COLUMNS and frame[self.metric].isna().all():
-            return [f"no trial measured {self.metric}, so its bound cannot be checked"]
-        sentences = []
-        for (cell, runtime), group in frame.groupby(["cell", "runtime"]):
-            value = float(observed(group, self.metric).median())
-            point = describe(result.description.points[int(str(cell))])
-            where = f"{point} ({'live' if runtime == 'ray' else 'simulated'})"
-            if told := Counts.of(group).text():
-                where += f", {told}"
-            if self.at_most is not None and value > self.at_most:
-                sentences.append(f"{where}: median {self.metric} {value:.4g} is above {self.at_most:g}")
-            if self.at_least is not None and value < self.at_least:
-                sentences.append(f"{where}: median {self.metric} {value:.4g} is below {self.at_least:g}")
-        return sentences
-
-
 @dataclass
 class Options:
     """How to run a sweep this time; None takes what the sweep itself says.
@@ -339,6 +285,7 @@ class Options:
         publish: write the result to ``results/``: empty for the script's own name, or a label to append to that name.
         live_asked: the live trials that were asked for by name, filled in where ``live`` is resolved.
         faults: faults to add to every trial, written as for ``bench run --fault``.
+        want: the goal by which a setting is chosen, as ``--want`` takes it.
         show: further metrics for the report's first table.
         notes: sentences for the report's first screen.
         wait_s: seconds to wait for a cluster's CPUs before processes share cores.
@@ -370,3 +317,11 @@ class Options:
     show: Sequence[str] = ()
     notes: Sequence[str] = ()
     wait_s: float | None = None
+    want: str = ""
+
+
+def __getattr__(name: str) -> Any:
+    """``Threshold`` was released under this module's path, and now lies in a package above it."""
+    if name == "Threshold":
+        return importlib.import_module("bench.summary.thresholds").Threshold
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -30,6 +30,7 @@ from ..trial import Detection, Result, Trial
 from ..uris import local_path
 from . import harmed, mirror
 from .grid import Point, frozen
+from .outages import longest_outage
 
 COMPACT_AT = 256
 """Parts beyond this number are merged into one: thousands of tiny files are slow to read and to copy."""
@@ -77,6 +78,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
         finished: whether the latest sitting ended by itself.
         stated: sentences that the first screen and the published answer always show.
         shown: further columns of the frame that the first screen shows for each cell.
+        want: the goal by which a setting is chosen; empty for the default rule.
         command: the command line of a sweep without a script; empty for all others.
         fixed: what the command line set for all trials, which must be the same when the run is resumed.
         outdated: keys of stored trials that their cells would not run any more, although the code version is the same.
@@ -105,6 +107,7 @@ class Description(msgspec.Struct, frozen=True, kw_only=True):
     command: str = ""
     fixed: str = ""
     outdated: tuple[str, ...] = ()
+    want: str = ""
 
 
 def flat(result: Result) -> dict[str, Any]:
@@ -116,6 +119,7 @@ def flat(result: Result) -> dict[str, Any]:
     """
     latency, recovery = result.latency_s, result.recovery_s
     writes, reads = result.write_outage, result.read_outage
+    longest_s, longest_censored = longest_outage(result)
     return {
         "protocol": result.protocol,
         "runtime": result.runtime,
@@ -137,6 +141,8 @@ def flat(result: Result) -> dict[str, Any]:
         "write_outage_censored": writes is not None and writes.censored,
         "read_outage_s": reads.length_s if reads else None,
         "read_outage_censored": reads is not None and reads.censored,
+        "longest_outage_s": longest_s,
+        "longest_outage_censored": longest_censored,
         "detect_s": recovery.detect,
         "elect_s": recovery.elect,
         "commit_s": recovery.commit,
@@ -187,7 +193,7 @@ def _mean(values: tuple[float, ...]) -> float | None:
 
 _TEXT = ("protocol", "runtime", "trial", "void_reason", "verdict", "error")
 _WHOLE = ("seed", "ok", "fail", "info", "leader_changes", "events")
-CENSORED = {f"{name}_s": f"{name}_censored" for name in ("unavailable", "write_outage", "read_outage")}
+CENSORED = {f"{name}_s": f"{name}_censored" for name in ("unavailable", "write_outage", "read_outage", "longest_outage")}
 """The columns of outages, each with the column that says whether it is only a lower bound."""
 _TRUTH = ("leader_hit", "harness_bound", *CENSORED.values())
 

@@ -24,13 +24,14 @@ from ..trial.claims import allowed_because, measures, stated, withdrawn
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
-from ..trial.outages import client_outages
+from ..trial.outages import client_outages, key_outage
 from ..trial.programs import is_program, settings_of
 from ..trial.record import RunRecord, events_of
 from ..units import seconds, were
 from ..workload.loads import answered, beyond, figures, kind_of
 from ..workload.spec import Workload
 from . import recovery, summary, tradeoffs
+from .backlog import backlog_grows
 from .bias import project
 from .judgement import harm_of, timed, verdicts_of
 from .steady import steady_from
@@ -115,6 +116,8 @@ def assess(
         unavailable_censored=gap is not None and gap.censored,
         write_outage=write_outage,
         read_outage=read_outage,
+        key_outage=None if gap is None else key_outage(history, warmup, end, faults),
+        overloaded=_overloaded(trial, record),
         recovery_s=recovery.recovery(record.marks, faults, record.leaders, family.recovery, history, record.lives),
         recoveries=recovery.recoveries(
             record.marks, faults, record.leaders, family.recovery, history, warmup, end, record.lives
@@ -215,7 +218,31 @@ def all_verdicts(
     trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None = None
 ) -> list[Verdict]:
     """What every check says of a run: those of the promised models, or else ``checks``, and those of the runtime."""
-    return [*_run_checks(trial, record, family, checks), *record.verdicts, *opinions.judge(trial, record, family)]
+    of_runtime = [_unless_overloaded(each, trial, record) for each in record.verdicts]
+    return [*_run_checks(trial, record, family, checks), *of_runtime, *opinions.judge(trial, record, family)]
+
+
+def _overloaded(trial: Trial, record: RunRecord) -> bool:
+    """Whether the backlog of an open loop grows before the first fault, or after the last one.
+
+    Random faults are there to find bugs, and a backlog that they leave behind may be one, such as a storm of retries.
+    """
+    if trial.workload.rate is None:
+        return False
+    end = record.load_end or trial.duration
+    changes = [at for fault in record.faults for at in (fault.start, fault.end) if at is not None and at < end]
+    periods = [(0, min(changes, default=end))]
+    if changes and trial.nemesis is None:
+        periods.append((max(changes), end))
+    return any(backlog_grows(record.history, *period) for period in periods)
+
+
+def _unless_overloaded(verdict: Verdict, trial: Trial, record: RunRecord) -> Verdict:
+    """A system that is still working off its backlog misses the deadline for liveness, but breaks no promise."""
+    if verdict.name != "liveness" or verdict.verdict != "invalid" or not _overloaded(trial, record):
+        return verdict
+    reason = "the system was overloaded, and had not worked off its backlog in time; lower --rate"
+    return msgspec.structs.replace(verdict, verdict="unknown", reason=reason)
 
 
 def _run_checks(trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None) -> list[Verdict]:
@@ -280,6 +307,7 @@ def void_reason(
 
     A system that had not recovered when the load ended, or never served, is no reason: if its trials were left out,
     only those that it survived would remain. They are complete, and their outage lasts at least until that end.
+    Nor is a slow recovery: the operations that its outage prevented count as acknowledged.
     """
     if record.cut_short:
         return record.cut_short
@@ -294,7 +322,8 @@ def void_reason(
     if asked == 0 or (trial.workload.rate is not None and asked < MINIMUM_OPERATIONS):
         return f"only {were(asked, 'operation')} asked for in the measured window; {MINIMUM_OPERATIONS} are needed"
     if not silent:
-        if counted.ok < MINIMUM_OPERATIONS and counted.ok + _refused(trial, record, family) < MINIMUM_OPERATIONS:
+        but_for_outage = counted.ok + (gap.rate * gap.unavailable if gap is not None and record.faults else 0)
+        if but_for_outage < MINIMUM_OPERATIONS and counted.ok + _refused(trial, record, family) < MINIMUM_OPERATIONS:
             return (
                 f"only {were(counted.ok, 'operation')} acknowledged in the measured window; "
                 f"{MINIMUM_OPERATIONS} are needed"

@@ -9,7 +9,7 @@ from typing import Literal
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .intervals import FEW, LEVEL, Interval, _clean, difference
+from .intervals import FEW, LEVEL, Interval, difference, known_values
 
 Size = Literal["unknown", "negligible", "small", "medium", "large"]
 BOUNDS: tuple[tuple[float, Size], ...] = ((0.147, "negligible"), (0.33, "small"), (0.474, "medium"))
@@ -50,7 +50,7 @@ class Effect:
 
 def cliffs_delta(a: ArrayLike, b: ArrayLike) -> float:
     """P(a > b) - P(a < b) over all pairs of trials (Cliff 1993); NaN without any."""
-    left, right = _clean(a), np.sort(_clean(b))
+    left, right = known_values(a), np.sort(known_values(b))
     if not len(left) or not len(right):
         return math.nan
     below = np.searchsorted(right, left, side="left").sum()
@@ -63,7 +63,7 @@ def ratio(a: ArrayLike, b: ArrayLike, *, level: float = LEVEL, seed: int = 1) ->
 
     NaN where a value is 0 or below; infinite values count as in :func:`bench.stats.intervals.difference`.
     """
-    left, right = _clean(a), _clean(b)
+    left, right = known_values(a), known_values(b)
     n = min(len(left), len(right))
     if n == 0 or left.min() <= 0 or right.min() <= 0:
         return Interval(math.nan, math.nan, math.nan, level, n, "none")
@@ -79,7 +79,7 @@ def effect(a: ArrayLike, b: ArrayLike, *, level: float = LEVEL, seed: int = 1) -
     """Compare two groups of independent trials; NaNs are left out."""
     from scipy import stats
 
-    left, right = _clean(a), _clean(b)
+    left, right = known_values(a), known_values(b)
     n = min(len(left), len(right))
     p = float(stats.mannwhitneyu(left, right).pvalue) if n else math.nan
     return Effect(ratio=ratio(left, right, level=level, seed=seed), delta=cliffs_delta(left, right), p_value=p, n=n)

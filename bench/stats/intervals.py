@@ -16,7 +16,7 @@ from numpy.typing import ArrayLike, NDArray
 FloatArray = NDArray[np.float64]
 
 FEW = 8
-"""Below this many trials the bootstrap is meaningless: a t interval is given instead, and flagged."""
+"""Below this many trials a bootstrap is meaningless, and so is the interval of a quantile in the tail."""
 LEVEL = 0.95
 RESAMPLES = 2000
 MANY = 1500
@@ -32,8 +32,8 @@ class Interval:
         low, high: bounds; NaN where the data allow none (one trial, or a tail quantile of few).
         level: of confidence.
         n: trials.
-        method: ``bca``, ``percentile`` (BCa undefined: ties, or very many trials), ``t`` (few trials: around the mean),
-            ``exact`` (all values equal), ``wilson`` (a share), ``order`` (two of the values) or ``none``.
+        method: ``order`` (two of the values), ``wilson`` (a share) or ``none``. Of a :func:`difference`: ``bca``,
+            ``percentile`` (BCa undefined), ``t`` (few trials: of the means) or ``exact`` (nothing varies).
     """
 
     estimate: float
@@ -54,7 +54,8 @@ class Interval:
         return not math.isnan(self.low)
 
 
-def _clean(values: ArrayLike) -> FloatArray:
+def known_values(values: ArrayLike) -> FloatArray:
+    """The values without NaN, which stands for a trial that did not measure the metric."""
     array = np.asarray(values, dtype=float).ravel()
     known: FloatArray = array[~np.isnan(array)]
     return known
@@ -84,63 +85,35 @@ def _quantile(q: float, values: FloatArray, axis: int = -1) -> FloatArray:
     return np.asarray(np.quantile(values, q, axis=axis))
 
 
+def quantile(values: FloatArray, q: float) -> float:
+    """The quantile of at least one value. It is infinite if it lies next to an infinite one."""
+    ordered, at = np.sort(values), q * (len(values) - 1)
+    low, high = float(ordered[math.floor(at)]), float(ordered[math.ceil(at)])
+    if low == high or math.isinf(low):
+        return low
+    return low + (high - low) * (at % 1)
+
+
 def interval(values: ArrayLike, q: float = 0.5, *, level: float = LEVEL, seed: int = 1) -> Interval:
-    """The ``q`` quantile over trials (default: the median) with a BCa bootstrap interval (Efron 1987).
+    """The ``q`` quantile over trials (default: the median), with an interval between two of the values.
 
-    NaNs (trials in which it was not observed) are left out; infinite values (trials in which it was longer than could
-    be observed) count. With fewer than eight trials: the mean with a t interval for the median, and no bounds for any
-    other quantile.
-    """
-    data = _clean(values)
-    if np.isinf(data).any():
-        if q == 0.5 and len(data) < FEW:
-            return Interval(math.inf, math.nan, math.nan, level, len(data), "none")  # it has no mean
-        (numbers,), bound = _finite(data)
-        return _infinite(interval(numbers, q, level=level, seed=seed), bound)
-    n = len(data)
-    if n == 0:
-        return Interval(math.nan, math.nan, math.nan, level, 0, "none")
-    if n < FEW:
-        return _t_interval(data, q, level)
-    estimate = float(_quantile(q, data))
-    if data.min() == data.max():
-        return Interval(estimate, estimate, estimate, level, n, "exact")
+    That assumes nothing about their distribution. Each trial falls below the true quantile with probability ``q``, so
+    the binomial distribution says which two values reach the level. Where the trials are too few for that, the
+    interval ends at the most extreme one, and has its true level: the median of up to five trials gets their range.
 
-    def statistic(sample: FloatArray, axis: int = -1) -> FloatArray:
-        return _quantile(q, sample, axis)
-
-    low, high, method = _bootstrap([data], statistic, level, seed)
-    return Interval(estimate, low, high, level, n, method)
-
-
-def median_interval(values: ArrayLike) -> Interval:
-    """The median between two of the values, which assumes nothing about their distribution and allows infinite ones.
-
-    Each trial falls below the true median with probability 1/2, so the binomial distribution gives the level. The
-    interval is the narrowest that reaches 95%. Fewer than six trials cannot: they get their range, with its true level.
+    NaN is left out, and infinity (longer than could be observed) counts. ``seed`` has no effect.
     """
     from scipy.special import bdtr
 
-    data = np.sort(_clean(values))
+    data = np.sort(known_values(values))
     n = len(data)
-    if n < 2:
-        return Interval(float(data[0]) if n else math.nan, math.nan, math.nan, 0.0, n, "none")
-    levels = 1 - 2 * bdtr(np.arange(n // 2), n, 0.5)
-    cut = max(0, int(np.count_nonzero(levels >= LEVEL)) - 1)
-    return Interval(float(np.median(data)), float(data[cut]), float(data[-1 - cut]), float(levels[cut]), n, "order")
-
-
-def _t_interval(data: FloatArray, q: float, level: float) -> Interval:
-    from scipy import stats
-
-    n = len(data)
-    if q != 0.5:
-        return Interval(float(_quantile(q, data)), math.nan, math.nan, level, n, "none")
-    mean = float(data.mean())
-    if n == 1:
-        return Interval(mean, math.nan, math.nan, level, 1, "none")
-    half = float(stats.t.ppf((1 + level) / 2, n - 1)) * float(data.std(ddof=1)) / math.sqrt(n)
-    return Interval(mean, mean - half, mean + half, level, n, "t")
+    if n < 2 or (q != 0.5 and n < FEW):
+        return Interval(quantile(data, q) if n else math.nan, math.nan, math.nan, 0.0, n, "none")
+    above_truth, tail = bdtr(np.arange(n), n, q), (1 - level) / 2  # the chance that each value is above the quantile
+    low = max(0, int(np.count_nonzero(above_truth <= tail)) - 1)
+    high = min(n - 1, int(np.count_nonzero(above_truth < 1 - tail)))
+    reached = float(above_truth[high] - above_truth[low])
+    return Interval(quantile(data, q), float(data[low]), float(data[high]), reached, n, "order")
 
 
 def _bootstrap(
@@ -181,7 +154,7 @@ def difference(a: ArrayLike, b: ArrayLike, q: float = 0.5, *, level: float = LEV
     Welch's t interval for the difference of means if either has fewer than eight trials. Infinite values count as in
     :func:`interval`; where the quantiles of both are infinite, they do not differ.
     """
-    left, right = _clean(a), _clean(b)
+    left, right = known_values(a), known_values(b)
     n = min(len(left), len(right))
     if n and (np.isinf(left).any() or np.isinf(right).any()):
         if n < FEW:
@@ -218,12 +191,13 @@ def _welch(a: FloatArray, b: FloatArray, q: float, level: float) -> Interval:
 
 
 def distinguishable(a: ArrayLike, b: ArrayLike, q: float = 0.5, *, level: float = LEVEL, seed: int = 1) -> bool:
-    """Whether the trials show that the ``q`` quantiles of two cells differ: the interval of the difference excludes 0.
+    """Whether the trials show that two cells differ, by :func:`bench.stats.significance.below`.
 
     For several comparisons at once pass a corrected level (Bonferroni: 1 - (1 - level) / comparisons).
     """
-    found = difference(a, b, q, level=level, seed=seed)
-    return found.known and not found.low <= 0 <= found.high
+    from .significance import below
+
+    return below(a, b, alpha=1 - level, q=q) or below(b, a, alpha=1 - level, q=q)
 
 
 def share(flags: ArrayLike, *, level: float = LEVEL) -> Interval:

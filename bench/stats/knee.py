@@ -85,9 +85,7 @@ def judge(rate: float, values: ArrayLike, at_most: float, violated: int = 0) -> 
     unfit = int(np.isnan(data).sum())
     known = data[~np.isnan(data)]
     found = interval(known)
-    # of few trials the interval is around the mean; what decides is the median
-    middle = float(np.quantile(np.minimum(known, 1e300), 0.5)) if len(known) else math.nan
-    passed = not violated and middle <= at_most
+    passed = not violated and found.estimate <= at_most
     sure = bool(violated) or (found.known and not found.low <= at_most < found.high)
     if len(known) and not found.known:
         sure = bool((known <= at_most).all() or (known > at_most).all())

@@ -16,7 +16,7 @@ from ..errors import UsageError
 from .intervals import LEVEL, Interval, interval
 
 FIRST_LOOK = 20
-"""Trials before the first look, at least: BCa intervals of fewer are too narrow."""
+"""Trials before the first look, at least: fewer give no interval at a corrected level."""
 
 
 class Precision(msgspec.Struct, frozen=True, kw_only=True):
@@ -84,5 +84,6 @@ def look(values: ArrayLike, trials: int, precision: Precision) -> Look:
     """Look at the metric's values of the first ``trials`` trials; fewer, where some had none."""
     found = interval(values, precision.q, level=precision.each_level())
     half = (found.high - found.low) / 2
-    narrow = found.known and not found.few and math.isfinite(half) and half <= precision.width * abs(found.estimate)
+    sure = not found.few and found.level >= precision.each_level()
+    narrow = sure and math.isfinite(half) and half <= precision.width * abs(found.estimate)
     return Look(trials=trials, interval=found, narrow=narrow)

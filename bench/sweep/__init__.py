@@ -12,10 +12,12 @@ from ..report.conclusions import ranking, remarks
 from ..report.saturation import curve, curve_panel, knees, settings
 from ..results.answer import Choice, Comparison, Metric, averaged, counted, number, shown, words
 from ..results.grid import Cell, describe
-from ..results.result import Conclusion, Counts, Options, Panel, SweepResult, Threshold, observed
+from ..results.result import Conclusion, Counts, Options, Panel, SweepResult, observed
 from ..results.store import Description, Row, RunFolder
 from ..stats.knee import Knee, Saturation
 from ..stats.looks import Precision
+from ..summary import Summary, summarize
+from ..summary.thresholds import Threshold
 from .api import Sweep, execute
 from .overlay import Model, Overlay, overlay
 from .scripts import Script, cli_run, discover, load
@@ -38,6 +40,7 @@ __all__ = [
     "RunFolder",
     "Saturation",
     "Script",
+    "Summary",
     "Sweep",
     "SweepResult",
     "Threshold",
@@ -58,5 +61,6 @@ __all__ = [
     "remarks",
     "settings",
     "shown",
+    "summarize",
     "words",
 ]

@@ -34,11 +34,15 @@ from ..literal import escaped_output
 from ..report.conclusions import concluded
 from ..results import mirror
 from ..results.grid import Build, Cell, Point, calibrated, check_names, expand, override, resolve
-from ..results.result import Conclusion, Options, SweepResult, Threshold, check_metric
+from ..results.result import Conclusion, Options, SweepResult, check_metric
 from ..results.store import Description, RunFolder
 from ..runtime.calibration import Calibration, Service, check_service, kept
 from ..stats.knee import Saturation
 from ..stats.looks import Precision
+from ..summary import summarize
+from ..summary.goals import goal_of
+from ..summary.metrics import column_of, short_names
+from ..summary.thresholds import Threshold
 from ..trial import Result
 from ..units import plural
 from . import publishing
@@ -219,8 +223,9 @@ class Sweep:
             UsageError: there are no cells, or they or the options are invalid.
         """
         options = self.resolve(options)
-        for name in _shown(options) if self.measure is None and self.compute is None else ():
-            check_metric(name)
+        if self.measure is None and self.compute is None:  # what these measure is known only once they have run
+            _shown(options, check=True)
+            goal_of(options.want)
         cells, options = as_asked(self.under(options).cells(options.overrides)[: options.cells], options)
         if not options.seeds:
             cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
@@ -337,6 +342,7 @@ class Sweep:
             saturation=self.saturation,
             stated=(*self.stated, *stated_by(cells), *added, *options.notes),
             shown=_shown(options),
+            want=options.want,
             command=self.command,
             fixed=fixed,
         )
@@ -364,8 +370,10 @@ class Sweep:
         return execute(self, replace(options, began=options.began or process_start()), script, Path(sys.argv[0]))
 
 
-def _shown(options: Options) -> tuple[str, ...]:
-    return tuple(name.strip() for names in options.show for name in names.split(","))
+def _shown(options: Options, *, check: bool = False) -> tuple[str, ...]:
+    """The columns that ``--show`` names, with or without their units."""
+    names = [name.strip() for each in options.show for name in each.split(",")]
+    return tuple(column_of(name) if check else short_names().get(name, name) for name in names)
 
 
 def process_start() -> float:
@@ -434,7 +442,8 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     if target is not None:
         record = publishing.publish(sweep, options, result, target)
         print(f"published: {os.path.relpath(target.folder)}, as {record.command}")
-    codes = [result.exit_code(options.fail_on_harm)] + [EXIT_THRESHOLD] * bool(broken)
+    missed = bool(options.want) and not summarize(result).goal_met
+    codes = [result.exit_code(options.fail_on_harm)] + [EXIT_THRESHOLD] * (bool(broken) or missed)
     if before is not None:
         codes.append(against(before, of_sweep(result), tolerances(sweep.thresholds), force=options.force))
         if codes[-1] == EXIT_USAGE:

@@ -13,6 +13,7 @@ from .. import waiting
 from ..errors import UsageError
 from ..execution.parallel_live import WAITING
 from ..literal import escaped_output
+from ..options import WANT_HELP
 from ..results.mirror import fetched, folder_for
 from ..results.result import Options
 from .explain import axes_help
@@ -94,7 +95,8 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
     @click.option("--publish", is_flag=True, help="Write the table, plots and provenance to results/SECTION/SWEEP/.")
     @click.option("--publish-as", metavar="LABEL", help="Publish a variant as SWEEP-LABEL. [default: none]")
     @click.option("--fault", multiple=True, help="A fault to add to every trial; repeatable. [default: none]")
-    @click.option("--show", multiple=True, metavar="METRIC,...", help="More columns for live trials. [default: none]")
+    @click.option("--want", default="", metavar="GOAL", help=f"{WANT_HELP} [default: none]")
+    @click.option("--show", multiple=True, metavar="METRIC,...", help="More columns for the table. [default: none]")
     @click.option("--note", multiple=True, help="A sentence for the report's first screen. [default: none]")
     @click.option("--plain", is_flag=True, help="Print plain lines instead of a live table.")
     def command(
@@ -118,6 +120,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
         publish: bool,
         publish_as: str | None,
         fault: tuple[str, ...],
+        want: str,
         show: tuple[str, ...],
         note: tuple[str, ...],
         plain: bool,
@@ -145,6 +148,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
                 publish="" if publish and publish_as is None else publish_as,
                 fail_on_harm=fail_on_harm,
                 faults=fault,
+                want=want,
                 show=show,
                 notes=note,
             )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -9,7 +10,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from ..results.grid import listed, show
-from ..stats.separation import below
+from ..stats.significance import below
 from .panels import one_world
 
 if TYPE_CHECKING:
@@ -61,7 +62,7 @@ class Leaders:
 
 
 def leaders(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, how: str = "median") -> Leaders:
-    """Rank the values of an axis by a statistic (``how``) of a metric; see :func:`bench.stats.separation.below`.
+    """Rank the values of an axis by a statistic (``how``) of a metric; see :func:`bench.stats.significance.below`.
 
     Trials of one value with the same seed count as one, so that the cells of other axes do not pass for repetitions.
     """
@@ -70,7 +71,8 @@ def leaders(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, 
     groups = costs.groupby(known[by], sort=False, observed=True)
     order = groups.agg(how).sort_values(kind="stable").index.tolist()
     samples = {value: each.groupby(known["seed"]).agg(how) if "seed" in known else each for value, each in groups}
-    return Leaders(tuple(value for value in order if not below(samples[order[0]], samples[value])))
+    pairs = math.comb(len(order), 2)  # the best one was chosen from all pairs
+    return Leaders(tuple(value for value in order if not below(samples[order[0]], samples[value], pairs)))
 
 
 def best(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False) -> str:

@@ -122,7 +122,7 @@ class Overlay:
         label = y_label or with_unit(self.model.metric)
         return Panel(
             title=f"{axis_title(self.model.metric).capitalize()} against a model: {self.model.name}",
-            caption="Points: medians over trials with their 95% intervals (under 8 trials: means, t intervals). "
+            caption="Points: medians over trials with their 95% intervals (of up to 5 trials, their range). "
             f"Lines: the model. {self.sentence()}",
             draw=lambda: _draw(self.cells, x, label, log),
         )

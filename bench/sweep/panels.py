@@ -184,7 +184,7 @@ def pairs(
         return dots(drawn, x_label=x_label, names=(name, other), log=log)
 
     (name, first), (other, second) = [*values.items(), ("", "")][:2]
-    how = "Medians over trials with their 95% intervals (with fewer than 8 trials, means and ranges)."
+    how = "Medians over trials with their 95% intervals (of up to 5 trials, their range)."
     return Panel(title=title, caption=f"{caption} {how}".strip(), draw=draw)
 
 

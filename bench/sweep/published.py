@@ -16,7 +16,7 @@ from ..history.readers.text import json_text
 from ..report.basis import ALIKE, basis
 from ..results.grid import Cell, axis_title
 from ..results.store import extra, flat
-from ..stats.separation import FEWEST
+from ..stats.significance import FEWEST
 from ..trial import Result
 
 RESULTS = "results"

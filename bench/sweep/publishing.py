@@ -202,6 +202,7 @@ def publish(sweep: Sweep, options: Options, result: SweepResult, target: Target)
     words = shlex.split(sweep.command) or ["bench", "sweep", target.typed, *options.overrides]
     for flag, values in (("--fault", options.faults), ("--show", options.show), ("--note", options.notes)):
         words += [word for value in values for word in (flag, value)]
+    words += ["--want", options.want] * bool(options.want)
     words += _size(ran, cells, trials)
     words += ["--address", "auto"] * bool(options.address and not ran.seeds)  # a simulation is the same anywhere
     words += ["--cells", str(options.cells)] * (options.cells is not None)

@@ -234,6 +234,9 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             when it would have: ``unavailable_s`` is what was seen of the outage, a lower bound.
         write_outage, read_outage: the longest time without service for any one client, which ``unavailable_s`` misses
             while another is served. It includes the warm-up from the first fault on. None without such operations.
+        key_outage: the same for the reads or the writes of any one key, whose name stands in ``client``. None without
+            a fault.
+        overloaded: the system fell ever further behind the offered load, so its latency depends on the trial's length.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
         recoveries: what each fault did, in their order.
         steady_s: from the start of the load, before the first fault, until response times were steady (MSER-5); None
@@ -290,6 +293,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     unavailable_censored: bool = False
     write_outage: ClientOutage | None = None
     read_outage: ClientOutage | None = None
+    key_outage: ClientOutage | None = None
+    overloaded: bool = False
     recovery_s: Recovery
     recoveries: tuple[FaultRecovery, ...] = ()
     steady_s: float | None = None
@@ -344,13 +349,13 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         return any(each.count for each in self.harm.values())
 
     def exit_code(self, fail_on_harm: bool = False) -> int:
-        """0 valid, 1 a violation, 3 unknown or void, 70 the harness failed; if asked for, 4 valid with harm."""
+        """0 valid, 1 a violation, 3 unknown, void or overloaded, 70 the harness failed; if asked for, 4 with harm."""
         if self.error is not None:
             return EXIT_HARNESS
         if self.verdict == "invalid":
             return EXIT_VIOLATION
         # A computed cell's function decides what its trials show: a few scripted operations are void, yet its answer.
-        if (self.protocol and self.verdict != "valid") or self.trial != "complete":
+        if (self.protocol and self.verdict != "valid") or self.trial != "complete" or self.overloaded:
             return EXIT_UNKNOWN
         return EXIT_THRESHOLD if fail_on_harm and self.harmful else EXIT_VALID
 

@@ -26,6 +26,8 @@ STOPS = (*KILLS, "pause", "suspend")
 """Kinds of faults under which a client is itself the reason that it gets no answer."""
 LEAST_LATE_OUTAGE = 100_000_000
 """A busy machine causes shorter waits at any time, so they are not attributed to an earlier fault."""
+MOST_KEYS = 32
+"""So many keys are examined for an outage: those whose requests were slow or unserved for the longest time."""
 
 
 def idle_periods(history: History, faults: Iterable[FaultRecord]) -> Periods:
@@ -78,6 +80,16 @@ class Waits(NamedTuple):
         np.maximum.at(gave_up, wait[in_vain], ended[in_vain])
         return cls(starts, ends, lengths_outside(idle, starts, np.minimum(gave_up, last_try)) + ends - last_try)
 
+    def longest(self, name: str) -> ClientOutage:
+        """The longest one, as the outage of the client or the key with that name."""
+        worst = int(self.lengths.argmax())
+        return ClientOutage(
+            length_s=seconds(int(self.lengths[worst])),
+            at_s=seconds(int(self.starts[worst])),
+            client=name,
+            censored=worst == len(self.lengths) - 1,
+        )
+
     def late_outage(self, fault: FaultRecord, limit: int) -> int | None:
         """The index of the longest wait under a fault, if it is an outage and the system served between the two.
 
@@ -101,10 +113,7 @@ def client_outages(
 
     The warm-up is left out only up to the first fault.
     """
-    start = min([warmup, *(fault.start for fault in faults)])
-    if load_end <= start:
-        return None, None
-    counted = (history.intended < load_end) & (history.completed >= start) & ~_of_stopped_clients(history, faults)
+    start, counted = _counted(history, warmup, load_end, faults)
     writes, idle = writes_of(history), idle_periods(history, faults)
 
     def longest(chosen: NDArray[np.bool_]) -> ClientOutage | None:
@@ -113,19 +122,46 @@ def client_outages(
             return None
         rows = rows[np.argsort(history.client[rows], kind="stable")]
         by_client = np.split(rows, np.flatnonzero(np.diff(history.client[rows])) + 1)
-        return max(map(of_one_client, by_client), key=lambda each: each.length_s)
-
-    def of_one_client(rows: NDArray[np.intp]) -> ClientOutage:
-        waits = Waits.of(history, rows, start, load_end, idle)
-        worst = int(waits.lengths.argmax())
-        return ClientOutage(
-            length_s=seconds(int(waits.lengths[worst])),
-            at_s=seconds(int(waits.starts[worst])),
-            client=f"c{history.client[rows[0]] + 1}",
-            censored=worst == len(waits.lengths) - 1,
+        found = (
+            Waits.of(history, each, start, load_end, idle).longest(f"c{history.client[each[0]] + 1}")
+            for each in by_client
         )
+        return max(found, key=lambda each: each.length_s)
 
     return longest(counted & writes), longest(counted & ~writes)
+
+
+def key_outage(history: History, warmup: int, load_end: int, faults: Sequence[FaultRecord]) -> ClientOutage | None:
+    """The longest wait for a write or a read of any one key; None without a fault during the load.
+
+    While some keys are away, every client is still served by the others, so no client's outage shows it.
+    """
+    start, counted = _counted(history, warmup, load_end, faults)
+    if not counted.any() or all(fault.start >= load_end for fault in faults):
+        return None
+    part = 2 * history.key.astype(np.int64) + writes_of(history)
+    ended = np.minimum(history.completed, load_end)
+    took = ended - history.intended
+    troubled = counted & ((history.outcome != OK) | (took >= took[counted].max() // 2))
+    parts, index = np.unique(part[troubled], return_inverse=True)
+    first, last = np.full(len(parts), load_end), np.full(len(parts), start)
+    np.minimum.at(first, index, history.intended[troubled])
+    np.maximum.at(last, index, ended[troubled])
+    idle = idle_periods(history, faults)
+    found = (
+        Waits.of(history, np.flatnonzero(counted & (part == each)), start, load_end, idle).longest(f"k{each // 2}")
+        for each in parts[np.argsort(first - last, kind="stable")[:MOST_KEYS]]
+    )
+    return max(found, key=lambda each: each.length_s)
+
+
+def _counted(
+    history: History, warmup: int, load_end: int, faults: Sequence[FaultRecord]
+) -> tuple[int, NDArray[np.bool_]]:
+    """The time from which waits count, and the operations that count."""
+    start = min([warmup, *(fault.start for fault in faults)])
+    inside = (history.intended < load_end) & (history.completed >= start) & (start < load_end)
+    return start, inside & ~_of_stopped_clients(history, faults)
 
 
 def _of_stopped_clients(history: History, faults: Iterable[FaultRecord]) -> NDArray[np.bool_]:

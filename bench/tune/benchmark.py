@@ -8,12 +8,13 @@ from pathlib import Path
 import msgspec
 
 from ..report.benchmark import conditions, plots
-from ..report.benchmark.groups import groups_of
 from ..report.benchmark.table import scores_of
 from ..report.first_screen import Opening
 from ..results.grid import UNUSED, Point, frozen
 from ..results.result import Panel, SweepResult
 from ..results.store import Description, Row, RunFolder
+from ..summary.cells import groups_of
+from ..summary.sweeps import measures_of
 from .outcome import StudyResult
 
 
@@ -47,7 +48,7 @@ def with_scores(top: Opening, result: StudyResult, measured: SweepResult) -> Ope
     fresh = f"After a search with {result.trials - len(measured.rows)} trials, these settings were measured again."
     return replace(
         top,
-        scores=scores_of(groups, result.columns) if groups else None,
+        scores=scores_of(groups, measures_of(groups, result.columns)) if groups else None,
         facts=(fresh, *conditions.facts(measured, groups)),
         cautions=tuple(conditions.cautions(measured, groups)),
     )

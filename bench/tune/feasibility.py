@@ -8,9 +8,10 @@ from dataclasses import replace
 
 from ..report.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
+from ..summary.goals import MONTH, Bound
 from ..units import plural
 from .advice import text_of
-from .goals import MONTH, Bound, key_of, loosened, name_of, rides_out, weaker
+from .goals import key_of, loosened, name_of, rides_out, weaker
 from .metrics import outage_at_most
 from .outcome import Again, Finalist, apart
 from .rates import pooled

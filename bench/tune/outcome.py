@@ -16,8 +16,9 @@ from .. import display
 from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..history.readers.text import json_text
-from ..stats.intervals import LEVEL, Interval, difference, interval, median_interval, share
+from ..stats.intervals import LEVEL, Interval, interval, share
 from ..stats.rare import Lengths
+from ..stats.significance import below
 from ..units import plural
 from .log import Measurement, Number, harm_of, read, same_point, sample, written
 from .measuring import Wanted
@@ -388,23 +389,20 @@ def _kept(flags: Sequence[bool], tolerated: float, computed: bool) -> Kept:
     return Kept(broken=broken, trials=n, share=Estimate.of(found), tolerated=tolerated, word=word, computed=computed)
 
 
-def estimate(row: Again, objective: Objective, live: bool = False) -> Interval:
-    """An objective over fresh seeds. A live median is estimated as in the benchmark's table, which stands beside it."""
-    if live and objective.quantile == 0.5:
-        return median_interval(row.values(objective))
+def estimate(row: Again, objective: Objective) -> Interval:
+    """An objective over fresh seeds."""
     return interval(row.values(objective), objective.quantile)
 
 
 def interval_name(runtime: str, trials: int) -> str:
     """What :func:`estimate` gives for so many trials."""
-    return "range" if runtime == "ray" and median_interval(range(trials)).level < LEVEL else "95% interval"
+    return "range" if interval(range(trials)).level < LEVEL else "95% interval"
 
 
 def apart(a: Again, b: Again, objective: Objective, comparisons: int) -> bool:
-    """Whether the trials show that two differ in an objective; Bonferroni over so many comparisons."""
-    level = 1 - (1 - LEVEL) / max(1, comparisons)
-    found = difference(a.values(objective), b.values(objective), objective.quantile, level=level)
-    return found.known and not found.low <= 0 <= found.high
+    """Whether the trials show that two differ in an objective, as one of so many comparisons."""
+    one, other = a.values(objective), b.values(objective)
+    return any(below(*pair, comparisons, q=objective.quantile) for pair in ((one, other), (other, one)))
 
 
 def summarise(rows: Sequence[Again], study: Study) -> list[Finalist]:
@@ -412,7 +410,7 @@ def summarise(rows: Sequence[Again], study: Study) -> list[Finalist]:
     fields: list[dict[str, Any]] = []
     for row in rows:
         constraints = kept(row.found, study)
-        found = {each.name: estimate(row, each, live=study.runtime == "ray") for each in study.objectives}
+        found = {each.name: estimate(row, each) for each in study.objectives}
         void = sum(each.trial != "complete" for each in row.found)
         feasible = (
             all(each.word in ("holds", "likely") for each in constraints.values())

@@ -20,8 +20,8 @@ from ..trial import Result, Trial
 if TYPE_CHECKING:
     from ..durations import FromFile
     from ..stats.rare import Lengths
+    from ..summary.goals import Bound
     from ..trial.record import RunRecord
-    from .goals import Bound
     from .system_limits import Accepts
 
 Point = dict[str, Any]

@@ -383,7 +383,7 @@ def _details(df: pd.DataFrame, choices: Sequence[Choice]) -> list[str]:
     rows, kind = usable(used), world(used["runtime"].iloc[0])
     details = [
         f"The advice compares the outage that nine of ten crashes do not exceed, over {len(rows)} {kind} "
-        "crashes. With its 95% bootstrap interval over trials:"
+        "crashes. With its 95% interval over trials:"
     ]
     for choice in choices:
         each = ", ".join(f"{_name(timeout)}: {_span(found)}" for timeout, found in sorted(choice.tail.items()))

@@ -14,7 +14,7 @@ from bench.errors import UsageError
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.stats.separation import below
+from bench.stats.significance import below
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
 from bench.sweep.findings import best, comparable

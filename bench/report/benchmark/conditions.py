@@ -5,19 +5,21 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Sequence
 
-from ...faults.notation import format_fault
-from ...results.grid import listed
+from ...results.grid import describe, listed
 from ...results.hosts import DRIVER, hosts_of
 from ...results.result import SweepResult
 from ...stats import bias
-from ...trial import Result
+from ...summary import Group
+from ...summary.cells import groups_of
+from ...summary.metrics import overloaded, stalled
+from ...trial import Result, Trial
+from ...trial.programs import is_program
 from ...units import plural
-from .. import live, model
-from .groups import Group, overloaded
+from .. import live, model, single_trial
+from ..differences import differences
+from ..setup import faults_text, network_text
 
 NAMED_HOSTS = 6
-NAMED_FAULTS = 3
-NAMED_PROTOCOLS = 3
 CAUSES = {
     "timer_lateness_p99_s": "late timers",
     "generator_lateness_p99_s": "requests sent late",
@@ -31,6 +33,18 @@ CAUSES = {
     "gc_pause_total_s": "garbage collection",
 }
 """Those of :func:`bench.stats.bias.doubts` that distort a trial's throughput or latency."""
+
+
+def benchmarked(result: SweepResult) -> list[Group]:
+    """The cells that ran live, each with its simulated trials after it; all cells of a sweep without a script."""
+    described = result.description
+    if single_trial.only(result) is not None and not (described.live or described.command):
+        return []  # a single run has a page of its own
+    if not described.command and all(row.result.runtime != "ray" for row in result.rows):
+        return []
+    groups = [group for group in groups_of(result) if model.ran(group.trials)]
+    points = [group.point for group in groups if group.runtime == "ray" or described.command]
+    return [group for group in groups if group.point in points]
 
 
 def disturbances(trial: Result) -> list[str]:
@@ -56,6 +70,11 @@ def cautions(result: SweepResult, groups: Sequence[Group]) -> list[str]:
         kind = "Failed, and left out" if each.error else "Overloaded" if overloaded(each) else "Void, and left out"
         reason = (each.error or each.void_reason or "the backlog kept growing").partition("\n")[0].rstrip(".")
         kinds.setdefault(kind, []).append(f"{group.name}, {reason}")
+    if stalls := sum(stalled(each) for group in groups for each in group.counted):
+        said.append(
+            f"The closed loop sent nothing during the outage of {plural(stalls, 'trial')}, so their latencies omit it "
+            "and meet no bound. Give --rate for an open loop."
+        )
     return said + [f"{kind}: {plural(len(cases), 'trial')}. For {cases[0]}." for kind, cases in kinds.items()]
 
 
@@ -75,33 +94,32 @@ def _disturbed(trials: Sequence[Result]) -> list[str]:
 def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
     """How many trials ran, on what, under which load and faults; then what the sweep itself states."""
     said = []
-    for runtime in ("ray", "sim"):
+    for runtime in ("ray", "sim") if model.ran(row.result for row in result.rows) else ():
         if sizes := sorted(len(group.trials) for group in groups if group.runtime == runtime):
             each = " to ".join(map(str, dict.fromkeys((sizes[0], sizes[-1]))))
             count = plural(sum(sizes), f"{model.world(runtime)} trial") + f" ({each} per cell)" * (len(sizes) > 1)
             said.append(f"{count} {_where(result)}" if runtime == "ray" else f"{count} ran in virtual time.")
-    trials = [each for group in groups for each in group.trials]
-    return [*said, *_load(trials), *_schedule(trials), *_sizes(trials), *result.description.stated]
+    # Two trials of a cell show whether a script varies it by the seed.
+    trials = [each.spec for group in groups for each in group.trials[:2] if each.protocol]
+    return [*said, *_common(trials), *_load(trials), *_schedule(trials), *differences(trials), *result.description.stated]
 
 
-def _schedule(trials: Sequence[Result]) -> list[str]:
-    """The faults, if all trials had the same few."""
-    schedules = {tuple(map(format_fault, each.spec.faults)) for each in trials}
-    if len(schedules) != 1 or not 0 < len(faults := schedules.pop()) <= NAMED_FAULTS:
+def _schedule(trials: Sequence[Trial]) -> list[str]:
+    """The faults, if all trials had the same."""
+    schedules = {faults_text(each) for each in trials}
+    return [f"Faults: {schedules.pop()}."] if len(schedules) == 1 and schedules != {"none"} else []
+
+
+def _common(trials: Sequence[Trial]) -> list[str]:
+    """The servers, the network and the parameters, as far as all trials had the same."""
+    if not trials or any(each.existing is not None for each in trials):
         return []
-    return [f"Scheduled faults: {'; '.join(faults)}."]
-
-
-def _sizes(trials: Sequence[Result]) -> list[str]:
-    """The number of servers, if each protocol ran with its own default and these differ."""
-    sizes = dict.fromkeys((each.spec.protocol, each.spec.nodes) for each in trials)
-    if len({nodes for _, nodes in sizes}) < 2 or len({protocol for protocol, _ in sizes}) < len(sizes):
-        return []
-    named = [f"{nodes} for {protocol}" for protocol, nodes in sizes]
-    ((usual, count),) = Counter(nodes for _, nodes in sizes).most_common(1)
-    if count > NAMED_PROTOCOLS:
-        named = [*(f"{nodes} for {protocol}" for protocol, nodes in sizes if nodes != usual), f"{usual} for all others"]
-    return [f"The number of servers differs: {listed(named)}."]
+    nodes, networks = {each.nodes for each in trials}, {network_text(each) for each in trials}
+    parts = [plural(nodes.pop(), "server")] if len(nodes) == 1 else []
+    parts += [networks.pop()] if len(networks) == 1 else []
+    same = {name: value for name, value in trials[0].params.items() if all(t.params.get(name) == value for t in trials)}
+    said = [f"Every trial had {listed(parts)}."] * bool(parts)
+    return said + [f"Parameters: {describe(same)}."] * bool(same and not is_program(trials[0].protocol))
 
 
 def _where(result: SweepResult) -> str:
@@ -143,15 +161,15 @@ def _where(result: SweepResult) -> str:
     return text
 
 
-def _load(trials: Sequence[Result]) -> list[str]:
+def _load(trials: Sequence[Trial]) -> list[str]:
     """The load, if all trials had the same: a fixed rate explains why their throughput is alike."""
     loads = {
         plural(load.clients, "closed-loop client") if load.rate is None else f"{load.rate:,g} requests/s"
-        for load in (each.spec.workload for each in trials)
+        for load in (each.workload for each in trials)
     }
-    if len(loads) != 1 or any(each.spec.workload.script for each in trials):
+    if len(loads) != 1 or any(each.workload.script for each in trials):
         return []
-    lengths = {each.spec.duration for each in trials}
+    lengths = {each.duration for each in trials}
     return [
         f"The load was {loads.pop()}" + (f" for {round(lengths.pop() / 1e9, 2):g} s." if len(lengths) == 1 else ".")
     ]

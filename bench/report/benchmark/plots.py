@@ -12,13 +12,14 @@ import numpy as np
 from ...faults.spec import FaultRecord
 from ...results.grid import axis_title
 from ...results.result import Panel, SweepResult
+from ...summary import Group, Measure, measure
+from ...summary.cells import LOADS, leading, values_text
+from ...summary.metrics import THROUGHPUT, overloaded
 from ...trial import Result, Timeline
 from .. import model
 from ..plots import INK, LINE, PAPER, WIDTH, style
-from ..saturation import LOADS
 from ..scales import round_steps
-from .groups import Group, groups_of, leading, overloaded, values_text
-from .measures import THROUGHPUT, Measure, latency
+from .conditions import benchmarked
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -36,7 +37,7 @@ TOGETHER = 150_000_000
 
 def panels(result: SweepResult) -> list[Panel]:
     """Latency against throughput if the load is an axis, then the course of the trials; empty for no benchmark."""
-    groups = groups_of(result)
+    groups = benchmarked(result)
     return [*_curves(groups), *_over_time(leading(groups))] if groups else []
 
 
@@ -198,7 +199,9 @@ def _curves(groups: Sequence[Group]) -> list[Panel]:
     caption = f"One point per value of {load}, with the intervals of the table."
     caption += " Hollow points were overloaded." * any(overloaded(each) for group in groups for each in group.trials)
     caption += f" {len(drawn)} of {len(names)} settings are drawn." * (len(drawn) < len(names))
-    measures = [latency(quantile, groups) for quantile in ("p50", "p99")]
+    measures = [measure("p50_s"), measure("p99_s")]
+    unanswered = any((found := group.estimate(measures[1])) and math.isinf(found.value) for group in groups)
+    caption += " A percentile among unserved requests has no point." * unanswered
     return [Panel("Latency against throughput", caption, lambda: _draw_curves(drawn, load, measures))]
 
 
@@ -210,13 +213,13 @@ def _draw_curves(settings: dict[str, list[Group]], load: str, measures: Sequence
     with style() as palette:
         figure = Figure(figsize=(WIDTH, 3.2))
         lines = {}
-        for axes, measure in zip(figure.subplots(1, 2), measures, strict=True):
+        for axes, metric in zip(figure.subplots(1, 2), measures, strict=True):
             for (label, groups), colour in zip(settings.items(), COLOURS, strict=False):
                 for runtime, dashes in zip(runtimes, ("-", "--"), strict=False):
                     if own := sorted((g for g in groups if g.runtime == runtime), key=lambda g: g.point[load]):
                         name = label + f" ({model.world(runtime)})" * (runtimes != ["ray"])
-                        lines[name] = _curve(axes, own, measure, palette[colour], dashes)
-            _latency_axis(axes, measure.title)
+                        lines[name] = _curve(axes, own, metric, palette[colour], dashes)
+            _latency_axis(axes, metric.title)
             axes.set_xlim(0, 1.05 * axes.get_xlim()[1])
             axes.set_xlabel("throughput [ops/s]")
             round_steps(axes.xaxis, 4)
@@ -224,11 +227,11 @@ def _draw_curves(settings: dict[str, list[Group]], load: str, measures: Sequence
         return figure
 
 
-def _curve(axes: Axes, groups: Sequence[Group], measure: Measure, colour: Any, dashes: str) -> Any:
+def _curve(axes: Axes, groups: Sequence[Group], metric: Measure, colour: Any, dashes: str) -> Any:
     xs, ys = [], []
     for group in groups:
-        x, y = THROUGHPUT.of(group), measure.of(group)
-        if x is None or y is None:
+        x, y = group.estimate(measure(THROUGHPUT)), group.estimate(metric)
+        if x is None or y is None or math.isinf(y.value):
             continue
         xs.append(x.value)
         ys.append(y.value * 1e3)

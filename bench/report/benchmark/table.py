@@ -1,94 +1,63 @@
-"""The table of a benchmark, and its forms for a terminal and for Markdown."""
+"""The table of a summary: a row per cell and runtime, with its metrics, harm and verdict."""
 
 from __future__ import annotations
 
-import textwrap
+import math
 from collections import Counter
-from collections.abc import Sequence
-from dataclasses import dataclass
-from itertools import zip_longest
-from typing import NamedTuple
+from collections.abc import Collection, Sequence
+from statistics import median
 
-from ...literal import one_line
-from ...results.answer import Choice, Comparison, words
+from ...results.figure import LATENCIES
 from ...results.grid import axis_title, listed
 from ...results.harmed import unchecked
-from ...stats.intervals import LEVEL, median_interval
+from ...stats.intervals import LEVEL, interval
+from ...summary import Group, Measure
+from ...summary.metrics import LONGEST_OUTAGE, UNSERVED, overloaded, stalled
 from ...trial import Result
+from ...units import plural
 from .. import model
+from ..numbers import UNANSWERED, estimate_text, interval_text, value_text
+from ..table import Cell, Column, Table
 from .conditions import disturbances
-from .groups import Group, overloaded
-from .measures import OF_SERVED, UNSERVED, Measure, measures_of
 
-GAP = "  "
-WIDEST = 26
-"""Characters of a terminal's column; longer texts are wrapped."""
-
-
-class Entry(NamedTuple):
-    """A value, the interval or remark below it, and the class that colours it."""
-
-    text: str
-    below: str = ""
-    look: str = ""
+MOST_ROWS, HANDFUL = 40, 12
+"""Of more rows than the first number, only the second are shown."""
+STALE = "A read is stale if it misses a write that was acknowledged, or that another read returned, before it began."
+_MISSING = Cell("not measured", look="faint")
 
 
-@dataclass(frozen=True)
-class Scores:
-    """A row per cell and runtime, whose first entry names it. ``note`` says how to read the numbers."""
-
-    headings: tuple[str, ...]
-    rows: tuple[tuple[Entry, ...], ...]
-    note: str
-
-    def comparison(self) -> Comparison:
-        """The same with one text per entry."""
-        texts = ([f"{each.text} {each.below}".strip() for each in row] for row in self.rows)
-        rows = tuple(Choice(label, tuple(map(words, others))) for label, *others in texts)
-        return Comparison(self.headings[1:], rows, self.headings[0])
-
-    def text(self, width: int) -> str:
-        """Aligned columns. Those that do not fit continue in a second table, so that no number is broken."""
-        first, *others = (_lines(name, [row[at] for row in self.rows]) for at, name in enumerate(self.headings))
-        blocks = [[first]]
-        for column in others:
-            if sum(len(each[0][0] + GAP) for each in blocks[-1]) + len(column[0][0]) > width:
-                blocks.append([first])
-            blocks[-1].append(column)
-        return "\n\n".join(map(_block, blocks))
-
-
-def _lines(heading: str, entries: Sequence[Entry]) -> list[list[str]]:
-    """The lines of a column's heading, of the rule below it and of each entry, all of one width."""
-    body = [[line for text in each[:2] for line in textwrap.wrap(one_line(text), WIDEST)] for each in entries]
-    width = min(WIDEST, max(map(len, [*heading.split(), *(line for lines in body for line in lines)])))
-    parts = [textwrap.wrap(one_line(heading), width), ["-" * width], *body]
-    return [[line.ljust(width) for line in lines or [""]] for lines in parts]
-
-
-def _block(columns: Sequence[list[list[str]]]) -> str:
-    widths = [len(column[0][0]) for column in columns]
-    lines = (line for row in zip(*columns, strict=True) for line in zip_longest(*row, fillvalue=""))
-    return "\n".join(GAP.join(map(str.ljust, line, widths)).rstrip() for line in lines)
-
-
-def scores_of(groups: Sequence[Group], more: Sequence[str]) -> Scores:
-    """The table of some groups, with ``more`` columns of the frame."""
-    measures = measures_of(groups, more)
+def scores_of(groups: Sequence[Group], measures: Sequence[Measure], chosen: Collection[Group] = ()) -> Table:
+    """The table of some groups, in which the ``chosen`` ones are marked."""
+    every, groups = groups, _shown(groups, measures, chosen)
     both = len({group.runtime for group in groups}) > 1
-    labels = [Entry(group.label, f"({model.world(group.runtime)})" * both) for group in groups]
+    labels = [Cell(group.label or "default", below=f"({model.world(group.runtime)})" * both) for group in groups]
     columns = [(", ".join(map(axis_title, groups[0].point)) or "protocol", labels)]
     for measure in measures:
-        heading = "harm: " * bool(measure.harm) + measure.title
-        columns.append((heading, [_entry(measure, group) for group in groups]))
-    if not any(measure.harm for measure in measures):
+        heading = "harm: " * measure.harm + measure.title
+        columns.append((heading, [_cell(measure, group) for group in groups]))
+    trials = [each for group in groups for each in group.trials]
+    if model.ran(trials) and not any(measure.harm for measure in measures):
         columns.append(("harm", [_harmless(group) for group in groups]))
-    columns.append(("verdict", [_verdict(group.trials) for group in groups]))
-    rows = tuple(zip(*(entries for _, entries in columns), strict=True))
-    return Scores(tuple(name for name, _ in columns), rows, _note(groups, measures))
+    if model.judged(trials) or any(each.error for each in trials):
+        columns.append(("verdict", [_verdict(group.trials) for group in groups]))
+    rows = [list(row) for row in zip(*(cells for _, cells in columns), strict=True)]
+    note = _note(groups, measures, rows)
+    if len(groups) < len(every):
+        note += f" {len(groups)} of {plural(len(every), 'row')} are shown; the report has all under Results."
+    marked = tuple(at for at, group in enumerate(groups) if group in chosen)
+    return Table([Column(name) for name, _ in columns], rows, note.strip(), marked)
 
 
-_MISSING = Entry("not measured", look="faint")
+def _shown(groups: Sequence[Group], measures: Sequence[Measure], chosen: Collection[Group]) -> Sequence[Group]:
+    """All groups, or of a large grid the chosen ones, some with violations or harm, and each metric's extremes."""
+    if len(groups) <= MOST_ROWS:
+        return groups
+    violated = [group for group in groups if any(each.verdict == "invalid" for each in group.trials)]
+    harmed = [group for group in groups if any(each.harmful for each in group.trials)]
+    ranked = [sorted(groups, key=lambda group: each.cost(group.estimate(each))) for each in measures]
+    extremes = [each[end] for each in ranked for end in (0, -1)]
+    first = [*list(chosen)[:4], *violated[:2], *harmed[:2], *extremes, *groups]
+    return sorted([*dict.fromkeys(first)][:HANDFUL], key=groups.index)
 
 
 def _may_hide(group: Group) -> set[str]:
@@ -96,21 +65,27 @@ def _may_hide(group: Group) -> set[str]:
     return {name for trial in group.trials for name, each in trial.harm.items() if each.at_least}
 
 
-def _harmless(group: Group) -> Entry:
+def _harmless(group: Group) -> Cell:
     if not _harms([group]):
         return _MISSING
-    return Entry("none seen" if _may_hide(group) else "none")
+    return Cell("none seen" if _may_hide(group) else "none")
 
 
-def _entry(measure: Measure, group: Group) -> Entry:
-    found = measure.of(group)
+def _cell(measure: Measure, group: Group) -> Cell:
+    found = group.estimate(measure)
     if found is None:
-        return _MISSING if measure.harm else Entry("-", look="faint")
-    bad = found.value == float("inf") or (found.value > 0 and (measure is UNSERVED or bool(measure.harm)))
-    text = measure.told(found)
-    if measure.harm in _may_hide(group):
+        return _MISSING if measure.harm else Cell("-", look="faint")
+    bad = math.isinf(found.worst) or (found.value > 0 and (measure.name == UNSERVED or measure.harm))
+    text, below = estimate_text(measure, found), interval_text(measure, found)
+    if measure.harm and measure.name in _may_hide(group):
         text = f"at least {text}" if found.value else "none seen"
-    return Entry(text, measure.span(found), "amber" * bad)
+    if text == UNANSWERED:
+        served = [getattr(each.served_s, measure.name.removesuffix("_s")) for each in group.counted]
+        known = [each for each in served if each is not None]
+        below = f"(served: {value_text(measure, median(known))})" if known else ""
+    elif measure.name in LATENCIES and any(map(stalled, group.counted)):
+        text += " *"
+    return Cell(text, look="amber" * bad, below=below)
 
 
 def _outcome(trial: Result) -> str:
@@ -118,18 +93,18 @@ def _outcome(trial: Result) -> str:
         return "failed"
     if trial.verdict != "invalid" and (trial.trial == "void" or overloaded(trial)):
         return "overloaded" if overloaded(trial) else "void"
-    return "safety not checked" if unchecked(trial) else trial.verdict
+    return "safety not checked" if unchecked(trial) else "computed" if trial.verdict == "none" else trial.verdict
 
 
-def _verdict(trials: Sequence[Result]) -> Entry:
+def _verdict(trials: Sequence[Result]) -> Cell:
     """The worst outcome, and in how many of the trials."""
     counts = Counter(map(_outcome, trials))
-    order = ("invalid", "failed", "overloaded", "void", "unknown", "safety not checked", "valid")
+    order = ("invalid", "failed", "overloaded", "void", "unknown", "safety not checked", "valid", "computed")
     worst = min(counts, key=order.index)
     disturbed = sum(bool(disturbances(each)) for each in trials)
     doubtful = worst != "valid" or disturbed or any(each.harmful or each.unavailable_censored for each in trials)
     look = "invalid" if worst in order[:2] else "warn" if doubtful else "valid"
-    return Entry(f"{worst} {counts[worst]}/{len(trials)}", f"({disturbed} disturbed)" * bool(disturbed), look)
+    return Cell(f"{worst} {counts[worst]}/{len(trials)}", look=look, below=f"({disturbed} disturbed)" * bool(disturbed))
 
 
 def _harms(groups: Sequence[Group]) -> list[str]:
@@ -138,19 +113,24 @@ def _harms(groups: Sequence[Group]) -> list[str]:
     return [axis_title(name) for name in dict.fromkeys(names)]
 
 
-def _note(groups: Sequence[Group], measures: Sequence[Measure]) -> str:
+def _note(groups: Sequence[Group], measures: Sequence[Measure], rows: Sequence[Sequence[Cell]]) -> str:
     said = [_intervals(sorted({len(group.counted) for group in groups} - {0}))]
-    if any(each.title.endswith(OF_SERVED) for each in measures):
-        said.append('Unserved requests were refused or never answered; "of served" leaves them out.')
+    names, cells = {each.name for each in measures}, [cell for row in rows for cell in row[1:]]
+    if any(UNANSWERED in cell.text + cell.below for cell in cells):
+        said.append("A request that was refused or never answered counts as slower than every served one.")
+    if any(cell.text.endswith("*") for cell in cells):
+        said.append("A latency with * omits an outage.")
+    if LONGEST_OUTAGE in names:
+        said.append("The longest outage is that of all requests, or of the reads or writes of one client or key.")
     if measured := _harms(groups):
         how = ", as a share over all trials" * any(each.harm for each in measures)
         said.append(f"Harm measured{how}: {listed(measured)}.")
-    return " ".join(filter(None, said))
+    return " ".join(filter(None, [*said, STALE * ("stale_reads" in names)]))
 
 
 def _intervals(sizes: Sequence[int]) -> str:
     """What the brackets mean for groups of these sizes."""
-    levels = {size: median_interval(range(size)).level for size in sizes if size > 1}
+    levels = {size: interval(range(size)).level for size in sizes if size > 1}
     if not levels:
         return "One trial per cell gives no interval." * bool(sizes)
     few = [f"{level:.0%} for {size} trials" for size, level in levels.items() if level < LEVEL]

@@ -7,6 +7,7 @@ from pathlib import Path
 
 import click
 import pytest
+from bench.report.benchmark.groups import groups_of
 
 from bench import load, make_trial, run_sweep
 from bench.cli import run
@@ -16,7 +17,6 @@ from bench.cli.trial_options import OPTIONS
 from bench.options import NUMBER
 from bench.refresh.stale import examine
 from bench.report.benchmark.conditions import facts
-from bench.report.benchmark.groups import groups_of
 from bench.sweep import Options, Sweep
 from bench.sweep.published import Published
 

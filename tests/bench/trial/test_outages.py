@@ -12,7 +12,7 @@ from bench.faults.spec import FaultRecord
 from bench.history import FAIL, INFO, NEVER
 from bench.history.history import READ, WRITE
 from bench.report import digest, single_trial
-from bench.report.outages import longer_outages
+from bench.results.outages import longer_outages
 from bench.results.result import observed_value
 from bench.stats.recovery import recoveries
 from bench.stats.summary import unavailability

@@ -1,0 +1,48 @@
+"""How the estimates of a summary are written."""
+
+from __future__ import annotations
+
+import math
+
+from ..results.answer import shown
+from ..results.figure import LATENCIES
+from ..results.store import CENSORED
+from ..summary import Estimate, Measure
+from .model import BEYOND, seconds_text
+
+SCALES = {"": 1, "/s": 1, "s": 1, "ms": 1e3, "µs": 1e6, "%": 100}
+UNANSWERED = "unanswered"
+"""In place of a percentile that falls among the requests that were not served."""
+
+
+def value_text(measure: Measure, value: float) -> str:
+    """A value with its unit."""
+    if math.isinf(value):
+        return "no recovery" if measure.name in CENSORED else UNANSWERED if measure.name in LATENCIES else BEYOND
+    if measure.unit == "s":
+        return seconds_text(value)
+    if measure.unit == "share":
+        return f"{_number(100 * value)}%"
+    return _number(value) + "/s" * (measure.unit == "operations/s")
+
+
+def estimate_text(measure: Measure, found: Estimate) -> str:
+    """The value of a cell. An outage that was too short to detect is an upper bound."""
+    return "< " * found.at_most + value_text(measure, found.value)
+
+
+def interval_text(measure: Measure, found: Estimate) -> str:
+    """The interval in the unit of the value; empty for one trial, or if both ends read the same."""
+    low, high = value_text(measure, found.low), value_text(measure, found.high)
+    if math.isnan(found.low) or low == high or not any(each.best for each in found.readings):
+        return ""
+    if measure.name in CENSORED and not found.low:  # some trials detected no outage
+        return f"(up to {high})"
+    scale = SCALES.get(value_text(measure, found.value).lstrip(" -0123456789.,"))
+    if scale is None or not found.value or math.isinf(found.high) or found.low < 0:
+        return f"({low if found.low else 0} to {high})"
+    return f"({_number(found.low * scale)}-{_number(found.high * scale)})"
+
+
+def _number(value: float) -> str:
+    return f"{value:,.0f}" if abs(value) >= 100 else shown(value)

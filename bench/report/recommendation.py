@@ -1,0 +1,250 @@
+"""The decisions of a summary in words: which setting to choose and why, or how the metrics change."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+from ..results.figure import LATENCIES
+from ..results.grid import axis_title, listed, show
+from ..results.outages import had_fault
+from ..results.store import CENSORED
+from ..stats.significance import FEWEST
+from ..summary import Decision, Group, Measure, Summary, measure
+from ..summary.cells import point_text
+from ..summary.metrics import THROUGHPUT, UNSERVED
+from ..summary.outcomes import OVERLOAD, VIOLATION
+from ..summary.trends import Change, Trend, onsets, trends_of
+from ..units import plural
+from .numbers import estimate_text
+
+NAMED = 3
+"""So many cells, conditions or changes are named in a sentence."""
+OUTCOMES = {
+    VIOLATION: ("a violation", "violated a property"),
+    OVERLOAD: ("overload", "was overloaded"),
+    UNSERVED: ("unserved requests", "left {} of the requests unserved"),
+    "needless_elections": ("a needless election", "deposed a leader that was still alive"),
+    "falsely_refused": ("a false refusal", "refused requests after a false suspicion"),
+}
+"""Each bad outcome as a noun, and as what a cell did. Those of a harm follow from its name."""
+NOUNS = {
+    UNSERVED: "share of unserved requests",
+    "longest_outage_s": "outage of any part",
+    "served_while_down": "share served while a node was down",
+    "waited_for_dead": "number of waits for a dead replica",
+    "falsely_refused": "number of false refusals",
+    "needless_elections": "number of needless elections",
+    "busiest_node_share": "share of the busiest node",
+    "busiest_node_utilization": "utilization of the busiest node",
+}
+"""How a sentence names the metrics whose headings do not fit into one."""
+
+
+def recommendation(summary: Summary) -> str:
+    """The answer of a sweep, in one line per paragraph."""
+    groups, decisions = summary.leading, summary.decisions
+    if not groups:
+        return "No trial was complete."
+    if len(groups) == 1 and not decisions:
+        return _alone(groups[0], summary.measures)
+    if not decisions:
+        return _trends(summary)
+    if len(decisions) == 1:
+        return " ".join(_decided(decisions[0], summary))
+    return _by_condition(summary)
+
+
+# --- parts of sentences ---------------------------------------------------------------------------------------------
+
+
+def _sentence(text: str) -> str:
+    return f"{text[:1].upper()}{text[1:]}."
+
+
+def _some(names: Sequence[str]) -> str:
+    names = [f'"{each}"' if "," in each else each for each in names]
+    return listed(names if len(names) <= NAMED else [names[0], f"{len(names) - 1} others"])
+
+
+def _noun(metric: Measure) -> str:
+    return NOUNS.get(metric.name, f"share of {metric.title}" if metric.harm else metric.title)
+
+
+def _better(metric: Measure) -> str:
+    """``shorter``, ``lower`` or ``higher``."""
+    return "higher" if metric.maximise else "shorter" if metric.name in CENSORED else "lower"
+
+
+def _best(metric: Measure) -> str:
+    return f"the {_better(metric)[:-1]}st {_noun(metric)}"
+
+
+def _value(group: Group, metric: Measure) -> str:
+    found = group.estimate(metric)
+    return "not measured" if found is None else estimate_text(metric, found)
+
+
+def _setting(group: Group, decision: Decision) -> str:
+    own = {name: value for name, value in group.point.items() if name not in decision.conditions}
+    return point_text(own) or group.trials[0].protocol
+
+
+def _outcome_noun(name: str) -> str:
+    return OUTCOMES[name][0] if name in OUTCOMES else axis_title(name)
+
+
+def _did(group: Group, names: Sequence[str], summary: Summary) -> str:
+    """What was the matter with a cell: its bad outcomes, or the bounds that it missed."""
+    bounds = {each.text: measure(summary.goal.columns[each.key]) for each in summary.goal.bounds}
+
+    def told(name: str) -> str:
+        if name in bounds:
+            found = group.estimate(bounds[name])
+            unfit = found is not None and math.isinf(found.worst) and math.isfinite(found.value)
+            why = ", which omits an outage or an overload" * unfit
+            return f"missed {name} ({_value(group, bounds[name])}{why})"
+        phrase = OUTCOMES[name][1] if name in OUTCOMES else f"had {axis_title(name)} ({{}})"
+        return phrase.format(_value(group, measure(name))) if "{}" in phrase else phrase
+
+    return listed([told(name) for name in names[:2]])
+
+
+# --- settings -------------------------------------------------------------------------------------------------------
+
+
+def _decided(decision: Decision, summary: Summary) -> list[str]:
+    """The choice and its reason, what was wrong with a faster cell, and what the trials leave open."""
+    if decision.winner is None:
+        return _no_choice(decision, summary)
+    where = f" at {point_text(decision.conditions)}" if decision.conditions else ""
+    first = f"Choose {_setting(decision.winner, decision)}{where}: {_reason(decision, decision.winner, summary)}."
+    return [first, *_faster(decision, summary), *_caveats([decision], summary)]
+
+
+def _reason(decision: Decision, winner: Group, summary: Summary) -> str:
+    avoided = [name for names in decision.aside.values() for name in names[:1]]
+    avoided = [name for name in dict.fromkeys(avoided) if name not in {each.text for each in summary.goal.bounds}]
+    limits = [f"that meets {listed([each.text for each in summary.goal.bounds])}"] * bool(summary.goal.bounds)
+    limits += [f"without {' or '.join(map(_outcome_noun, avoided))}"] * bool(avoided)
+    if len(decision.aside) == len(decision.groups) - 1:
+        return f"it is the only setting {' '.join(limits)}"
+    if not decision.merits:
+        return f"it is as good as any other setting {' '.join(limits)}".rstrip()
+    *earlier, metric = decision.merits
+    own = metric.cost(winner.estimate(metric))
+    alone = all(own <= metric.cost(group.estimate(metric)) for group in decision.tied)
+    merit = f"{_best(metric)} ({_value(winner, metric)})"
+    if metric.name in (THROUGHPUT, *LATENCIES) and not _had_faults(summary) and alone:
+        reason = f"is the fastest, with {merit}" + "," * bool(earlier or limits)
+    else:
+        reason = f"has {merit}" if alone else f"is among those with {merit}"
+    among = [f"of those with {listed([_best(each) for each in earlier])}"] * bool(earlier)
+    return " ".join(["it", reason, *among, *["of any setting"] * bool(summary.goal.bounds and not among), *limits])
+
+
+def _had_faults(summary: Summary) -> bool:
+    return any(had_fault(each) or not each.protocol for group in summary.leading for each in group.trials)
+
+
+def _faster(decision: Decision, summary: Summary) -> list[str]:
+    if decision.faster is None:
+        return []
+    group, metric = decision.faster
+    did = _did(group, decision.aside[group], summary)
+    merit = f"a {_better(metric)} {_noun(metric)} ({_value(group, metric)})"
+    return [_sentence(f"{_setting(group, decision)} has {merit}, but {did}")]
+
+
+def _caveats(decisions: Sequence[Decision], summary: Summary) -> list[str]:
+    """The winner's own bad outcomes, whether its lead may be chance, and whether any fault was tried."""
+    said = []
+    if worst := next((each for each in decisions if each.winner and each.unavoidable), None):
+        assert worst.winner is not None
+        said.append(f"It {_did(worst.winner, worst.unavoidable, summary)}, which no other setting avoided.")
+    if tied := [*dict.fromkeys(_setting(group, each) for each in decisions for group in each.tied)]:
+        said.append(f"Its lead over {_some(tied)} may be chance: {_more_trials(summary)}.")
+    return said + ["No fault was tried."] * (not _had_faults(summary))
+
+
+def _more_trials(summary: Summary) -> str:
+    fewest = min(len(group.counted) for group in summary.leading)
+    return f"run at least {FEWEST} trials per cell" if fewest < FEWEST else "more trials may decide it"
+
+
+def _no_choice(decision: Decision, summary: Summary) -> list[str]:
+    where = f" at {point_text(decision.conditions)}" if decision.conditions else ""
+    first = "No setting meets your goal" if summary.goal.bounds else "Every setting has a bad outcome"
+    cells = list(decision.aside.items())
+    parts = [f"{_setting(group, decision)} {_did(group, names, summary)}" for group, names in cells[: NAMED + 1]]
+    parts += [f"{len(cells) - len(parts)} more are in the table"] * (len(parts) < len(cells))
+    return [f"{first}{where}: {'; '.join(parts)}."]
+
+
+def _by_condition(summary: Summary) -> str:
+    """One answer if all conditions agree, and otherwise one per condition."""
+    decisions = summary.decisions
+    names = [_setting(each.winner, each) if each.winner else "" for each in decisions]
+    axes = listed([axis_title(name) for name in decisions[0].conditions])
+    first = decisions[0]
+    if len(set(names)) == 1 and first.winner is not None:
+        reason = f"At {point_text(first.conditions)}, {_reason(first, first.winner, summary)}."
+        said = [f"Choose {names[0]} at every {axes}.", reason, *_faster(first, summary)]
+        return " ".join([*said, *_caveats(decisions, summary)])
+    lines = []
+    for each in decisions[: NAMED + 1]:
+        alike = [f"Its lead may be chance: {_more_trials(summary)}."] * bool(each.tied)
+        lines.append(" ".join([_decided(each, summary)[0], *alike]))
+    if more := len(decisions) - len(lines):
+        lines.append(f"The table marks the choice under {plural(more, 'more condition')}.")
+    return "\n".join([f"The choice depends on {axes}." + " No fault was tried." * (not _had_faults(summary)), *lines])
+
+
+# --- conditions -----------------------------------------------------------------------------------------------------
+
+
+def _alone(group: Group, measures: Sequence[Measure]) -> str:
+    found = [(each, estimate) for each in measures if (estimate := group.estimate(each)) and estimate.value]
+    parts = [f"{each.title} {_value(group, each)}" for each, estimate in found if math.isfinite(estimate.value)]
+    stuck = " It had not always recovered when the load ended." * any(t.unavailable_censored for t in group.counted)
+    return f"The result{f' for {group.name}' * bool(group.name)} is: {listed(parts) or 'nothing served'}.{stuck}"
+
+
+def _trends(summary: Summary) -> str:
+    """Where only conditions vary, nothing is recommended."""
+    measures = [*dict.fromkeys([*summary.ranking, *summary.measures])]
+    said = [_trend(each, measures, summary) for each in trends_of(summary.leading, measures)]
+    for name, group in onsets(summary.leading).items():
+        noun = _outcome_noun(name)
+        said.append(f"Every cell had {noun}." if group is None else f"The first cell with {noun} is {group.name}.")
+    return " ".join(said) or "No two cells differ in only one axis, so the table has to speak for them."
+
+
+def _trend(trend: Trend, measures: Sequence[Measure], summary: Summary) -> str:
+    others = point_text({name: value for name, value in trend.line[0].point.items() if name != trend.axis})
+    fixed = f" (at {others})" * bool(others)
+    if not trend.changes:
+        few = min(len(group.counted) for group in trend.line) < FEWEST
+        if few:  # too few to test, so what was seen is given
+            first, last, metric = trend.line[0], trend.line[-1], measures[0]
+            seen = f"{_span(trend.axis, first, last)}{fixed}, {_noun(metric)} went from {_value(first, metric)}"
+            return _sentence(f"{seen} to {_value(last, metric)}, which may be chance: {_more_trials(summary)}")
+        titles = [each.title for each in measures]
+        either = " or ".join(filter(None, [", ".join(titles[:-1]), titles[-1]]))
+        return f"These trials show no clear difference in {either} by {axis_title(trend.axis)}{fixed}."
+    spans: dict[str, list[Change]] = {}
+    for each in trend.changes[:NAMED]:
+        spans.setdefault(_span(trend.axis, each.before, each.after), []).append(each)
+    return " ".join(_sentence(f"{span}{fixed}, {listed([*map(_change, changes)])}") for span, changes in spans.items())
+
+
+def _span(axis: str, before: Group, after: Group) -> str:
+    return f"from {point_text({axis: before.point[axis]})} to {show(axis, after.point[axis])}"
+
+
+def _change(change: Change) -> str:
+    metric = change.measure
+    before, after = (group.estimate(metric) for group in (change.before, change.after))
+    verb = "rises" if before and after and after.value > before.value else "falls"
+    name = f"the {_noun(metric)}" if " of " in _noun(metric) else _noun(metric)
+    return f"{name} {verb} from {_value(change.before, metric)} to {_value(change.after, metric)}"

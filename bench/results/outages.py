@@ -1,0 +1,58 @@
+"""The outage of some clients or keys, where ``unavailable_s``, which any acknowledgement ends, understates it."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from ..stats.summary import USUAL_MEDIANS
+from ..trial import ClientOutage, Result
+from ..trial.outages import LEAST_LATE_OUTAGE
+from ..units import seconds
+
+TOLERANCE = 1.1
+"""Up to this multiple of ``unavailable_s``, a client's outage is taken for the same one."""
+
+
+def had_fault(result: Result) -> bool:
+    """Whether a fault began during the load."""
+    return any(seconds(fault.start) < result.duration_s for fault in result.faults)
+
+
+def slow_response_s(result: Result) -> float:
+    """A wait up to this length is response time, unless a fault stopped all service."""
+    return max(seconds(LEAST_LATE_OUTAGE), USUAL_MEDIANS * (result.served_s.p50 or 0.0))
+
+
+def _least_s(result: Result) -> float:
+    """The longest wait of a healthy run is its slowest response, which is no outage."""
+    healthy = 2 * (result.unavailable_resolution_s or 0.0)
+    if result.latency_s.p50 is not None and result.faults:
+        healthy = min(healthy, USUAL_MEDIANS * result.latency_s.p50)
+    return max(healthy, TOLERANCE * (result.unavailable_s or 0.0))
+
+
+def longer_outages(result: Result) -> dict[str, ClientOutage]:
+    """Those of ``writes`` and ``reads`` for which one client waited longer than ``unavailable_s`` says."""
+    both = {"writes": result.write_outage, "reads": result.read_outage}
+    return {name: each for name, each in both.items() if each is not None and each.length_s > _least_s(result)}
+
+
+def longest_outage(result: Result) -> tuple[float | None, bool]:
+    """The longest time for which all requests, or the reads or writes of one client or key, were not served.
+
+    Returns:
+        Seconds, 0 if no outage was detected and None if none was looked for; and whether that is only a lower bound.
+    """
+    least = max(_least_s(result), slow_response_s(result))
+    parts = (result.write_outage, result.read_outage, result.key_outage) if had_fault(result) else ()
+    longer = [(each.length_s, each.censored) for each in parts if each is not None and each.length_s > least]
+    length_s, censored = max(longer) if longer else (result.unavailable_s, False)
+    return length_s, censored or result.unavailable_censored
+
+
+def outages_text(result: Result, time: Callable[[float], str]) -> str:
+    """``writes 31s (c2), reads 2s (c5)``, with times as ``time`` writes them; empty if neither is longer."""
+    return ", ".join(
+        f"{name} {'at least ' * each.censored}{time(each.length_s)} ({each.client})"
+        for name, each in longer_outages(result).items()
+    )

@@ -1,0 +1,96 @@
+"""The one test of whether two cells differ. Sweeps, scripts, studies and comparisons all decide by it.
+
+It is Welch's t test on the logarithms of the trials. A rank test cannot reach 5% with three trials on a side, however
+far apart they are, and latencies vary by a factor, not by an amount.
+"""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+from numpy.typing import ArrayLike
+
+from .intervals import FloatArray, difference, known_values, quantile
+
+ALPHA = 0.05
+"""The share of sweeps of equal cells in which a difference may be claimed."""
+FEWEST = 3
+"""Trials that each cell needs. Fewer cannot show how much a metric varies."""
+MARGIN = 0.02
+"""A smaller relative difference decides nothing, however exactly a simulation repeats it."""
+TRIM = 0.1
+"""The share of the trials that is left out at each end (Yuen 1974), so that a rare outlier hides no difference."""
+BEYOND = 10.0
+"""An infinite value was longer than could be observed. It counts as this multiple of the largest finite one."""
+ROUNDING = 1 / 12
+"""The least variance of a count: three equal counts do not prove that it never varies."""
+
+
+def below(
+    lower: ArrayLike, upper: ArrayLike, comparisons: int = 1, *, alpha: float = ALPHA, q: float = 0.5
+) -> bool:
+    """Whether independent trials show that a metric is lower in the first cell than in the second.
+
+    Args:
+        lower, upper: one value per trial. NaN is left out, and infinity is longer than could be observed.
+        comparisons: how many pairs of cells and metrics are compared in all. They share ``alpha`` (Bonferroni).
+        alpha: the chance that any of these comparisons finds a difference between equal cells.
+        q: the quantile that is compared. Any other than the median needs eight trials, for a bootstrap.
+    """
+    low, high = known_values(lower), known_values(upper)
+    if min(len(low), len(high)) < FEWEST or not exceeds(quantile(high, q), quantile(low, q)):
+        return False
+    each = alpha / max(1, comparisons)
+    if q != 0.5:
+        return difference(high, low, q, level=1 - each).low > 0
+    return p_value(low, high) < each
+
+
+def exceeds(high: float, low: float) -> bool:
+    """Whether one estimate is above another by more than :data:`MARGIN`."""
+    return high > low and high - low > MARGIN * min(abs(low), abs(high))
+
+
+def p_value(a: ArrayLike, b: ArrayLike) -> float:
+    """The two-sided chance of so large a difference between equal cells.
+
+    It is 1 if a cell has too few trials, or if the medians contradict the direction that the test sees.
+    """
+    from scipy.special import stdtr
+
+    left, right = known_values(a), known_values(b)
+    if min(len(left), len(right)) < FEWEST:
+        return 1.0
+    scaled, least_variance = _scaled(left, right)
+    (mean_a, error_a, size_a), (mean_b, error_b, size_b) = (_moments(each, least_variance) for each in scaled)
+    if (mean_a - mean_b) * (quantile(scaled[0], 0.5) - quantile(scaled[1], 0.5)) < 0 or math.isclose(mean_a, mean_b):
+        return 1.0
+    if not error_a + error_b:
+        return 0.0
+    share = error_a / (error_a + error_b)
+    freedom = 1 / (share**2 / (size_a - 1) + (1 - share) ** 2 / (size_b - 1))
+    return float(2 * stdtr(freedom, -abs(mean_a - mean_b) / math.sqrt(error_a + error_b)))
+
+
+def _scaled(left: FloatArray, right: FloatArray) -> tuple[list[FloatArray], float]:
+    """Both samples as finite numbers on the scale of the test, and the least variance on that scale."""
+    together = np.concatenate([left, right])
+    finite = together[np.isfinite(together)]
+    limit = BEYOND * (float(np.abs(finite).max(initial=0.0)) or 1.0)
+    samples = [np.clip(each, -limit, limit) for each in (left, right)]
+    if len(finite) == len(together) and (finite == np.round(finite)).all():
+        return samples, ROUNDING
+    if (together > 0).all():
+        return [np.log(each) for each in samples], 0.0
+    if (together < 0).all():  # a metric of which more is better, with its sign reversed
+        return [-np.log(-each) for each in samples], 0.0
+    return samples, 0.0
+
+
+def _moments(values: FloatArray, least_variance: float) -> tuple[float, float, int]:
+    """The trimmed mean, the square of its standard error, and the number of values in it."""
+    ordered, cut = np.sort(values), int(TRIM * len(values))
+    inner = ordered[cut : len(ordered) - cut]
+    variance = max(least_variance, float(np.clip(ordered, inner[0], inner[-1]).var(ddof=1)))
+    return float(inner.mean()), variance * (len(values) - 1) / (len(inner) * (len(inner) - 1)), len(inner)

@@ -1,0 +1,118 @@
+"""The trials of each cell and runtime, and which axes the user can choose."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ..results.grid import PART, UNUSED, describe, show
+from ..results.result import SweepResult
+from ..trial import Result, Trial
+from .metrics import Estimate, Measure, counts
+
+LOADS = ("rate", "clients")
+"""Axes that are a load: of an open loop, and of a closed one."""
+CONDITIONS = (*LOADS, "load", "workload", "latency", "rtt", "network", "loss", "fault", "faults", PART)
+"""Axes that are conditions even where a script derives a parameter from them, such as a timeout from the latency."""
+
+
+@dataclass(frozen=True, eq=False)
+class Group:
+    """The trials of one cell in one runtime. ``point`` has only the axes that distinguish the cells."""
+
+    point: Mapping[str, Any]
+    runtime: str
+    trials: tuple[Result, ...]
+    _estimates: dict[str, Estimate | None] = field(default_factory=dict, repr=False)
+
+    @property
+    def label(self) -> str:
+        """The values of its axes, for a table or a legend."""
+        return values_text(self.point) or self.trials[0].protocol
+
+    @property
+    def name(self) -> str:
+        """Its axes and their values, for a sentence."""
+        return point_text(self.point) or self.trials[0].protocol
+
+    @property
+    def counted(self) -> list[Result]:
+        """The trials whose numbers describe the system."""
+        return [each for each in self.trials if counts(each)]
+
+    def estimate(self, measure: Measure) -> Estimate | None:
+        """A metric over its trials; None if none of them measured it."""
+        if measure.name not in self._estimates:
+            self._estimates[measure.name] = measure.of(self.trials)
+        return self._estimates[measure.name]
+
+
+def values_text(point: Mapping[str, Any]) -> str:
+    """``3, 150-300 ms``."""
+    return ", ".join(show(name, value) for name, value in point.items() if value != UNUSED)
+
+
+def point_text(point: Mapping[str, Any]) -> str:
+    """``raft, nodes 3``."""
+    return describe(point).removeprefix("protocol ")
+
+
+def groups_of(result: SweepResult) -> list[Group]:
+    """The cells in the order of the grid, each with its live trials before its simulated ones."""
+    points = [dict(point) for point in result.description.points]
+    varying = [name for name in result.axes if len({repr(point[name]) for point in points}) > 1]
+    trials: dict[tuple[int, str], list[Result]] = {}
+    for row in result.rows:
+        if row.point in points:
+            trials.setdefault((points.index(row.point), row.result.runtime), []).append(row.result)
+    return [
+        Group({name: points[cell][name] for name in varying}, runtime, tuple(trials[cell, runtime]))
+        for cell, runtime in sorted(trials, key=lambda each: (each[0], each[1] != "ray"))
+    ]
+
+
+def leading(groups: Sequence[Group]) -> list[Group]:
+    """The groups that an answer rests on: the live ones with numbers, unless more cells were simulated."""
+    known = [group for group in groups if group.counted]
+    live, simulated = ([group for group in known if group.runtime == runtime] for runtime in ("ray", "sim"))
+    return live if len(live) >= len(simulated) else simulated
+
+
+def conditions_of(groups: Sequence[Group]) -> tuple[str, ...]:
+    """The axes that the user meets (load, network, faults), as opposed to the settings, which the user can choose.
+
+    An axis is a setting if it changes the protocol, its parameters or the number of nodes.
+    """
+    if not groups:
+        return ()
+    return tuple(axis for axis in groups[0].point if _is_condition(axis, groups))
+
+
+def _is_condition(axis: str, groups: Sequence[Group]) -> bool:
+    specs = [group.trials[0].spec for group in groups]
+    if any(axis in spec.params for spec in specs):
+        return False
+    if axis.removesuffix("_s").removesuffix("_ms") in CONDITIONS:
+        return True
+    # Where a function computes the cells, there is no trial that could show what the axis changes.
+    lines = [line for line in lines_along(axis, groups) if len(line) > 1 and line[0].trials[0].protocol]
+    settings = [[_setting(group.trials[0].spec) for group in line] for line in lines]
+    return bool(settings) and all(each == line[0] for line in settings for each in line)
+
+
+def _setting(spec: Trial) -> tuple[Any, ...]:
+    return spec.protocol, spec.nodes, spec.mutant, spec.params
+
+
+def lines_along(axis: str, groups: Sequence[Group]) -> list[list[Group]]:
+    """The sets of groups that differ only in this axis."""
+    return split_by([name for name in groups[0].point if name != axis], groups)
+
+
+def split_by(axes: Sequence[str], groups: Sequence[Group]) -> list[list[Group]]:
+    """The sets of groups that agree in these axes."""
+    parts: dict[str, list[Group]] = {}
+    for group in groups:
+        parts.setdefault(repr([group.point[name] for name in axes]), []).append(group)
+    return list(parts.values())

@@ -1,0 +1,252 @@
+"""What the user says counts: ``--want "needless_elections <= 1/month, then outage"``.
+
+Bounds come first, on what should be rare (so many per month, or in so many reads) or on a metric (``outage <= 2s``).
+Then come the objectives, the most important one first. It may also be said as a person would: ``no needless election
+in a month, then the shortest outage``, ``at most one stale read in 1,000``.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Protocol
+
+from ..checkers.harm import WORDS as HARMS
+from ..errors import UsageError, unknown_name
+from ..stats.rare import MONTH_S
+from ..trial import Result
+from ..units import parse_duration, seconds
+from .metrics import EVENTS, LONGEST_OUTAGE, column_of, measure, script_measure
+
+MONTH, SHARE, NONE = "month", "share", "no "
+PERIODS = {"hour": 1 / 720, "day": 1 / 30, "week": 7 / 30, MONTH: 1.0, "year": 365 / 30}
+"""In months of 30 days."""
+_BETWEEN = re.compile(r",(?!\d{3}\b)|\bthen\b")
+_BOUND = re.compile(r"(?P<name>[^<>=≤≥]*?)\s*(?P<sign><=|>=|[<>=≤≥])\s*(?P<value>.*)")
+_SAID = re.compile(
+    r"(?:(?P<no>no)|at most (?P<events>one|[\d.]+)) (?P<name>.+?) (?:in|per|a|an) (?:an? )?(?P<of>[\w,.]+)",
+    re.IGNORECASE,
+)
+_BEST = re.compile(r"(?:the )?(?:shortest|least|lowest|fewest|smallest|highest|best) ", re.IGNORECASE)
+RARELY = 0.05
+"""Events in a time in which there should be none: nineteen times of twenty there is none."""
+_SHARE = re.compile(r"(?P<events>[\d.,]+(?:e-?\d+)?)\s*(?:%|(?:/|in)\s*(?P<of>[\w,.]+))?")
+
+
+@dataclass(frozen=True)
+class Bound:
+    """One bound of a goal.
+
+    Attributes:
+        key: of a rate or an objective.
+        limit: a month, a share of all, or in an objective's unit.
+        text: both, as they may be written.
+        unit: the time in which events are counted, ``share``, or an objective's.
+        more: it is a lower bound.
+    """
+
+    key: str
+    limit: float
+    text: str
+    unit: str
+    more: bool = False
+
+
+@dataclass(frozen=True)
+class Goal:
+    """A goal as it was understood.
+
+    Attributes:
+        bounds: what must hold.
+        order: the keys of the objectives, the most important one first.
+        columns: key -> the column that it stands for; empty where a study's script declares the keys.
+    """
+
+    bounds: tuple[Bound, ...] = ()
+    order: tuple[str, ...] = ()
+    columns: Mapping[str, str] = field(default_factory=dict)
+
+    def missed_by(self, trials: Sequence[Result]) -> list[str]:
+        """The text of each bound that a cell does not meet. A metric that no trial measured meets none."""
+        return [each.text for each in self.bounds if not _met(each, self.columns[each.key], trials)]
+
+
+def _met(bound: Bound, column: str, trials: Sequence[Result]) -> bool:
+    metric = script_measure(column, trials)
+    if (found := metric.of(trials)) is None:
+        return False
+    value = found.worst
+    if bound.unit in PERIODS:
+        months = sum(each.duration_s for each in trials if metric.read(each)) / MONTH_S
+        value = sum(each.worst for each in found.readings) / months
+    elif metric.always:
+        value = max(each.worst for each in found.readings)
+    return value >= bound.limit if bound.more else value <= bound.limit
+
+
+class Quantity(Protocol):
+    """What a goal needs to know of a metric."""
+
+    @property
+    def unit(self) -> str:
+        """``s`` for a duration."""
+
+    @property
+    def maximise(self) -> bool:
+        """Whether more is better."""
+
+    @property
+    def always(self) -> bool:
+        """Whether it counts events, of which no trial may have more than the bound."""
+
+
+def key_from(text: str) -> str:
+    """A name as ``--want`` compares it."""
+    return re.sub(r"\W+", "_", text.strip().lower()).strip("_")
+
+
+def goal_of(text: str, own: Collection[str] = ()) -> Goal:
+    """Read a goal that names columns of a sweep's frame. An empty text is no goal.
+
+    Here ``outage`` is the longest time for which any part of the requests was not served.
+
+    Args:
+        text: as it was typed.
+        own: further columns, which a script measures.
+
+    Raises:
+        UsageError: it names no metric, or a bound is invalid.
+    """
+    if not text:
+        return Goal()
+    keys: dict[str, str] = {}
+    rates, terms = {}, []
+    for term in filter(None, (_written(each.strip()) for each in _BETWEEN.split(text))):
+        bound = _BOUND.fullmatch(f"{term.removeprefix(NONE)} <= 0" if term.startswith(NONE) else term)
+        name = re.sub(r"[\s-]+", "_", (bound["name"] if bound else _BEST.sub("", term)).lower())
+        known = [each for each in (name, f"{name}_s") if each in own] + [LONGEST_OUTAGE] * (name == "outage")
+        column = known[0] if known else column_of(name, "metric in --want")
+        key = keys.setdefault(column, key_from(name))
+        terms.append(f"{key} {bound['sign']} {bound['value']}" if bound else key)
+        if bound and column not in own and (column in HARMS or (column in EVENTS and "/" in bound["value"])):
+            rates[key] = SHARE if column in HARMS else MONTH
+    found = parse(", ".join(terms), {key: measure(column) for column, key in keys.items()}, rates)
+    return Goal(found.bounds, found.order, {key: column for column, key in keys.items()})
+
+
+def parse(text: str, objectives: Mapping[str, Quantity], rates: Mapping[str, str]) -> Goal:
+    """Read a goal.
+
+    Args:
+        text: as it was typed.
+        objectives: the metrics that it may name, by their keys.
+        rates: the keys of what it may bound over all trials, each with ``month`` or what it is a share of.
+
+    Raises:
+        UsageError: it names something else, or a bound is invalid; what is allowed is said.
+    """
+    bounds: list[Bound] = []
+    order: list[str] = []
+    for term in _BETWEEN.split(text):
+        if not term.strip():
+            continue
+        match = _BOUND.fullmatch(_written(term.strip()))
+        name = key_from(match["name"] if match else _BEST.sub("", term.strip()))
+        if match is None and name.removeprefix("no_").removesuffix("s") + "s" in rates:
+            name = name.removeprefix("no_")  # "no needless elections", without in how long
+        name = f"{name}s" if f"{name}s" in rates else name
+        if name not in objectives and (match is None or name not in rates):
+            if name in rates:
+                raise UsageError(f"--want {name}: say how rare, as in {example(rates[name], name)}")
+            raise unknown_name("name in --want", name, {*objectives, *(rates if match else ())})
+        if match is None:
+            order.append(name)
+        elif name in rates:
+            bounds.append(_rare(name, match["sign"], match["value"], rates[name]))
+        else:
+            bounds.append(_within(name, match["sign"], match["value"], objectives[name]))
+    names = [*(each.key for each in bounds), "", *order]
+    if not bounds and not order:
+        raise UsageError(f"--want is empty: write your goal, as in {_examples(objectives, rates)}")
+    for part in (names[: len(bounds)], order):
+        if len(set(part)) < len(part):
+            raise UsageError(f"--want {text!r} names {next(n for n in part if part.count(n) > 1)} twice")
+    return Goal(tuple(bounds), tuple(order))
+
+
+def _written(term: str) -> str:
+    """``no X in a month`` as ``X <= 0/month``."""
+    match = _SAID.fullmatch(term)
+    if match is None:
+        return term
+    events = "0" if match["no"] else "1" if match["events"].lower() == "one" else match["events"]
+    return f"{match['name']} <= {events}/{match['of']}"
+
+
+def example(per: str, key: str) -> str:
+    """A bound on a rate, as it may be written."""
+    return f"{key} <= 1/{MONTH if per == MONTH else 1000}"
+
+
+def _examples(objectives: Mapping[str, Quantity], rates: Mapping[str, str]) -> str:
+    listed = [example(per, key) for key, per in list(rates.items())[:1]]
+    return repr(", then ".join([*listed, next(iter(objectives), "p99")]))
+
+
+def _rare(key: str, sign: str, value: str, per: str) -> Bound:
+    """``1/month``, or a share as ``1/1000`` or ``0.1%``."""
+    allowed = example(per, key)
+    match = _SHARE.fullmatch(value.strip())
+    if sign not in ("<=", "<", "≤", "=") or match is None:
+        raise UsageError(f"--want {key} {sign} {value}: write how rare it must be, as in {allowed}")
+    try:
+        events = float(match["events"].replace(",", ""))
+        of = match["of"]
+        if per == MONTH:
+            if of is None and events > 0:
+                raise UsageError(f"--want {key} {sign} {value}: in which time? {', '.join(PERIODS)}, as in {allowed}")
+            if of is not None and of not in PERIODS:
+                raise unknown_name(f"time in --want {key}", of, PERIODS)
+            of = of or MONTH
+            if events == 0:
+                return Bound(key, RARELY / PERIODS[of], f"{NONE}{key} in {'an' if of == 'hour' else 'a'} {of}", of)
+            return Bound(key, events / PERIODS[of], f"{key} <= {_plain(events)}/{of}", of)
+        limit = events / 100 if value.strip().endswith("%") else events / float((of or "1").replace(",", ""))
+    except (ValueError, ZeroDivisionError):
+        raise UsageError(f"--want {key} {sign} {value}: that is not a share, as in {allowed}") from None
+    if not 0 <= limit < 1:
+        raise UsageError(f"--want {key} {sign} {value} is out of range: a share of all below 1, as in {allowed}")
+    return Bound(key, limit, f"{key} <= {share_text(limit)}", SHARE)
+
+
+def _within(key: str, sign: str, value: str, objective: Quantity) -> Bound:
+    """A bound on an objective, with its unit where it has one."""
+    wanted = (">=", ">", "≥") if objective.maximise else ("<=", "<", "≤")
+    said = f"--want {key} {sign} {value}"
+    if sign not in wanted and not (objective.always and (sign, value) == ("=", "0")):
+        better = "more" if objective.maximise else "less"
+        raise UsageError(f"{said}: {better} is better, so write {key} {wanted[0]} ...")
+    if objective.unit == "s":
+        limit = seconds(parse_duration(value, f"--want {key}"))
+        return Bound(key, limit, f"{key} {wanted[0]} {value.strip()}", "s", objective.maximise)
+    unit = "" if objective.unit == SHARE else objective.unit
+    try:
+        limit = float(value.replace(",", "").removesuffix("%" * (unit == ""))) / (100 if "%" in value else 1)
+    except ValueError:
+        limit = math.nan
+    if not math.isfinite(limit):
+        raise UsageError(f"{said}: write a number of {unit or 'them'}")
+    if objective.always and sign == "<":  # of whole numbers, "fewer than 1" is not "at most 1"
+        limit = math.ceil(limit) - 1
+    return Bound(key, limit, f"{key} {wanted[0]} {_plain(limit)}", unit, objective.maximise)
+
+
+def _plain(value: float) -> str:
+    return f"{value:.12g}"
+
+
+def share_text(limit: float) -> str:
+    """A share as a goal writes it: ``1/1000``."""
+    return f"1/{_plain(round(1 / limit, 6))}" if limit else "0"

@@ -1,0 +1,221 @@
+"""How a metric is read from a trial, and estimated over trials. What is missing is never read as good."""
+
+from __future__ import annotations
+
+import functools
+import math
+from collections.abc import Callable, Iterable
+from dataclasses import dataclass
+from typing import NamedTuple
+
+import numpy as np
+
+from ..checkers import harm as harms
+from ..errors import unknown_name
+from ..results.figure import LATENCIES, figure_of, more_is_better
+from ..results.grid import axis_title, in_seconds
+from ..results.outages import had_fault, longest_outage, slow_response_s
+from ..results.store import metrics
+from ..stats import tradeoffs
+from ..stats.assess import SHORT
+from ..stats.intervals import interval, quantile
+from ..stats.significance import below
+from ..trial import Result
+
+OUTAGE, LONGEST_OUTAGE, UNSERVED, THROUGHPUT = (
+    "unavailable_s",
+    "longest_outage_s",
+    "latency_censored",
+    "throughput_ops_s",
+)
+ALIASES = {"outage": OUTAGE, "median": "p50_s", "harm": "harmful", "harms": "harmful", "unserved": UNSERVED}
+TITLES = {
+    OUTAGE: "outage",
+    UNSERVED: "unserved requests",
+    "write_outage_s": "one client's write outage",
+    "read_outage_s": "one client's read outage",
+    "harmful": "harm",
+}
+EVENTS = (
+    "needless_elections", "leader_changes", "mistakes", "undetected", "false_suspicions", "waited_for_dead",
+    "refused_requests", "falsely_refused", "fail", "info", "harmful",
+)  # fmt: skip
+"""Counts of what should not happen. A bound on one must hold in every trial, not just in the median trial."""
+
+
+def short_names() -> dict[str, str]:
+    """The name of each column without its unit, and the aliases, each with its column."""
+    return {each.removesuffix("_s").removesuffix("_ops"): each for each in (*metrics(), *tradeoffs.NAMES)} | ALIASES
+
+
+def column_of(name: str, what: str = "metric") -> str:
+    """The column that a name stands for. Its unit may be left out, as in ``p99``.
+
+    Raises:
+        UsageError: there is none; the nearest is named.
+    """
+    short = short_names()
+    if name in short.values() or "." in name:  # checks add columns of their own, such as convergence.after_s
+        return name
+    if found := short.get(name) or short.get(f"{name}s"):
+        return found
+    raise unknown_name(what, name, short)
+
+
+def overloaded(trial: Result) -> bool:
+    """Whether the system did not sustain the offered load."""
+    return trial.overloaded or (trial.void_reason or "").startswith(SHORT)
+
+
+def counts(trial: Result) -> bool:
+    """Whether a trial's numbers describe the system. An overloaded one may be void, but that is what clients saw."""
+    return trial.trial == "complete" or (trial.void_reason or "").startswith(SHORT)
+
+
+def stalled(trial: Result) -> bool:
+    """Whether a closed loop had an outage. It sent nothing meanwhile, so its percentiles omit the outage."""
+    return trial.spec.workload.closed and bool((outage := _outage(LONGEST_OUTAGE, trial)) and outage.best)
+
+
+class Reading(NamedTuple):
+    """A metric of one trial, with the best and the worst that the truth may be.
+
+    An outage too short to detect is at best 0. A latency under overload, or one that omits a stall, is at worst
+    infinite. Bounds and winners are judged by ``worst``.
+    """
+
+    value: float
+    best: float
+    worst: float
+
+
+@dataclass(frozen=True)
+class Estimate:
+    """A metric of one cell.
+
+    Attributes:
+        value: the median over trials; of a harm, its share over all trials.
+        low, high: the interval, or the range of a few trials; NaN for one trial.
+        readings: one per trial.
+        at_most: the value is only an upper bound, because the outage was too short to detect.
+        worst: the median of what the trials may be at worst, which decides whether a bound is met.
+    """
+
+    value: float
+    low: float
+    high: float
+    readings: tuple[Reading, ...]
+    at_most: bool
+    worst: float
+
+    @classmethod
+    def of(cls, readings: Iterable[Reading], q: float = 0.5) -> Estimate | None:
+        """The quantile of some readings; None without any."""
+        listed = tuple(readings)
+        if not listed:
+            return None
+        values, best, worst = np.array(listed).T
+        found, at_best = interval(values, q), interval(best, q)
+        at_most = at_best.estimate < found.estimate
+        return cls(found.estimate, at_best.low, found.high, listed, at_most, quantile(worst, q))
+
+
+@dataclass(frozen=True)
+class Measure:
+    """A metric, as :func:`measure` makes it.
+
+    Attributes:
+        name: a column of a sweep's frame.
+        title: for a heading or a sentence.
+        unit: ``s``, ``operations/s``, ``share`` or empty.
+        maximise: whether more is better.
+        read: its reading in one trial; None if it was not measured.
+    """
+
+    name: str
+    title: str
+    unit: str
+    maximise: bool
+    read: Callable[[Result], Reading | None]
+
+    @property
+    def harm(self) -> bool:
+        """Whether it is the share of a harm."""
+        return self.name in harms.WORDS and self.unit == "share"
+
+    @property
+    def always(self) -> bool:
+        """Whether a bound on it must hold in every trial."""
+        return self.name in EVENTS
+
+    def of(self, trials: Iterable[Result]) -> Estimate | None:
+        """Its estimate; None if no trial measured it.
+
+        A median would hide rare harm, so a harm has its share over all trials, void ones included, and its range.
+        """
+        listed = [each for each in trials if self.harm or counts(each)]
+        found = Estimate.of(reading for each in listed if (reading := self.read(each)) is not None)
+        if found is None or not self.harm or len(found.readings) == 1:
+            return found
+        total, shares = harms.total(each.harm for each in listed)[self.name], [each.value for each in found.readings]
+        return Estimate(total.count / total.of, min(shares), max(shares), found.readings, False, total.count / total.of)
+
+    def beats(self, one: Estimate | None, other: Estimate | None, comparisons: int = 1) -> bool:
+        """Whether the trials show that one cell at its worst is better than the other at its best."""
+        if one is None or other is None:
+            return one is not None
+        worst, best = [each.worst for each in one.readings], [each.best for each in other.readings]
+        return below(best, worst, comparisons) if self.maximise else below(worst, best, comparisons)
+
+    def cost(self, found: Estimate | None) -> float:
+        """What orders the cells by their medians alone, the best one first. Undetected outages are all alike."""
+        if found is None:
+            return math.inf
+        return 0.0 if found.at_most else -found.worst if self.maximise else found.worst
+
+
+@functools.cache
+def measure(column: str) -> Measure:
+    """The metric of a column. A harm is a share, because its count would favour whatever serves least."""
+    readers = {OUTAGE: _outage, LONGEST_OUTAGE: _outage} | dict.fromkeys(LATENCIES, _latency)
+    read = _harm if column in harms.WORDS else readers.get(column, _column)
+    shares = column.endswith("_share") or column in (UNSERVED, *tradeoffs.SHARES, *harms.WORDS)
+    unit = "s" if in_seconds(column) else "operations/s" if column.endswith("_ops_s") else "share" * shares
+    title = TITLES.get(column, axis_title(column.rpartition(".")[2]))
+    return Measure(column, title, unit, more_is_better(column), functools.partial(read, column))
+
+
+def script_measure(column: str, trials: Iterable[Result]) -> Measure:
+    """As :func:`measure`, unless these trials have a script's own metric of that name, which takes precedence."""
+    if column in harms.WORDS and any(column in each.figures for each in trials):
+        return Measure(column, axis_title(column), "", False, functools.partial(_column, column))
+    return measure(column)
+
+
+def _column(column: str, trial: Result) -> Reading | None:
+    value = figure_of(trial, column, optional=True)
+    return None if math.isnan(value) else Reading(value, value, value)
+
+
+def _latency(column: str, trial: Result) -> Reading | None:
+    """An unanswered request is slower than every answered one, so a percentile that falls among them is infinite."""
+    found = _column(column, trial)
+    return found._replace(worst=math.inf) if found and (overloaded(trial) or stalled(trial)) else found
+
+
+def _outage(column: str, trial: Result) -> Reading | None:
+    of_all = trial.unavailable_s, trial.unavailable_censored
+    length_s, censored = of_all if column == OUTAGE else longest_outage(trial)
+    if length_s is None:
+        return None
+    if censored:
+        return Reading(math.inf, math.inf, math.inf)
+    if length_s > (0.0 if had_fault(trial) else slow_response_s(trial)):
+        return Reading(length_s, length_s, length_s)
+    bound = max(length_s, trial.unavailable_resolution_s or 0.0)
+    return Reading(bound, 0.0, bound)
+
+
+def _harm(name: str, trial: Result) -> Reading | None:
+    found = trial.harm.get(name)
+    return Reading(*[found.count / found.of] * 3) if found is not None and found.of else None

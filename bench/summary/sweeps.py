@@ -1,0 +1,116 @@
+"""The summary of a sweep: its cells, its metrics, and what to choose under each of its conditions."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from functools import cached_property
+
+from ..checkers import harm as harms
+from ..results.outages import had_fault
+from ..results.result import SweepResult
+from ..trial import Result
+from .cells import Group, conditions_of, groups_of, leading, split_by
+from .choice import Decision, decide
+from .goals import Goal, goal_of
+from .metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, UNSERVED, Measure, measure, script_measure
+
+PARTIAL_OUTAGES = ("write_outage_s", "read_outage_s", LONGEST_OUTAGE)
+HIDDEN = 3.0
+"""A partial outage gets a column from this multiple of the outage of all. Less is the time until the next retry."""
+MOST_COMPUTED = 4
+"""So many of the metrics of a function are in the table."""
+
+
+@dataclass(frozen=True)
+class Summary:
+    """Cells by metrics, and the decisions that follow from them.
+
+    Attributes:
+        groups: the trials of each cell and runtime. ``group.estimate(measure)`` is one number of the table.
+        measures: the metrics that matter in these trials.
+        ranking: those by which settings are ranked, the first one first.
+        goal: what the user asked for with ``--want``.
+    """
+
+    groups: tuple[Group, ...]
+    measures: tuple[Measure, ...]
+    ranking: tuple[Measure, ...]
+    goal: Goal
+
+    @cached_property
+    def leading(self) -> list[Group]:
+        """The groups that the answer rests on, all of one runtime."""
+        return leading(self.groups)
+
+    @cached_property
+    def decisions(self) -> tuple[Decision, ...]:
+        """One for each combination of conditions under which there are settings to choose from, or a bound to meet."""
+        conditions = conditions_of(self.leading)
+        parts = [part for part in split_by(conditions, self.leading) if len(part) > 1 or self.goal.bounds]
+        return tuple(
+            decide({name: part[0].point[name] for name in conditions}, part, self.ranking, self.goal, len(parts))
+            for part in parts
+        )
+
+    @property
+    def winner(self) -> Group | None:
+        """The cell to choose; None if there is none, or if conditions are axes, so that there may be several."""
+        return self.decisions[0].winner if len(self.decisions) == 1 else None
+
+    @property
+    def goal_met(self) -> bool:
+        """Whether some setting meets the user's bounds under every condition; True without bounds."""
+        return not self.goal.bounds or (bool(self.decisions) and all(each.winner for each in self.decisions))
+
+
+def summarize(result: SweepResult) -> Summary:
+    """The summary of a sweep, with a script or without one."""
+    described, groups = result.description, groups_of(result)
+    trials = [each for group in groups for each in group.trials]
+    own = [described.metric] * (not described.command and described.metric != OUTAGE)
+    goal = goal_of(described.want, {name for each in trials for name in each.figures} if described.want else ())
+    measures = measures_of(groups, [*own, *goal.columns.values(), *described.shown])
+    ranking = [goal.columns[key] for key in goal.order] or [*own, *_ranking(trials, measures)]
+    ranked_by = tuple(script_measure(name, trials) for name in dict.fromkeys(ranking))
+    return Summary(tuple(groups), measures, ranked_by, goal)
+
+
+def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Measure, ...]:
+    """The standard metrics, ``more`` columns of the frame, and each harm that happened."""
+    trials = [each for group in groups for each in group.trials]
+    if any(each.protocol for each in trials):
+        names = [THROUGHPUT, "p50_s", "p99_s"]
+        outages = [found for group in groups if (found := group.estimate(measure(OUTAGE)))]
+        names += [OUTAGE] * (any(map(had_fault, trials)) or any(each.best for e in outages for each in e.readings))
+        names += [name for name in PARTIAL_OUTAGES if any(_hides_outage(group, name) for group in groups)]
+        names += [UNSERVED] * any(each.latency_s.censored for group in groups for each in group.counted)
+    else:
+        computed = dict.fromkeys(name for each in trials for name in each.figures if "." not in name)
+        names = [*dict.fromkeys([*more[:1], *computed])][:MOST_COMPUTED]
+    done = harms.done(harms.total(each.harm for each in trials))
+    names = [*names, *(name for name in more if name not in done), *done]
+    return tuple(script_measure(name, trials) for name in dict.fromkeys(names))
+
+
+def _hides_outage(group: Group, column: str) -> bool:
+    """Whether in most trials some requests waited much longer than the outage of all says."""
+
+    def hides(trial: Result) -> bool:
+        part, whole, longest = (measure(name).read(trial) for name in (column, OUTAGE, LONGEST_OUTAGE))
+        if part is None or whole is None or longest is None:
+            return False
+        return min(part.best, longest.best) > HIDDEN * whole.value
+
+    return 2 * sum(map(hides, group.counted)) > len(group.counted)
+
+
+def _ranking(trials: Sequence[Result], measures: Sequence[Measure]) -> list[str]:
+    """The longest outage, throughput where the system sets it, and latency; of a function, its first metric."""
+    names = [each.name for each in measures]
+    if not any(each.protocol for each in trials):
+        return names[:1]
+    outage = [name for name in (LONGEST_OUTAGE, OUTAGE) if name in names][:1]
+    closed = all(each.spec.workload.closed for each in trials)
+    # Where two cells leave so many requests unserved that both have no p99, their shares still differ.
+    return [*outage, *[THROUGHPUT] * closed, "p99_s", *[UNSERVED] * (UNSERVED in names), "p50_s"]
