@@ -124,7 +124,7 @@ _TUNING = (
         metavar="sim|ray",
         help="Search in the simulator or on Ray actors.  [default: the study's; ray for a protocol]",
     ),
-    option("Where", "--jobs", type=int, help="Simulated trials that run in parallel.  [default: every core]"),
+    option("Where", "--jobs", type=int, help="Trials that run in parallel.  [default: as many as there are CPUs for]"),
     option(
         "Where",
         "--address",
@@ -135,8 +135,8 @@ _TUNING = (
     option(
         "Where",
         "--out",
-        type=LOCAL_PATH,
-        help="Output folder. If it holds a study, that is resumed.  [default: a new one in runs/]",
+        metavar="FOLDER|URI",
+        help="Output folder or URI. If it holds a study, that is resumed.  [default: a new one in runs/]",
     ),
     option("Output", "--publish", is_flag=True, help="Write the table and the plots to results/SECTION/STUDY/."),
     option(

@@ -10,7 +10,6 @@ from typing import TYPE_CHECKING, Any
 from . import limits
 from .errors import UsageError, unknown_name
 from .python import _param, _written
-from .uris import local_path
 
 if TYPE_CHECKING:
     from protocols.family import Family
@@ -41,7 +40,7 @@ def run_study(
         want: bounds, then objectives, as for ``--want``.
         runtime: ``sim`` or ``ray``. By default a protocol runs on actors, and a study where its trials say.
         address: address of a running Ray cluster.
-        out: folder of the study; one that holds trials is resumed.
+        out: folder of the study, or a URI that ``pyarrow.fs`` accepts; one that holds trials is resumed.
         wait: seconds to wait for the cluster's CPUs before processes share cores.
         options: ``candidates``, ``seeds``, ``confirm``, ``sampler``, ``seed``, ``jobs`` and ``system`` (``--for``), as
             for ``bench tune``. A protocol also takes those of :func:`make_trial`.
@@ -54,6 +53,7 @@ def run_study(
     """
     from .cli.trial_options import OPTIONS, converted
     from .cli.tune_target import chosen
+    from .results.mirror import folder_for, push
     from .sweep.preparing import script_name
     from .tune import StudyRun, TuneOptions, tune
     from .tune.page import render
@@ -61,7 +61,7 @@ def run_study(
     for name in options:
         if name not in (*OPTIONS, *_SEARCH):
             raise unknown_name("option", name, [*OPTIONS, *_SEARCH])
-    folder = None if out is None else local_path(out)
+    folder = None if out is None else folder_for(out)
     how = TuneOptions(want=want, runtime=runtime, address=address, out=folder, plain=True)
     how = replace(how, settings=[f"{name}={_typed(name, value)}" for name, value in (values or {}).items()])
     how = replace(how, wait_s=wait, **{name: options.pop(name) for name in _SEARCH if name in options})
@@ -71,6 +71,7 @@ def run_study(
     result, folder = tune(declared, how, "" if script is None else script_name(script))
     if result.finished:
         render(result, folder, folder / "report.html")
+        push(folder)
     return StudyRun(result, folder)
 
 

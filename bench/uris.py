@@ -47,5 +47,7 @@ def local_path(place: str | Path) -> Path:
         UsageError: it is a URI.
     """
     if is_uri(place):
-        raise UsageError(f"{redacted(str(place))} is a URI, which only a sweep can be stored at: give a local path")
+        raise UsageError(
+            f"{redacted(str(place))} is a URI, which only a sweep or a study can be stored at: give a local path"
+        )
     return Path(place)

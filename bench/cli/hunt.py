@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import os
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import closing
 from dataclasses import dataclass, fields, replace
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -20,7 +21,7 @@ from ..trial.mutation import find_mutant, load_family
 from .build import SHAPED_BY_SEED, RunOptions, build_trial
 
 if TYPE_CHECKING:
-    from ..execution.pools import Pool
+    from ..execution.executor import Executor
 
 HUNT_S = 6.5
 """Seconds for which new seeds are tried: with start, diagram and summary, an answer within ten."""
@@ -49,7 +50,7 @@ def wanted(options: RunOptions) -> bool:
     return options.mutant is not None and options.seed is None and options.runtime == "sim"
 
 
-def default_pool() -> Pool:
+def default_pool() -> Executor:
     """A process a core, or this one where there is only one."""
     from ..execution.pools import Here, Processes
 
@@ -62,7 +63,7 @@ def hunt(
     say: Callable[[str], None],
     *,
     budget_s: float = HUNT_S,
-    make_pool: Callable[[], Pool] | None = None,
+    make_pool: Callable[[], Executor] | None = None,
 ) -> Found:
     """Try seeds until one violates or the time is up: first the one noted with the mutant, if any, then from 1 on.
 
@@ -87,16 +88,10 @@ def hunt(
         result, _ = run_trial(trial)
         if result.verdict == "invalid":
             return Found(trial, (result,))
-    pool = (make_pool or default_pool)()
-    try:
-        results = _search(options, say, pool, time.monotonic() + budget_s)
-    finally:
-        pool.close()
-    last = max(results)
-    broken = [seed for seed, result in results.items() if result.verdict == "invalid"]
-    last = min(broken, default=last)
-    tried = tuple(results[seed] for seed in sorted(results) if seed <= last)
-    return Found(build_trial(replace(options, seed=last)), tried, None if broken else _scenario(options))
+    with closing((make_pool or default_pool)()) as executor:
+        tried = _search(options, say, executor, time.monotonic() + budget_s)
+    scenario = None if tried[-1].verdict == "invalid" else _scenario(options)
+    return Found(build_trial(replace(options, seed=len(tried))), tuple(tried), scenario)
 
 
 def _untouched(options: RunOptions) -> bool:
@@ -120,30 +115,26 @@ def _scenario(options: RunOptions) -> Path | None:
     return path_of(options.protocol, options.mutant)
 
 
-def _search(options: RunOptions, say: Callable[[str], None], pool: Pool, deadline: float) -> dict[int, Result]:
-    results: dict[int, Result] = {}
-    under_way: set[int] = set()
-    following, said = 1, 0.0
-    end: int | None = None  # the lowest seed that violates, as far as is known
-    while True:
-        while end is None and len(under_way) < pool.workers and (time.monotonic() < deadline or following == 1):
-            trial = build_trial(replace(options, seed=following))
-            pool.submit(following, msgspec.json.encode(trial))
-            under_way.add(following)
-            following += 1
-        if not any(end is None or seed < end for seed in under_way):
-            return results
-        if time.monotonic() - said > SAY_EVERY_S:
-            said = time.monotonic()
-            say(f"looking for a violation of {options.mutant}: seed {min(under_way)}")
-        for tag, answer in pool.collect(0.5):
-            seed = int(str(tag))
-            under_way.discard(seed)
-            if isinstance(answer, str):
-                raise HarnessError(f"seed {seed}: {answer}")
-            result = msgspec.json.decode(answer, type=Result)
-            if result.error is not None:
-                raise HarnessError(f"seed {seed}: {result.error}")
-            results[seed] = result
-            if result.verdict == "invalid":
-                end = seed if end is None else min(end, seed)
+def _search(options: RunOptions, say: Callable[[str], None], executor: Executor, deadline: float) -> list[Result]:
+    """The results of the seeds from 1 on, up to the first that violates."""
+    from ..execution.runner import in_order
+
+    def trials() -> Iterator[bytes]:
+        seed, said = 1, 0.0
+        while seed == 1 or time.monotonic() < deadline:
+            if time.monotonic() - said > SAY_EVERY_S:
+                said = time.monotonic()
+                say(f"looking for a violation of {options.mutant}: seed {seed}")
+            yield msgspec.json.encode(build_trial(replace(options, seed=seed)))
+            seed += 1
+
+    results = []
+    for seed, answer in enumerate(in_order(trials(), executor), 1):
+        if isinstance(answer, str):
+            raise HarnessError(f"seed {seed}: {answer}")
+        results.append(result := msgspec.json.decode(answer, type=Result))
+        if result.error is not None:
+            raise HarnessError(f"seed {seed}: {result.error}")
+        if result.verdict == "invalid":
+            break
+    return results

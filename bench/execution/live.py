@@ -1,9 +1,8 @@
-"""Live trials one after the other on actors kept between them: only here a sweep asks for the live runtime."""
+"""The executor of live trials one after the other, on actors that are kept between them."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
-from contextlib import closing, contextmanager
+from collections.abc import Iterable, Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
@@ -15,28 +14,20 @@ from ..runtime.calibration import keep
 from ..stats.assess import failed, with_floor
 from ..trial import Floor, Result, Trial
 from .cluster import has_cluster
-from .pools import RETRIES
+from .executor import Done, Lost
+from .pools import Here
 from .worker import ENTRY, run_one
 
 if TYPE_CHECKING:
     from ..runtime.ray.driver.session import RaySession
 
-RunLive = Callable[[Trial], Result]
-
-
 MOST_DEATHS = 3
-"""Of Ray, in one sweep: after so many its trials fail."""
+"""Of Ray, in one run: after so many its trials fail."""
 
 
 def needs_ray(address: str | None, trials: Iterable[Trial]) -> bool:
     """Whether one of them does: the members of a real system are started by this process, where no cluster is named."""
     return address is not None or any(run.real_system(trial.protocol) is None for trial in trials)
-
-
-@contextmanager
-def no_session(entry: str = ENTRY) -> Iterator[RunLive]:
-    """As :func:`live_session`, for trials that need no Ray."""
-    yield lambda trial: run_one(trial, entry)
 
 
 def run_granted(session: RaySession, trial: Trial, entry: str, granted: Sequence[str], floor: Floor | None) -> Result:
@@ -50,46 +41,53 @@ def run_granted(session: RaySession, trial: Trial, entry: str, granted: Sequence
     return with_floor(result, floor) if floor and result.error is None and result.floor is None else result
 
 
-class LiveTrials:
-    """Runs a live trial when it is called, always on one set of actors, and puts the cluster's floor in the result.
+class LiveTrials(Here):
+    """Drives each live trial from this process, always on one set of actors, and puts the floor in its result.
 
-    A trial whose host is lost, or under which Ray dies, runs again: that is none of its doing, and nothing was stored.
+    Args:
+        address: of a running cluster; None starts an embedded local one.
+        entry: as of :func:`.worker.run_one`.
+        name: begins the names of the actors and of the placement groups.
+        wait_s: see :mod:`bench.waiting`.
     """
 
-    def __init__(self, address: str | None, entry: str, open_session: Callable[[], RaySession]) -> None:
+    name = "live trials one at a time"
+
+    def __init__(
+        self, address: str | None, entry: str = ENTRY, *, name: str = "sweep", wait_s: float | None = None
+    ) -> None:
+        super().__init__(entry)
         self.address = address
-        self.entry = entry
-        self._open_session = open_session
+        self._open_session = partial(run.open_session, address, wait=wait_s, name=name)
         self._deaths = 0
         self._borrowed = address is None and has_cluster(None)
-        self.session = open_session()
+        self.session = self._open_session()
 
-    def __call__(self, trial: Trial) -> Result:
-        """Run it.
+    def collect(self, timeout_s: float) -> list[Done]:
+        """Runs the next trial, whatever the timeout.
 
         Raises:
             UsageError: the cluster has no worker.
             HarnessError: the cluster, not the trial, has failed.
         """
-        reruns = 0
-        while True:
-            lost = len(self.session.pool.lost)
-            result = self._attempt(trial)
-            if result.error is None:
-                break
-            if run.session_alive(self.session):
-                if len(self.session.pool.lost) == lost or reruns >= RETRIES:
-                    break
-            elif self._deaths >= MOST_DEATHS:
-                break
-            elif self._borrowed:  # a new session would measure this machine in place of the user's cluster
-                raise HarnessError(f"the connection that ray.init made was lost: {result.error}")
-            else:
-                self._deaths += 1
-                self.session.close()
-                self.session = self._open_session()
-            reruns += 1
-        return msgspec.structs.replace(result, reruns=reruns)
+        if not self.waiting:
+            return []
+        tag, trial = self.waiting.popleft()
+        lost = len(self.session.pool.lost)
+        result = self._attempt(msgspec.json.decode(trial, type=Trial))
+        answer = msgspec.json.encode(result)
+        if result.error is None:
+            return [(tag, answer)]
+        if run.session_alive(self.session):
+            return [(tag, Lost(answer) if len(self.session.pool.lost) > lost else answer)]
+        if self._deaths >= MOST_DEATHS:
+            return [(tag, answer)]
+        if self._borrowed:  # a new session would measure this machine in place of the user's cluster
+            raise HarnessError(f"the connection that ray.init made was lost: {result.error}")
+        self._deaths += 1
+        self.session.close()
+        self.session = self._open_session()
+        return [(tag, Lost(answer, blameless=True))]
 
     def _attempt(self, trial: Trial) -> Result:
         session = self.session
@@ -127,26 +125,3 @@ class LiveTrials:
     def close(self) -> None:
         """End the session."""
         self.session.close()
-
-
-@contextmanager
-def live_session(
-    address: str | None,
-    besides: Collection[str] = (),
-    entry: str = ENTRY,
-    *,
-    name: str = "sweep",
-    wait_s: float | None = None,
-) -> Iterator[LiveTrials]:
-    """A context with a function that runs live trials.
-
-    Args:
-        address: of a running cluster; None starts an embedded local one.
-        besides: Ray nodes of that cluster that are left to others.
-        entry: as of :func:`.worker.run_one`.
-        name: begins the names of the actors and of the placement groups.
-        wait_s: see :mod:`bench.waiting`.
-    """
-    open_session = partial(run.open_session, address, besides, wait=wait_s, name=name)
-    with closing(LiveTrials(address, entry, open_session)) as trials:
-        yield trials

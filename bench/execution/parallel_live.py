@@ -1,6 +1,6 @@
 """Live trials side by side. Each has a driver process, its lane, so that checking one cannot delay another's faults.
 
-The sweep's own process asks Ray for the CPUs of the waiting trials, and hands a trial to a lane once they are granted.
+The runner's own process asks Ray for the CPUs of the waiting trials, and hands a trial to a lane once they are granted.
 Trials of real systems that mostly wait for timeouts run in lanes too, without Ray.
 """
 
@@ -8,8 +8,8 @@ from __future__ import annotations
 
 import logging
 import multiprocessing
-from collections import Counter
-from contextlib import ExitStack, suppress
+from collections.abc import Iterable, Sequence
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
 from multiprocessing.connection import Connection, wait
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -21,8 +21,9 @@ from ..bundle.contents import Bundle
 from ..errors import HarnessError, UsageError
 from ..runtime import receiving
 from ..trial import Floor, Trial
-from .live import LiveTrials, run_granted
-from .pools import RETRIES, Done, Tag, _no_main
+from .executor import RETRIES, Answer, Done, Executor, Lost, Tag
+from .live import LiveTrials, needs_ray, run_granted
+from .pools import Here, _no_main
 from .worker import ENTRY, bundle_of, run_one, signed, start_worker
 
 if TYPE_CHECKING:
@@ -36,7 +37,7 @@ MOST = 16
 
 
 class Way(NamedTuple):
-    """How another process reaches the Ray of a sweep."""
+    """How another process reaches the runner's Ray."""
 
     name: str
     address: str
@@ -116,8 +117,13 @@ class _Lane:
     machines: tuple[str, ...] = ()
 
 
-class Lanes:
-    """Runs at most so many live trials at once; a :class:`bench.execution.pools.Pool`."""
+def _floor_key(trial: Trial) -> tuple[int, str, bool]:
+    """What the floor of a trial depends on."""
+    return trial.workload.clients, trial.link, run.real_system(trial.protocol) is None
+
+
+class Lanes(Executor):
+    """Runs at most so many live trials at once."""
 
     def __init__(
         self, most: int, entry: str = ENTRY, bundle: Bundle | None = None, trials: LiveTrials | None = None
@@ -125,20 +131,27 @@ class Lanes:
         """``trials`` has the connection to Ray. Without it, the lanes run real systems on this machine."""
         self.name = f"{most} live trials at once" if trials is None else "live trials side by side"
         self.workers = most if trials is None else min(most, max(1, trials.session.reservations.granted()))
-        self.reruns: Counter[Tag] = Counter()
         self._most = most
         self._trials = trials
         self._arguments = (None if trials is None else way_to(trials), entry, (bundle or bundle_of(entry)).packed)
         self._waiting: list[_Job] = []
         self._lanes: dict[Connection, _Lane] = {}
+        self._floors: dict[tuple[int, str, bool], Floor | None] = {}
         self._deaths = 0
+
+    def measure_floors(self, trials: Iterable[Trial]) -> None:
+        """Have the floor of each of these trials. No lane may be busy, since that takes every core of its machines."""
+        assert self._trials is not None
+        for trial in trials:
+            if _floor_key(trial) not in self._floors:
+                self._floors[_floor_key(trial)] = self._trials.floor(trial)
 
     @property
     def _busy(self) -> int:
         return sum(lane.job is not None for lane in self._lanes.values())
 
     def submit(self, tag: Tag, trial: bytes) -> None:
-        """See :class:`bench.execution.pools.Pool`. Trials start in :meth:`collect`."""
+        """See :class:`Executor`. Trials start in :meth:`collect`."""
         decoded = msgspec.json.decode(trial, type=Trial)
         self._waiting.append(_Job(tag, decoded, () if self._trials is None else self._trials.session.demand(decoded)))
 
@@ -148,6 +161,10 @@ class Lanes:
             for job in following:
                 self._start(job)
             return
+        if any(_floor_key(job.trial) not in self._floors for job in following):
+            if self._busy:
+                return
+            self.measure_floors(job.trial for job in self._waiting)
         reservations = self._trials.session.reservations
         reservations.request([job.demand for job in following])
         if any(lane.job and len(lane.machines) < len(lane.job.demand) for lane in self._lanes.values()):
@@ -169,7 +186,7 @@ class Lanes:
         order = Order(job.trial)
         if self._trials is not None:
             lost = frozenset(self._trials.session.reservations.lost)
-            order = Order(job.trial, machines, self._trials.floor(job.trial), lost)
+            order = Order(job.trial, machines, self._floors[_floor_key(job.trial)], lost)
         with suppress(OSError):  # collect notices that it has died
             pipe.send_bytes(msgspec.json.encode(order))
 
@@ -184,7 +201,7 @@ class Lanes:
         return ours
 
     def collect(self, timeout_s: float) -> list[Done]:
-        """See :class:`bench.execution.pools.Pool`.
+        """See :class:`Executor`.
 
         Raises:
             HarnessError: lanes die again and again, or Ray has died.
@@ -195,20 +212,16 @@ class Lanes:
             assert isinstance(pipe, Connection)
             lane = self._lanes[pipe]
             job, lane.job = lane.job, None
-            answer, again = self._answer(pipe)
+            answer = self._answer(pipe)
             if job is None:
                 continue
             if self._trials is not None and job.reservation is not None:
                 self._trials.session.reservations.give_back(job.reservation)
-            if again and self.reruns[job.tag] < RETRIES:
-                self.reruns[job.tag] += 1
-                self._waiting.insert(0, job)
-            else:
-                done.append((job.tag, answer))
+            done.append((job.tag, answer))
         return done
 
-    def _answer(self, pipe: Connection) -> tuple[bytes | str, bool]:
-        """What a lane has to say, and whether its trial failed because it lost a machine or the lane itself."""
+    def _answer(self, pipe: Connection) -> Answer | Lost:
+        """What a lane has to say. Its trial is lost if it failed because a machine or the lane itself died."""
         try:
             said = pipe.recv()
         except (EOFError, OSError):
@@ -220,21 +233,18 @@ class Lanes:
             self._deaths += 1
             if self._deaths > RETRIES * max(self.workers, 2):
                 raise HarnessError(f"the processes that drive live trials died {self._deaths} times{cause}")
-            return f"the process that drove it died{cause}", True
+            return Lost(f"the process that drove it died{cause}")
+        answer: bytes
         answer, has_failed, lost = said
         if self._trials is None or not has_failed:
-            return answer, False
+            return answer
         if not run.session_alive(self._trials.session):
             raise HarnessError("Ray has died")
         self._trials.session.reservations.lost.update(lost)
-        return answer, bool(lost)
-
-    def remarks(self) -> list[str]:
-        """See :class:`bench.execution.pools.Pool`."""
-        return []
+        return Lost(answer) if lost else answer
 
     def close(self) -> None:
-        """See :class:`bench.execution.pools.Pool`: lanes end their sessions; one that is amid a trial is ended."""
+        """See :class:`Executor`: lanes end their sessions; one that is amid a trial is ended."""
         for pipe, lane in self._lanes.items():
             if lane.job is not None:
                 lane.process.terminate()
@@ -245,3 +255,66 @@ class Lanes:
                 lane.process.kill()
                 lane.process.join(5)
         self._lanes.clear()
+
+
+class Live(Executor):
+    """Live trials on Ray: one at a time, and in lanes from the moment that Ray has room for several.
+
+    Args:
+        trials: the session, which is closed with this executor.
+        most: trials at once.
+        bundle: the code that lanes get.
+        samples: trials like those that will come. Their floors are measured before the first lane starts.
+    """
+
+    def __init__(self, trials: LiveTrials, most: int, bundle: Bundle, samples: Sequence[Trial]) -> None:
+        self._trials, self._most, self._bundle, self._samples = trials, most, bundle, samples
+        self._now: Executor = trials
+        self.name = trials.name
+
+    @property
+    def slots(self) -> int:
+        """See :class:`Executor`."""
+        return self._now.slots
+
+    def submit(self, tag: Tag, trial: bytes) -> None:
+        """See :class:`Executor`."""
+        if self._now is self._trials and self._has_room(msgspec.json.decode(trial, type=Trial)):
+            self._now = lanes = Lanes(self._most, self._trials.entry, self._bundle, self._trials)
+            self.name, self.workers = lanes.name, lanes.workers
+            lanes.measure_floors(self._samples)
+        self._now.submit(tag, trial)
+
+    def _has_room(self, trial: Trial) -> bool:
+        asked, session = min(self._most, 1 + self.wanted), self._trials.session
+        if asked < 2 or way_to(self._trials) is None:
+            return False
+        return session.reservations.room_for_several(session.demand(trial), asked)
+
+    def collect(self, timeout_s: float) -> list[Done]:
+        """See :class:`Executor`."""
+        done = self._now.collect(timeout_s)
+        self.workers = self._now.workers
+        return done
+
+    def close(self) -> None:
+        """See :class:`Executor`."""
+        with closing(self._trials):
+            if self._now is not self._trials:
+                self._now.close()
+
+
+def choose_live(
+    samples: Sequence[Trial],
+    *,
+    address: str | None,
+    jobs: int | None,
+    entry: str,
+    bundle: Bundle,
+    name: str,
+    wait_s: float | None,
+) -> Executor:
+    """The executor for live trials such as these: Ray, or this process for real systems on this machine."""
+    if not needs_ray(address, samples):
+        return Here(entry)
+    return Live(LiveTrials(address, entry, name=name, wait_s=wait_s), jobs or MOST, bundle, samples)

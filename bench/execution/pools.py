@@ -1,4 +1,4 @@
-"""Where simulated trials run: in this process, in a pool of processes, or as Ray tasks."""
+"""The executors of simulated trials: this process, a pool of processes, and Ray tasks."""
 
 from __future__ import annotations
 
@@ -7,14 +7,14 @@ import multiprocessing
 import os
 import sys
 import time
-from collections import Counter, deque
-from collections.abc import Callable, Hashable, Iterator
+from collections import deque
+from collections.abc import Callable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from concurrent.futures.process import BrokenProcessPool
 from contextlib import contextmanager
 from functools import partial
 from types import ModuleType
-from typing import Any, Protocol
+from typing import Any
 
 from ..bundle.contents import Bundle
 from ..errors import HarnessError, UsageError
@@ -24,10 +24,9 @@ from ..runtime.sending import Sender
 from ..waiting import limits, no_worker
 from .cluster import all_reserved, check_simulation, has_cluster
 from .cluster import connect as connect
+from .executor import RETRIES, Done, Executor, Lost, Tag
 from .worker import ENTRY, bundle_of, run_encoded, start_worker
 
-RETRIES = 2
-"""A trial whose worker died is tried again this often before it becomes a failed row."""
 WORTH_RAY = 64
 """With fewer trials than this to run, starting Ray takes longer than it saves."""
 
@@ -41,56 +40,27 @@ GATHERED, GATHER_S = 10, 0.2
 """After the first result, a tenth of the tasks are awaited for at most so many seconds. Waiting and storing cost the
 driver milliseconds per batch, however small it is, and the workers have further tasks queued meanwhile."""
 
-Tag = Hashable
 Work = Callable[[bytes, str], bytes]
 """What a worker does: (encoded trial, entry) in, encoded result out."""
-Done = tuple[Tag, bytes | str]
-"""(what was submitted, its encoded result, or the reason why there is none)."""
 
 
-class Pool(Protocol):
-    """Runs encoded trials.
-
-    Attributes:
-        workers: trials that can run at once now.
-        reruns: how often each trial was started again because its host or its worker process was lost.
-    """
-
-    name: str
-    workers: int
-    reruns: Counter[Tag]
-
-    def submit(self, tag: Tag, trial: bytes) -> None:
-        """Take a trial; ``tag`` comes back with its result."""
-        ...
-
-    def collect(self, timeout_s: float) -> list[Done]:
-        """What has finished; waits up to ``timeout_s`` for the first."""
-        ...
-
-    def remarks(self) -> list[str]:
-        """What went wrong and was mended since this was last asked, for people."""
-        ...
-
-    def close(self) -> None:
-        """Stop, abandoning what is still running."""
-        ...
-
-
-class Here:
+class Here(Executor):
     """This process, one trial after another."""
 
     name = "this process"
-    workers = 1
 
     def __init__(self, entry: str = ENTRY, work: Work = run_encoded) -> None:
         self.entry = entry
         self.work = work
-        self.reruns: Counter[Tag] = Counter()
         self.waiting: deque[tuple[Tag, bytes]] = deque()
 
+    @property
+    def slots(self) -> int:
+        """One: nothing is gained by a trial that waits."""
+        return 1
+
     def submit(self, tag: Tag, trial: bytes) -> None:
-        """See :class:`Pool`."""
+        """See :class:`Executor`."""
         self.waiting.append((tag, trial))
 
     def collect(self, timeout_s: float) -> list[Done]:
@@ -100,12 +70,8 @@ class Here:
         tag, trial = self.waiting.popleft()
         return [(tag, self.work(trial, self.entry))]
 
-    def remarks(self) -> list[str]:
-        """See :class:`Pool`."""
-        return []
-
     def close(self) -> None:
-        """See :class:`Pool`."""
+        """See :class:`Executor`."""
         self.waiting.clear()
 
 
@@ -126,10 +92,11 @@ def _no_main() -> Iterator[None]:
 
 def _named(work: Work) -> str:
     """A worker imports it only after it has the code."""
-    return f"{work.__module__}:{work.__qualname__}"
+    spec = sys.modules[work.__module__].__spec__  # it has the real name of a module that runs as __main__
+    return f"{work.__module__ if spec is None else spec.name}:{work.__qualname__}"
 
 
-class Processes:
+class Processes(Executor):
     """A pool of processes on this machine; survives the death of workers."""
 
     def __init__(
@@ -139,8 +106,7 @@ class Processes:
         self.name = f"{workers} processes"
         self.workers = workers
         self.entry = entry
-        self.reruns: Counter[Tag] = Counter()
-        self.running: dict[Future[bytes], tuple[Tag, bytes]] = {}
+        self.running: dict[Future[bytes], Tag] = {}
         self.executor = self._start()
 
     def _start(self) -> ProcessPoolExecutor:
@@ -150,7 +116,7 @@ class Processes:
         return ProcessPoolExecutor(self.workers, mp_context=context, initializer=start_worker)
 
     def submit(self, tag: Tag, trial: bytes) -> None:
-        """See :class:`Pool`."""
+        """See :class:`Executor`."""
         with _no_main():  # it is then that processes are started
             try:
                 future = self.executor.submit(self.work, trial, self.entry)
@@ -158,37 +124,26 @@ class Processes:
                 self.executor.shutdown(wait=False, cancel_futures=True)
                 self.executor = self._start()
                 future = self.executor.submit(self.work, trial, self.entry)
-        self.running[future] = (tag, trial)
+        self.running[future] = tag
 
     def collect(self, timeout_s: float) -> list[Done]:
-        """See :class:`Pool`."""
+        """See :class:`Executor`."""
         ready, _ = wait(self.running, timeout=timeout_s, return_when=FIRST_COMPLETED)
         done: list[Done] = []
-        again: list[tuple[Tag, bytes]] = []
         for future in ready:
-            tag, trial = self.running.pop(future)
+            tag = self.running.pop(future)
             try:
                 done.append((tag, future.result()))
             except HarnessError as error:
                 raise HarnessError(f"a worker process cannot run the code: {error}") from None
+            except BrokenProcessPool as error:  # one dead worker breaks the pool, and so loses its neighbours' trials
+                done.append((tag, Lost(f"its worker process died ({error})")))
             except Exception as error:
-                # A dead worker breaks the whole pool: its innocent neighbours are tried again, and so, up to a limit,
-                # is the trial that may have killed it.
-                if isinstance(error, BrokenProcessPool) and self.reruns[tag] < RETRIES:
-                    self.reruns[tag] += 1
-                    again.append((tag, trial))
-                else:
-                    done.append((tag, f"its worker process died ({error})"))
-        for tag, trial in again:
-            self.submit(tag, trial)
+                done.append((tag, f"{type(error).__name__}: {error}"))
         return done
 
-    def remarks(self) -> list[str]:
-        """See :class:`Pool`."""
-        return []
-
     def close(self) -> None:
-        """See :class:`Pool`."""
+        """See :class:`Executor`."""
         processes = list((self.executor._processes or {}).values())
         results: Any = self.executor._result_queue
         self.executor.shutdown(wait=False, cancel_futures=True)
@@ -202,12 +157,11 @@ class Processes:
             results._writer.close()
 
 
-class RayTasks:
+class RayTasks(Executor):
     """One Ray task a trial, on every core of the cluster; survives the death of workers, and of Ray itself.
 
-    When Ray dies, what it was running is lost: a new one is started (or connected to), and those trials are handed out
-    again. Their results had not been kept, so no trial counts twice. After ``RETRIES`` such deaths, processes of this
-    machine take over.
+    When Ray dies, what it was running is lost, and a new one is started or connected to. After ``RETRIES`` such
+    deaths, processes of this machine take over.
     """
 
     def __init__(
@@ -229,10 +183,10 @@ class RayTasks:
         self.bundle = bundle or bundle_of(entry)
         self.owned = not ray.is_initialized()
         self.deaths = 0
-        self.running: dict[Any, tuple[Tag, bytes]] = {}
+        self.running: dict[Any, Tag] = {}
         self._fallen_back: Processes | None = None
         self._remarks: list[str] = []
-        self.reruns: Counter[Tag] = Counter()
+        self._lost: list[Done] = []
         self._limits = limits(wait_s)
         self._checked = self._counted = 0.0
         self._had_cores = time.monotonic()
@@ -288,19 +242,22 @@ class RayTasks:
         print(f"Waiting {why}.", file=sys.stderr, flush=True)
 
     def submit(self, tag: Tag, trial: bytes) -> None:
-        """See :class:`Pool`."""
+        """See :class:`Executor`."""
         if self._fallen_back is not None:
             self._fallen_back.submit(tag, trial)
             return
         try:
-            self.running[self.sender.submit(_named(self.work), trial, self.entry)] = (tag, trial)
+            self.running[self.sender.submit(_named(self.work), trial, self.entry)] = tag
         except Exception as error:
             if self._alive():
                 raise
-            self._revive(error, [(tag, trial)])
+            self._revive(error, [tag])
 
     def collect(self, timeout_s: float) -> list[Done]:
-        """See :class:`Pool`."""
+        """See :class:`Executor`."""
+        if self._lost:
+            lost, self._lost = self._lost, []
+            return lost
         if self._fallen_back is not None:
             return self._fallen_back.collect(timeout_s)
         if not self.running:
@@ -322,24 +279,17 @@ class RayTasks:
             self._watch_cluster()
         done: list[Done] = []
         for reference in ready:
-            tag, trial = self.running[reference]
             try:
                 answer = self.ray.get(reference, timeout=FETCH_S)
             except Exception as error:
                 if not self._alive():
-                    self._revive(error, [])  # this one too is handed out again
+                    self._revive(error, [])  # this one is lost too
                     break
-                if self.reruns[tag] < RETRIES:  # here and not by Ray, which does not say how often it did
-                    self.reruns[tag] += 1
-                    del self.running[reference]
-                    self.submit(tag, trial)
-                    continue
                 cause = str(getattr(error, "cause", None) or error)  # Ray's wrapper begins with a coloured header
-                answer = f"its Ray task died ({''.join(cause.strip().splitlines()[:1])})"
-            if isinstance(answer, tuple):  # a machine that joined later, and would fail every trial at once
+                answer = Lost(f"its Ray task died ({''.join(cause.strip().splitlines()[:1])})")
+            if not isinstance(answer, bytes | Lost):  # a machine that joined later, and would fail every trial at once
                 raise HarnessError(f"{answer[0]} cannot run the code: {answer[1]}")
-            done.append((tag, answer))
-            self.running.pop(reference)
+            done.append((self.running.pop(reference), answer))
         return done
 
     def _alive(self) -> bool:
@@ -360,7 +310,7 @@ class RayTasks:
         except Exception:
             return False
 
-    def _revive(self, error: Exception | None, besides: list[tuple[Tag, bytes]]) -> None:
+    def _revive(self, error: Exception | None, besides: list[Tag]) -> None:
         """Another Ray for what the dead one was running.
 
         Raises:
@@ -386,16 +336,15 @@ class RayTasks:
         self._remarks.append(
             f"Ray died under the simulation; {len(lost)} trials that it was running run again, in {self.name}."
         )
-        for tag, trial in lost:
-            self.submit(tag, trial)
+        self._lost += [(tag, Lost("Ray died", blameless=True)) for tag in lost]
 
     def remarks(self) -> list[str]:
-        """See :class:`Pool`."""
+        """See :class:`Executor`."""
         found, self._remarks = self._remarks, []
         return found
 
     def close(self) -> None:
-        """See :class:`Pool`. A Ray that was running before stays up."""
+        """See :class:`Executor`. A Ray that was running before stays up."""
         if self._fallen_back is not None:
             self._fallen_back.close()
             return
@@ -421,8 +370,8 @@ def choose(
     work: Work = run_encoded,
     bundle: Bundle | None = None,
     wait_s: float | None = None,
-) -> Pool:
-    """The pool for ``trials`` simulated trials (None: as many as time allows).
+) -> Executor:
+    """The executor for ``trials`` simulated trials (None: as many as time allows).
 
     Ray, on all cores of its cluster, where there is one to connect to or enough to do; else processes of this machine;
     else, for one job or hardly any trials, this process.

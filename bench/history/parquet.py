@@ -9,13 +9,16 @@ from typing import Any
 from .. import limits
 
 
-def read_table(path: Path, columns: Sequence[str] | None = None, *, rows: limits.Limit) -> Any:
+def read_table(
+    path: Path, columns: Sequence[str] | None = None, *, rows: limits.Limit, optional: Sequence[str] = ()
+) -> Any:
     """The file as an Arrow table.
 
     Args:
         path: of the file.
         columns: those to read; None: all.
         rows: the limit on its number of rows.
+        optional: further columns to read if the file has them.
 
     Raises:
         LimitExceeded: it has too many rows, or would take too much memory.
@@ -39,6 +42,8 @@ def read_table(path: Path, columns: Sequence[str] | None = None, *, rows: limits
     schema = footer.schema.to_arrow_schema()
     if missing := [name for name in columns or () if name not in schema.names]:
         raise pa.ArrowInvalid(f"there is no column {missing[0]}")
+    if columns is not None:
+        columns = [*columns, *(name for name in optional if name in schema.names)]
     wanted = [field for field in schema if columns is None or field.name in columns]
     texts = [field.name for field in wanted if field.type in (pa.string(), pa.binary())]
     numbers = [field.type for field in wanted if field.name not in texts]

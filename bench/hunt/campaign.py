@@ -10,18 +10,31 @@ was not caught), 3 if a verdict was not reached, or if no seed was rich enough t
 from __future__ import annotations
 
 import gc
-import multiprocessing
 import os
 import time
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Generator
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
 import click
 import msgspec
 
-from ..errors import EXIT_UNKNOWN, EXIT_USAGE, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
+from ..bundle.contents import collect
+from ..bundle.families import FILES
+from ..errors import (
+    EXIT_HARNESS,
+    EXIT_UNKNOWN,
+    EXIT_USAGE,
+    EXIT_VALID,
+    EXIT_VIOLATION,
+    HarnessError,
+    UsageError,
+    worst_exit,
+)
+from ..execution.pools import Here, Processes
+from ..execution.runner import in_order
 from ..history.readers.text import json_text
 from ..provenance import provenance
 from ..run import run_checks
@@ -112,17 +125,24 @@ def judge_real(protocol: str, mutant: str, seed: int) -> Outcome:
         return judge(protocol, None, seed)
 
 
-def _judge(work: tuple[str, str | None, int]) -> Outcome:
-    return judge(*work)
+def judge_encoded(task: bytes, entry: str) -> bytes:
+    """What a worker does with a protocol, a mutant and a seed."""
+    return msgspec.json.encode(judge(*msgspec.json.decode(task, type=tuple[str, str | None, int])))
 
 
-def campaign(protocol: str, mutant: str | None, seeds: range, jobs: int) -> Iterator[Outcome]:
-    """Outcomes in the order of the seeds; close the iterator to stop early."""
-    if jobs == 1:
-        yield from (judge(protocol, mutant, seed) for seed in seeds)
-        return
-    with multiprocessing.get_context("spawn").Pool(jobs) as pool:
-        yield from pool.imap(_judge, [(protocol, mutant, seed) for seed in seeds], chunksize=4)
+def campaign(protocol: str, mutant: str | None, seeds: range, jobs: int) -> Generator[Outcome, None, None]:
+    """Outcomes in the order of the seeds; close the generator to stop early.
+
+    Raises:
+        HarnessError: a seed could not be run.
+    """
+    tasks = (msgspec.json.encode((protocol, mutant, seed)) for seed in seeds)
+    executor = Here(work=judge_encoded) if jobs == 1 else Processes(jobs, work=judge_encoded, bundle=collect(FILES))
+    with closing(executor):
+        for seed, answer in zip(seeds, in_order(tasks, executor), strict=True):
+            if isinstance(answer, str):
+                raise HarnessError(f"seed {seed}: {answer}")
+            yield msgspec.json.decode(answer, type=Outcome)
 
 
 def summary(protocol: str, seeds: range, jobs: int, say: Any) -> dict[str, Any]:
@@ -247,7 +267,7 @@ def matrix(protocol: str, names: tuple[str, ...], limit: int, jobs: int, say: An
                     continue
                 caught = outcome
                 break
-        outcomes.close()  # type: ignore[attr-defined]
+        outcomes.close()
         word = "valid" if caught is None or real is None else real.verdict
         rows.append(
             {
@@ -320,10 +340,15 @@ def main(
     except UsageError as error:
         click.echo(f"bench: {error}", err=True)
         raise SystemExit(EXIT_USAGE) from None
-    if as_matrix:
-        report = matrix(protocol, mutants, limit, jobs, click.echo)
-    else:
-        report = summary(protocol, range(first, first + seeds), jobs, click.echo)
+    try:
+        if as_matrix:
+            report = matrix(protocol, mutants, limit, jobs, click.echo)
+        else:
+            report = summary(protocol, range(first, first + seeds), jobs, click.echo)
+    except HarnessError as error:
+        click.echo(f"bench: {error}", err=True)
+        raise SystemExit(EXIT_HARNESS) from None
+    if not as_matrix:
         if earlier is not None:
             report = merged(earlier, report)
         shown = {name: value for name, value in report.items() if name != "provenance"}

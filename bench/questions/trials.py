@@ -25,9 +25,9 @@ from ..results.store import Description
 from ..run import real_system
 from ..sweep import Sweep
 from ..sweep.computed import trial_of
-from ..sweep.phases import Runner
-from ..sweep.plan import Plan
+from ..sweep.phases import Phases
 from ..sweep.preparing import check_cells
+from ..sweep.progress import Board
 from ..trial import Result, Trial
 from ..trial.promises import LIVENESS, failed
 from ..units import plural
@@ -171,10 +171,17 @@ class Trials:
             progress.expect(
                 [cell.template for cell in same.values()] * description.live, jobs if together else 1, together
             )
-        runner = _Batch(description, list(same.values()), options, entry=sweep.runs, progress=lambda _: progress)
-        runner.least = least * len(same)
+        phases = Phases(
+            description,
+            list(same.values()),
+            options,
+            entry=sweep.runs,
+            progress=progress.following,
+            least=least * len(same),
+            first_look=False,  # every core works from the start
+        )
         with closing(progress):
-            result = runner.run()
+            result = phases.run()
         if result.interrupted:
             raise KeyboardInterrupt
         rows = tuple(row for row in result.rows if description.live or row.result.seed <= description.seeds)
@@ -220,35 +227,24 @@ class Trials:
         return text + "." + f" Time ran out before {ended['cut']:,} more: raise --budget." * bool(ended["cut"])
 
 
-class _Batch(Runner):
-    """A sweep that uses every core from its start, and gives each cell its first seeds whatever the time."""
-
-    least = 0
-    """Trials that start however late it is."""
-    _taken = 0
-    """Trials that have been taken from the plan; the last of them may not have started yet."""
-
-    def _first_look(self) -> None:
-        assert isinstance(self.progress, _Progress)
-        self.progress.done = self.board.done
-
-    def _following(self, plan: Plan, runtime: str) -> tuple[Cell, str, Trial, int] | None:
-        found = super()._following(plan, runtime)
-        self._taken = len(self.cells) * self.seeds - (plan.wanted() or 0)
-        return found
-
-    def _late(self, each_s: float, share: float = 1.0, runtime: str = "sim") -> bool:
-        return self._taken > self.least and super()._late(each_s, share, runtime)
-
-
 class _Progress:
     """A line on standard error every few seconds, so that standard output holds the answer alone."""
 
     def __init__(self, total: int, began: float, quiet: bool, watch: Callable[[int, int], None] | None = None) -> None:
         self.total, self.began, self.quiet, self.watch = total, began, quiet, watch
-        self.done = 0
+        self._board: Board | None = None
+        self._ran = 0
         self.last = time.monotonic() - EVERY_S
         self._closed = threading.Event()
+
+    def following(self, board: Board) -> _Progress:
+        """Itself, as the display of a board, which counts the trials that were already stored."""
+        self._board = board
+        return self
+
+    @property
+    def done(self) -> int:
+        return self._ran + (0 if self._board is None else self._board.done)
 
     def expect(self, trials: Sequence[Trial], at_once: int, failovers: bool) -> None:
         """Say how long these live trials take, and go on reporting while they wait for the server's timers.
@@ -277,7 +273,7 @@ class _Progress:
             print(f"[{time.monotonic() - self.began:3.0f} s] {text}", file=sys.stderr, flush=True)
 
     def finished(self, cell: Cell, result: Result) -> None:
-        self.done += 1
+        self._ran += 1
         if self.watch is not None:
             self.watch(self.done, self.total)
         if time.monotonic() - self.last >= EVERY_S and result.runtime == "sim":

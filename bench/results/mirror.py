@@ -1,4 +1,4 @@
-"""A sweep at a URI. All code works in a temporary local copy, whose changes :func:`push` sends through ``pyarrow.fs``.
+"""A run at a URI. All code works in a temporary local copy, whose changes :func:`push` sends through ``pyarrow.fs``.
 
 A push adds files before it deletes any, and no file is ever visible in part. A kill at any moment therefore leaves a
 folder at the URI that the local one could have been, too. The functions here do nothing for an ordinary folder.
@@ -17,7 +17,7 @@ from pathlib import Path, PurePosixPath
 from ..errors import HarnessError, UsageError
 from ..uris import is_uri, login_of, redacted
 
-DESCRIPTION = "sweep.json"
+DESCRIPTIONS = ("sweep.json", "study.json")
 TRANSFERS = 8
 """Files that are copied or deleted at once. Each takes several round trips to an object store."""
 _RENAMING = ("local", "hdfs")
@@ -62,7 +62,7 @@ class Mirror:
         return {name: (each.st_ino, each.st_size, each.st_mtime_ns) for name, each in found.items()}
 
     def pull(self) -> None:
-        """Download the sweep. If the URI holds none, nothing is downloaded: it may be a whole bucket of other things.
+        """Download the run. If the URI holds none, nothing is downloaded: it may be a whole bucket of other things.
 
         Raises:
             UsageError: the URI cannot be read.
@@ -85,7 +85,7 @@ class Mirror:
     def _listed(self) -> set[str]:
         from pyarrow.fs import FileSelector
 
-        if not self._remote.get_file_info(f"{self._root}/{DESCRIPTION}").is_file:
+        if not any(self._remote.get_file_info(f"{self._root}/{name}").is_file for name in DESCRIPTIONS):
             return set()
         found = self._remote.get_file_info(FileSelector(self._root, recursive=True))
         names = (posixpath.relpath(each.path, self._root) for each in found if each.is_file)
@@ -153,7 +153,7 @@ def _of(path: Path) -> Mirror | None:
 
 
 def folder_for(place: str | Path) -> Path:
-    """The folder in which a sweep runs: the path itself, or a new local copy of what is at the URI.
+    """The folder in which a sweep or a study runs: the path itself, or a new local copy of what is at the URI.
 
     Raises:
         UsageError: the URI is invalid or cannot be read.
@@ -172,11 +172,11 @@ def fetched(place: str | Path) -> Path:
     """As :func:`folder_for`, for reading.
 
     Raises:
-        UsageError: a URI is invalid, cannot be read, or holds no sweep.
+        UsageError: a URI is invalid, cannot be read, or holds neither a sweep nor a study.
     """
     folder = folder_for(place)
-    if is_uri(place) and not (folder / DESCRIPTION).is_file():
-        raise UsageError(f"there is no sweep at {shown(folder)}: it has no {DESCRIPTION}")
+    if is_uri(place) and not any((folder / name).is_file() for name in DESCRIPTIONS):
+        raise UsageError(f"there is no sweep or study at {shown(folder)}: it has no {' or '.join(DESCRIPTIONS)}")
     return folder
 
 

@@ -1,4 +1,4 @@
-"""Where a sweep keeps its trials: a folder of small Parquet files, one added as trials finish.
+"""Where a sweep or a study keeps its trials: a folder of small Parquet files, one added as trials finish.
 
 Each part is written beside its place and renamed into it, so a reader never sees half of one and a kill at any moment
 loses only what was still running. A row holds the flat figures for people and pandas, and the whole result as JSON.
@@ -46,6 +46,7 @@ class Row(msgspec.Struct, frozen=True, kw_only=True):
         sitting: which start of the sweep ran it, from 1.
         finished: seconds since the epoch.
         result: without its provenance, which is stored once a sitting, except for the path of a protocol file.
+        derived: what a study computed from the result with its own functions, as JSON; empty in a sweep.
     """
 
     key: str
@@ -54,6 +55,7 @@ class Row(msgspec.Struct, frozen=True, kw_only=True):
     sitting: int
     finished: float
     result: Result
+    derived: dict[str, Any] = {}
 
 
 class Description(msgspec.Struct, frozen=True, kw_only=True):
@@ -211,7 +213,7 @@ def _schema(columns: tuple[str, ...]) -> Any:
     import pyarrow as pa
 
     def kind(name: str) -> Any:
-        if name in _TEXT or name in ("key", "point", "code_version"):
+        if name in _TEXT or name in ("key", "point", "code_version", "derived"):
             return pa.string()
         if name in _WHOLE or name == "sitting":
             return pa.int64()
@@ -248,7 +250,7 @@ def alone(folder: Path) -> Iterator[None]:
 
 
 class RunFolder:
-    """The files of one run of a sweep."""
+    """The files of one run of a sweep or a study."""
 
     def __init__(self, path: Path) -> None:
         self.path = path
@@ -281,9 +283,8 @@ class RunFolder:
     # --- description -------------------------------------------------------------------------------------------------
 
     def describe(self, description: Description) -> None:
-        """Write ``sweep.json``, at once or not at all."""
-        self._replace(self.path / "sweep.json", msgspec.json.format(msgspec.json.encode(description), indent=2))
-        mirror.push(self.path)
+        """Write ``sweep.json``."""
+        self.write_json("sweep.json", description)
 
     def description(self) -> Description | None:
         """What ``sweep.json`` says; None without one.
@@ -301,11 +302,18 @@ class RunFolder:
         points = tuple({name: frozen(value) for name, value in point.items()} for point in found.points)
         return msgspec.structs.replace(found, points=points)
 
-    @staticmethod
-    def _replace(file: Path, content: bytes) -> None:
+    def write_json(self, name: str, value: object) -> None:
+        """As :meth:`write`, of a value as indented JSON."""
+        self.write(name, msgspec.json.format(msgspec.json.encode(value), indent=2) + b"\n")
+
+    def write(self, name: str, content: bytes) -> None:
+        """Write a file of the folder, at once or not at all."""
+        file = self.path / name
+        file.parent.mkdir(exist_ok=True)
         beside = file.with_suffix(file.suffix + ".tmp")
         beside.write_bytes(content)
         os.replace(beside, file)
+        mirror.push(self.path)
 
     # --- trials ------------------------------------------------------------------------------------------------------
 
@@ -315,6 +323,7 @@ class RunFolder:
             return
         import pyarrow as pa
 
+        derived = any(row.derived for row in rows)
         listed = [
             {
                 "key": row.key,
@@ -324,6 +333,7 @@ class RunFolder:
                 "finished": row.finished,
                 **flat(row.result),
                 "result": msgspec.json.encode(row.result),
+                **({"derived": msgspec.json.encode(row.derived).decode()} if derived else {}),
             }
             for row in rows
         ]
@@ -380,14 +390,14 @@ class RunFolder:
         return [file for file in self._files() if file not in whole]
 
     def _tables(
-        self, columns: list[str] | None = None, files: Sequence[Path] | None = None
+        self, columns: list[str] | None = None, files: Sequence[Path] | None = None, optional: Sequence[str] = ()
     ) -> Iterator[tuple[Path, Any]]:
         """Every part, or every one of ``files``, that can be read, with what it holds."""
         import pyarrow as pa
 
         for file in self._files() if files is None else files:
             try:
-                yield file, read_table(file, columns, rows=limits.TRIALS)
+                yield file, read_table(file, columns, rows=limits.TRIALS, optional=optional)
             except (pa.ArrowInvalid, OSError):
                 continue
 
@@ -399,13 +409,16 @@ class RunFolder:
         """
         found: dict[str, Row] = {}
         columns = ["key", "point", "code_version", "sitting", "finished", "result"]
-        for file, table in self._tables(columns):
+        for file, table in self._tables(columns, optional=["derived"]):
             for raw in table.to_pylist():
+                derived = raw.get("derived") or "{}"
+                limits.check_nesting(derived, file)
                 limits.check_nesting(raw["point"], file)
                 limits.check_nesting(raw["result"], file)
                 point = msgspec.json.decode(raw["point"])
                 try:
                     result = msgspec.json.decode(raw["result"], type=Result)
+                    computed = msgspec.json.decode(derived, type=dict[str, Any])
                 except msgspec.MsgspecError as error:
                     raise UsageError(
                         f"{mirror.shown(file)} holds results of another version of quorumbench: {error}"
@@ -417,5 +430,6 @@ class RunFolder:
                     sitting=raw["sitting"],
                     finished=raw["finished"],
                     result=result,
+                    derived=computed,
                 )
         return sorted(found.values(), key=lambda row: row.finished)

@@ -29,6 +29,7 @@ from ..errors import (
     unknown_name,
     worst_exit,
 )
+from ..execution.runner import stop_on_sigterm
 from ..execution.worker import COMPUTED, ENTRY, THEN
 from ..literal import escaped_output
 from ..report.conclusions import concluded
@@ -50,7 +51,7 @@ from .computed import trial_of
 from .dryrun import dry_run
 from .explain import refusal
 from .faults import with_faults
-from .phases import Runner, stop_on_sigterm
+from .phases import Phases
 from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by
 from .runtimes import as_asked, check_live
 
@@ -352,7 +353,7 @@ class Sweep:
             from ..run import find_cluster
 
             find_cluster(options.address)  # before anything is written
-        return Runner(description, cells, options, entry=self.runs, at=at, build=self.trial).run()
+        return Phases(description, cells, options, entry=self.runs, at=at, build=self.trial).run()
 
     def _precision(self, options: Options) -> Precision | None:
         """What is asked for this time; a number of seeds that was asked for is just that."""

@@ -1,9 +1,8 @@
-"""Runs the cells of a sweep: a first look, then live trials, then simulation on every core."""
+"""The phases of a sweep, each a plan for the runner: a first look, live trials, simulation, a search for a knee."""
 
 from __future__ import annotations
 
-import signal
-import threading
+import math
 import time
 from collections.abc import Callable, Sequence
 from contextlib import ExitStack
@@ -11,37 +10,37 @@ from dataclasses import replace
 
 import msgspec
 
-from ..bundle import families, loading, programs
+from ..bundle import loading, programs
 from ..errors import UsageError
-from ..execution import cluster as hosts
-from ..execution import live
-from ..execution import parallel_live as lanes
-from ..execution.pools import Pool, choose, on_cluster
-from ..execution.worker import ENTRY, THEN, bundle_of, run_one
+from ..execution.cluster import check_live
+from ..execution.executor import Executor
+from ..execution.live import needs_ray
+from ..execution.parallel_live import WAITING, Lanes, choose_live
+from ..execution.plan import Plan
+from ..execution.pools import Here, choose, on_cluster
+from ..execution.recorder import Recorder
+from ..execution.runner import Budget, Runner, stop_on_sigterm
+from ..execution.worker import ENTRY, THEN, bundle_of
 from ..provenance import provenance
 from ..results.grid import Build, Cell, Point, same
 from ..results.mirror import shown
 from ..results.result import ENDED_EARLY, Options, SweepResult
 from ..results.store import Description, Row, RunFolder, alone
-from ..stats.assess import failed
 from ..stats.knee import Saturation
 from ..stats.looks import Precision
-from ..trial import Result, Trial
 from ..units import plural
-from .plan import Fixed, Plan, Saturating, UntilNarrow
-from .preparing import default_folder, estimate_live_s
-from .progress import Board, Mean, Progress, make_progress
+from .plan import CellJob, Fixed, Saturating, UntilNarrow
+from .preparing import default_folder
+from .progress import Board, Progress, make_progress
 
 FIRST_LOOK_S = 6.0
 FIRST_SHARE = 0.05
 """The first look stops after so many seconds and that share of a budget: something to read at once, not a phase."""
 LIVE_SHARE = 0.75
 """Of a budget: no live trial starts after it, so that something is left for the simulation, which gives the answer."""
-AHEAD = 2
-"""Trials handed to the pool a worker: one running, one waiting."""
 
 
-class Runner:
+class Phases:
     """One start of a sweep.
 
     Args:
@@ -52,6 +51,8 @@ class Runner:
         progress: makes the display for a board.
         at: the cell at a point that is not of the grid: a search for a knee goes to such points.
         build: the function that made the cells' trials. Its script enters the code version.
+        least: simulated trials that start however little of the budget is left.
+        first_look: whether to simulate one seed of each cell in this process before workers start.
     """
 
     def __init__(
@@ -64,9 +65,11 @@ class Runner:
         progress: Callable[[Board], Progress] | None = None,
         at: Callable[[Point], Cell] | None = None,
         build: Build | None = None,
+        least: int = 0,
+        first_look: bool = True,
     ) -> None:
         self.cells = list(cells)
-        self._at = at
+        self._at, self._least, self._looks_first = at, least, first_look
         self.options = options
         self.entry = entry
         self.bundle = bundle_of(entry, (cell.template for cell in cells), [build])
@@ -77,17 +80,15 @@ class Runner:
         self.precision: Precision | None = description.precision
         self.saturation: Saturation | None = description.saturation
         self.notes: list[str] = []
-        self.took = {"sim": Mean(), "ray": Mean()}
         self.began = time.monotonic() if options.began is None else options.began
         self.deadline = None if options.budget_s is None else self.began + options.budget_s
         ends = None if options.exact else self.deadline
         self.board = Board(self.cells, description.metric, self.seeds, self.live, deadline=ends, began=self.began)
         self._make_progress = progress or (lambda board: make_progress(board, plain=options.plain))
         self.progress: Progress
-        self.done: set[str] = set()
-        self.known: dict[str, Result] = {}
-        self.workers_of = {"sim": 1, "ray": 1}
-        self._pool: Pool | None = None
+        self.runner: Runner[CellJob]
+        self._executor: Executor | None = None
+        self._live_executor: Executor | None = None
 
     # --- the whole ---------------------------------------------------------------------------------------------------
 
@@ -101,7 +102,7 @@ class Runner:
         with loading.unchanging(), ExitStack() as stack:
             loading.hold(self.bundle.texts)
             programs.expect(self.bundle.programs)
-            stack.callback(self._close_pool)
+            stack.callback(self._close_executor)
             self._check_hosts()
             with alone(self.folder.path):
                 return self._run()
@@ -111,25 +112,28 @@ class Runner:
         if self.seeds and on_cluster(self.options.address, self.options.jobs):
             self._open_pool(None)
         if self.live:
-            hosts.check_live(self.options.address, (cell.template for cell in self.cells if cell.lives))
-            self._close_pool()  # live trials come first, with a connection of their own
+            check_live(self.options.address, (cell.template for cell in self.cells if cell.lives))
+            self._close_executor()  # live trials come first, with a connection of their own
 
-    def _open_pool(self, trials: int | None) -> Pool:
+    def _open_pool(self, trials: int | None) -> Executor:
         address, jobs = self.options.address, self.options.jobs
-        self._pool = choose(
+        self._executor = choose(
             trials, address=address, jobs=jobs, entry=self.entry, bundle=self.bundle, wait_s=self.options.wait_s
         )
         stop_on_sigterm()
-        return self._pool
+        return self._executor
 
-    def _close_pool(self) -> None:
-        if self._pool is not None:
-            self._pool.close()
-            self._pool = None
+    def _close_executor(self) -> None:
+        if self._executor is not None:
+            self._executor.close()
+            self._executor = None
 
     def _run(self) -> SweepResult:
         self._open()
         self.progress = self._make_progress(self.board)
+        decides = self.precision is not None or self.saturation is not None
+        recorder = Recorder(self.folder, self.code, self.code, len(self.description.sittings), remembers=decides)
+        self.runner = Runner(recorder, self._finished, self._remark)
         interrupted = False
         try:
             self._restore()
@@ -137,27 +141,21 @@ class Runner:
             if self.live:
                 lives = [replace(cell, enough=None) for cell in self.cells if cell.lives]  # enough is of simulated ones
                 waiting = [cell for cell in lives if cell.waits]
-                if waiting and not live.needs_ray(self.options.address, [cell.template for cell in waiting]):
-                    self._together(Fixed(waiting, self.live, alternate=True))
+                if waiting and not needs_ray(self.options.address, [cell.template for cell in waiting]):
+                    self._together(Fixed(waiting, self.live, "ray"))
                     lives = [cell for cell in lives if not cell.waits]
-                if lives:
-                    self._live(Fixed(lives, self.live, alternate=True))
-            if self.seeds:
-                plan = self._simulated()
-                self._simulate(plan)
-                if self.options.seeds_asked is not None and (left := plan.wanted()):
-                    self._remark(f"The budget left no time for {left} of the simulated trials that were asked for.")
-            if self.saturation is not None:
-                search = self._search(self.saturation)
-                if self.seeds:
-                    self._simulate(search)
-                else:
-                    self._live(search)
+                self._live(Fixed(lives, self.live, "ray"))
+            if self.seeds and (left := self._simulate(self._simulated())) and self.options.seeds_asked is not None:
+                self._remark(f"The budget left no time for {left} of the simulated trials that were asked for.")
+            if self.saturation is not None and self.seeds:
+                self._simulate(self._search(self.saturation, "sim"))
+            elif self.saturation is not None:
+                self._live(self._search(self.saturation, "ray"))
         except KeyboardInterrupt:
             interrupted = True
             self.notes.append("It was stopped before its end.")
         finally:
-            self._close_pool()
+            self._close_executor()
             self.progress.close()
         self.folder.compact()
         self._describe(finished=not interrupted)
@@ -203,16 +201,15 @@ class Runner:
 
     def _restore(self) -> None:
         """Take note of what earlier sittings finished. A trial that failed runs again, and its row is replaced."""
-        self.done = self.folder.keys()
+        rows = self.folder.rows()
         for part in self.folder.damaged():
             self.progress.note(f"{shown(part)} cannot be read (a loss of power does that): its trials run again")
-        if not self.done:
+        if not rows:
             return
         points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
-        decides = self.precision is not None or self.saturation is not None
         kept = lost = 0
         outdated = []
-        for row in self.folder.rows():
+        for row in rows:
             cell = points.get(repr(sorted(row.point.items())))
             if cell is None or row.code_version != self.code:
                 continue
@@ -222,47 +219,27 @@ class Runner:
                 continue
             if row.result.error is not None:
                 lost += 1
-                self.done.remove(row.key)
                 continue
             kept += 1
-            if decides:
-                self.known[row.key] = row.result
+            self.runner.recorder.mark_done(row)
             self.board.tallies[cell.index].add(row.result, self.board.metric)
         self.description = msgspec.structs.replace(self.description, outdated=tuple(outdated))
         self._describe(finished=False)
         again = f"; repeating {plural(lost, 'failed trial')}" if lost else ""
-        left = len(self.done) - kept
+        left = len(rows) - kept - lost
         ignored = f"; {left} of other code or other cells are left out" if left else ""
         self.progress.note(f"resuming {self.folder}: {kept} trials are done{again}{ignored}")
 
     # --- bookkeeping -------------------------------------------------------------------------------------------------
 
-    def _wanted(self, cell: Cell, runtime: str, seed: int) -> tuple[str, Trial] | None:
-        """(key, trial), or None if it is done."""
-        trial = cell.trial(runtime, seed)
-        key = trial.key(self.code)
-        return None if key in self.done else (key, trial)
-
-    def _finished(self, batch: Sequence[tuple[str, Cell, Result]]) -> None:
-        """Keep results, then show them."""
-        rows = [
-            Row(
-                key=key,
-                point=cell.point,
-                code_version=result.provenance.get("code_version", self.code),  # a worker says which it ran
-                sitting=len(self.description.sittings),
-                finished=time.time(),
-                result=msgspec.structs.replace(result, provenance=families.paths(result.protocol)),
-            )
-            for key, cell, result in batch
-        ]
-        self.folder.append(rows)
+    def _finished(self, batch: Sequence[tuple[CellJob, Row]]) -> None:
         self.board.remaining_s = self._remaining()
-        for key, cell, result in batch:
-            self.done.add(key)
-            if self.precision is not None or self.saturation is not None:
-                self.known[key] = result
-            self.progress.finished(cell, result)
+        for job, row in batch:
+            self.progress.finished(job.cell, row.result)
+
+    def _remark(self, text: str) -> None:
+        self.notes.append(text)
+        self.progress.note(text)
 
     def _remaining(self) -> float | None:
         """Seconds until every trial asked for is done, from how long those of this sitting took."""
@@ -273,123 +250,98 @@ class Runner:
                 max(0, wanted * cell.lives - tally.live if runtime == "ray" else cell.of(wanted) - tally.sim)
                 for cell, tally in zip(self.cells, self.board.tallies, strict=True)
             )
-            if left and not self.took[runtime].count and runtime == "sim":
+            if not left:
+                continue
+            if runtime == "sim" and not self.runner.took[runtime].count:
                 return None
-            seconds += left * self._each(runtime) / self.workers_of[runtime]
+            each = self.runner.expected_s(msgspec.structs.replace(self.cells[0].template, runtime=runtime))
+            executor = self._live_executor if runtime == "ray" else self._executor
+            seconds += left * each / (1 if executor is None else executor.workers)
         return seconds
 
-    def _late(self, each_s: float, share: float = 1.0, runtime: str = "sim") -> bool:
-        """Whether another trial of that length would end after (this share of) the budget."""
-        if self.deadline is None or self.options.budget_s is None or (self.options.exact and runtime == "sim"):
-            return False
-        return time.monotonic() + each_s > self.began + share * self.options.budget_s
+    def _ends(self, runtime: str) -> float:
+        """When the budget for trials of this runtime ends."""
+        if self.options.budget_s is None or (self.options.exact and runtime == "sim"):
+            return math.inf
+        return self.began + self.options.budget_s * (LIVE_SHARE if runtime == "ray" and self.seeds else 1.0)
 
     # --- phases ------------------------------------------------------------------------------------------------------
 
     def _first_look(self) -> None:
         """One seed of each cell in this process: something to read at once, and bad parameters end here."""
-        if not self.seeds or on_cluster(self.options.address, self.options.jobs):
+        if not self.seeds or not self._looks_first or on_cluster(self.options.address, self.options.jobs):
             return
         until = time.monotonic() + FIRST_LOOK_S + FIRST_SHARE * (self.options.budget_s or 0.0)
         self.progress.phase("simulating one seed per cell")
-        for cell in self.cells:
-            if time.monotonic() > until or self._late(0.0):
-                return
-            wanted = self._wanted(cell, "sim", 1) if cell.of(1) else None
-            if wanted is not None:
-                key, trial = wanted
-                started = time.monotonic()
-                result = run_one(trial, self.entry)
-                self.took["sim"].add(time.monotonic() - started)
-                self._finished([(key, cell, result)])
+        self.runner.run(Fixed(self.cells, 1), lambda: Here(self.entry), Budget(min(until, self._ends("sim"))))
 
     @property
     def _live_entry(self) -> str:
         """What runs a live trial, with what measures it: nothing stands in for a live world."""
         return ENTRY + self.entry[len(self.entry.partition(THEN)[0]) :]
 
-    def _together(self, plan: Plan) -> None:
+    def _together(self, plan: Plan[CellJob]) -> None:
         """Trials of real systems that mostly wait, several at once on this machine."""
-        if (following := self._following(plan, "ray")) is None:
-            return
-        self._in_lanes(self.options.jobs or lanes.WAITING, plan, following)
+        self._run_live(plan, lambda: Lanes(self.options.jobs or WAITING, self._live_entry, self.bundle))
 
-    def _in_lanes(
-        self, most: int, plan: Plan, following: tuple[Cell, str, Trial, int], trials: live.LiveTrials | None = None
-    ) -> None:
-        pool = lanes.Lanes(most, self._live_entry, self.bundle, trials)
-        try:
-            stop_on_sigterm()
-            self.progress.phase(pool.name)
-            self._drain(pool, plan, following, "ray")
-        finally:
-            self.workers_of["ray"] = 1
-            pool.close()
+    def _live(self, plan: Plan[CellJob]) -> None:
+        options = self.options
 
-    def _live(self, plan: Plan) -> None:
-        following = self._following(plan, "ray")
-        if following is None:
-            return
-        address, entry, wait_s = self.options.address, self._live_entry, self.options.wait_s
-        if needed := live.needs_ray(address, [cell.template for cell in self.cells if cell.lives]):
-            self.progress.phase("starting Ray and its actors")
+        def start() -> Executor:
+            samples = [cell.trial("ray", 1) for cell in self.cells if cell.lives]
+            if needs_ray(options.address, samples):
+                self.progress.phase("starting Ray and its actors")
+            return choose_live(
+                samples,
+                address=options.address,
+                jobs=options.jobs,
+                entry=self._live_entry,
+                bundle=self.bundle,
+                name=self.description.name,
+                wait_s=options.wait_s,
+            )
+
         try:
-            session = live.live_session(address, entry=entry, name=self.description.name, wait_s=wait_s)
-            with session if needed else live.no_session(entry) as run_live:
-                stop_on_sigterm()
-                number = 0
-                while following is not None:
-                    cell, key, trial, seed = following
-                    number += 1
-                    took = self.took["ray"]
-                    each = took.value if took.count else estimate_live_s(trial)
-                    left = 1 + (plan.wanted() or 0)
-                    if self._late(each, LIVE_SHARE if self.seeds else 1.0, "ray"):
-                        total = number - 1 + left
-                        self._remark(f"The budget left no time for {left} of {plural(total, 'live trial')}.")
-                        return
-                    if isinstance(run_live, live.LiveTrials) and self._side_by_side(run_live, plan, following):
-                        return
-                    self.progress.phase(f"live trial {number} of {number - 1 + left}: {cell.label}")
-                    started = time.monotonic()
-                    result = run_live(trial)
-                    took.add(time.monotonic() - started)
-                    self._finished([(key, cell, result)])
-                    plan.tell(cell, seed, result)
-                    following = self._following(plan, "ray")
+            self._run_live(plan, start)
         except UsageError:
             raise
         except Exception as error:  # the cluster, not a trial: those never raise
             self._remark(f"{ENDED_EARLY}: {type(error).__name__}: {error}")
 
-    def _side_by_side(self, trials: live.LiveTrials, plan: Plan, following: tuple[Cell, str, Trial, int]) -> bool:
-        """Run the rest of the plan in lanes, if Ray has room for more than one trial now; returns whether it had."""
-        most = self.options.jobs or lanes.MOST
-        asked = min(most, 1 + (plan.wanted() or 0))
-        if asked < 2 or lanes.way_to(trials) is None:
-            return False
-        if not trials.session.reservations.room_for_several(trials.session.demand(following[2]), asked):
-            return False
-        for cell in self.cells:  # now, since measuring a floor takes every core of its machines
-            if cell.lives:
-                trials.floor(cell.trial("ray", 1))
-        self._in_lanes(most, plan, following, trials)
-        if self.deadline is not None and (left := plan.wanted()):
-            self._remark(f"The budget left no time for at least {plural(left, 'live trial')}.")
-        return True
+    def _run_live(self, plan: Plan[CellJob], start: Callable[[], Executor]) -> None:
+        """Run a plan on an executor of its own, which ends with it: no simulation runs beside live trials."""
+        number = 0
 
-    def _remark(self, text: str) -> None:
-        self.notes.append(text)
-        self.progress.note(text)
+        def executor() -> Executor:
+            self._live_executor = start()
+            return self._live_executor
 
-    def _simulated(self) -> Plan:
+        def started(job: CellJob) -> None:
+            nonlocal number
+            number += 1
+            assert self._live_executor is not None
+            if self._live_executor.slots == 1:
+                self.progress.phase(f"live trial {number} of {number + (plan.wanted() or 0)}: {job.cell.label}")
+            elif self.board.phase != self._live_executor.name:
+                self.progress.phase(self._live_executor.name)
+
+        try:
+            left = self.runner.run(plan, executor, Budget(self._ends("ray")), started)
+        finally:
+            if self._live_executor is not None:
+                self._live_executor.close()
+                self._live_executor = None
+        if left:
+            self._remark(f"The budget left no time for {left} of {plural(number + left, 'live trial')}.")
+
+    def _simulated(self) -> Plan[CellJob]:
         """Seeds round-robin over the cells; where no number was asked for, as many as a budget has time for."""
         if self.precision is not None:
             return UntilNarrow([cell for cell in self.cells if cell.of(1)], self.precision)
         endless = self.deadline is not None and self.options.seeds_asked is None
         return Fixed(list(self.cells), None if endless else self.seeds)
 
-    def _search(self, asked: Saturation) -> Plan:
+    def _search(self, asked: Saturation, runtime: str) -> Plan[CellJob]:
         """For the knee of each setting: cells that differ in the load only."""
         groups: dict[str, list[Cell]] = {}
         for cell in self.cells:
@@ -403,83 +355,18 @@ class Runner:
             self._describe(finished=False)
             return cell
 
-        return Saturating(list(groups.values()), asked, at)
+        return Saturating(list(groups.values()), asked, at, runtime)
 
-    def _following(self, plan: Plan, runtime: str) -> tuple[Cell, str, Trial, int] | None:
-        """The next trial of a plan that is not done: (cell, key, trial, seed). The plan is told of those that are."""
-        while (item := plan.take()) is not None:
-            cell, seed = item
-            wanted = self._wanted(cell, runtime, seed)
-            if wanted is not None:
-                return cell, *wanted, seed
-            key = cell.trial(runtime, seed).key(self.code)
-            if key in self.known:
-                plan.tell(cell, seed, self.known[key])
-        return None
+    def _simulate(self, plan: Plan[CellJob]) -> int:
+        """Returns the number of trials for which the budget left no time."""
 
-    def _simulate(self, plan: Plan) -> None:
-        if self._late(self._each()):
-            return
-        following = self._following(plan, "sim")
-        if following is None:
-            return
-        if self._pool is None:
-            self.progress.phase("starting workers for the simulation")
-            left = plan.wanted() if isinstance(plan, Fixed) and self.saturation is None else None
-            self._pool = self._open_pool(None if left is None else left + 1)
-        verb = "searching for the knee" if isinstance(plan, Saturating) else "simulating"
-        self.progress.phase(f"{verb}, {self._pool.name}")
-        self._drain(self._pool, plan, following)
+        def executor() -> Executor:
+            if self._executor is None:
+                self.progress.phase("starting workers for the simulation")
+                left = plan.wanted() if isinstance(plan, Fixed) and self.saturation is None else None
+                self._executor = self._open_pool(None if left is None else left + 1)
+            verb = "searching for the knee" if isinstance(plan, Saturating) else "simulating"
+            self.progress.phase(f"{verb}, {self._executor.name}")
+            return self._executor
 
-    def _each(self, runtime: str = "sim") -> float:
-        took = self.took[runtime]
-        if not took.count and runtime == "ray":
-            return estimate_live_s(self.cells[0].template)
-        return took.value
-
-    def _drain(
-        self, pool: Pool, plan: Plan, following: tuple[Cell, str, Trial, int] | None, runtime: str = "sim"
-    ) -> None:
-        """Keep every worker busy until the plan or the budget ends."""
-        share = LIVE_SHARE if runtime == "ray" and self.seeds else 1.0
-        running: dict[str, tuple[Cell, Trial, int]] = {}
-        over = False
-        while True:
-            self.workers_of[runtime] = pool.workers
-            while not over and len(running) < AHEAD * pool.workers:
-                if self._late(self._each(runtime) * (1 + len(running) / pool.workers), share, runtime):
-                    over = True
-                    break
-                following = following or self._following(plan, runtime)
-                if following is None:
-                    break  # the plan is at its end, or waits to be told
-                cell, key, trial, seed = following
-                following = None
-                running[key] = (cell, trial, seed)
-                pool.submit(key, msgspec.json.encode(trial))
-            if not running:
-                return
-            batch: list[tuple[str, Cell, Result]] = []
-            told = []
-            for tag, answer in pool.collect(0.5):
-                cell, trial, seed = running.pop(str(tag))
-                if isinstance(answer, bytes):
-                    result = msgspec.json.decode(answer, type=Result)
-                    self.took[runtime].add(result.took_s)
-                else:
-                    result = failed(trial, answer, {})
-                if reruns := pool.reruns.pop(tag, 0):
-                    result = msgspec.structs.replace(result, reruns=reruns)
-                batch.append((str(tag), cell, result))
-                told.append((cell, seed, result))
-            self._finished(batch)
-            for cell, seed, result in told:
-                plan.tell(cell, seed, result)
-            for remark in pool.remarks():
-                self._remark(remark)
-
-
-def stop_on_sigterm() -> None:
-    """Treat SIGTERM as Ctrl-C. To be called again after Ray has started: it puts in a handler of its own."""
-    if threading.current_thread() is threading.main_thread():
-        signal.signal(signal.SIGTERM, signal.default_int_handler)
+        return self.runner.run(plan, executor, Budget(self._ends("sim"), self._least))

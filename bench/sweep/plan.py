@@ -1,77 +1,66 @@
-"""Which trial to run next: a fixed number of seeds, as many as an interval needs, or wherever a search leads.
-
-A plan hands out (cell, seed) and is told what came of each. Trials that an earlier sitting finished are told like all
-others, so a sweep that is resumed decides as if it had never been stopped.
-"""
+"""The plans of a sweep: a fixed number of seeds, as many as an interval needs, or wherever a search leads."""
 
 from __future__ import annotations
 
 import itertools
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
-from typing import Protocol
 
+from ..execution.plan import Job
 from ..results.grid import Cell
 from ..results.result import carried_value, observed_value
 from ..stats.knee import KneeSearch, Saturation, judge
 from ..stats.looks import Precision, look
 from ..trial import Result
 
-Item = tuple[Cell, int]
-"""A cell, and a seed."""
 
+@dataclass(frozen=True)
+class CellJob(Job):
+    """A trial of a cell."""
 
-class Plan(Protocol):
-    """Hands out trials."""
+    cell: Cell
 
-    def take(self) -> Item | None:
-        """The next one; None if there is none until more is told, or none at all."""
-        ...
-
-    def tell(self, cell: Cell, seed: int, result: Result) -> None:
-        """What came of one that was handed out."""
-        ...
-
-    def wanted(self) -> int | None:
-        """How many are still to be handed out, as far as is known; None without an end."""
-        ...
+    @classmethod
+    def of(cls, cell: Cell, runtime: str, seed: int) -> CellJob:
+        """The one with this runtime and seed."""
+        return cls(cell.trial(runtime, seed), cell.point, cell)
 
 
 class Fixed:
     """Seeds round-robin over the cells; without an end if ``seeds`` is None.
 
     Every cell has its first seed before any has its second, so that a machine that changes with time changes for all
-    cells alike, and what there is at any moment can be compared.
+    cells alike, and what there is at any moment can be compared. Live trials take every other pass backwards, against
+    a drift within a pass.
     """
 
-    def __init__(self, cells: Sequence[Cell], seeds: int | None, *, alternate: bool = False) -> None:
-        """``alternate``: every other pass backwards, against a drift within a pass."""
+    def __init__(self, cells: Sequence[Cell], seeds: int | None, runtime: str = "sim") -> None:
         self.cells = cells
         self.seeds = seeds
-        self.alternate = alternate
+        self.runtime = runtime
         self._next = self._items()
         self._handed = 0
 
-    def _items(self) -> Iterator[Item]:
+    def _items(self) -> Iterator[CellJob]:
         for seed in itertools.count(1) if self.seeds is None else range(1, self.seeds + 1):
             cells = [cell for cell in self.cells if cell.of(seed) == seed]
             if not cells:
                 return
-            backwards = self.alternate and seed % 2 == 0
+            backwards = self.runtime == "ray" and seed % 2 == 0
             for cell in reversed(cells) if backwards else cells:
-                yield cell, seed
+                yield CellJob.of(cell, self.runtime, seed)
 
-    def take(self) -> Item | None:
-        """See :class:`Plan`."""
+    def take(self) -> CellJob | None:
+        """See :class:`bench.execution.plan.Plan`."""
         found = next(self._next, None)
         self._handed += found is not None
         return found
 
-    def tell(self, cell: Cell, seed: int, result: Result) -> None:
-        """See :class:`Plan`."""
+    def tell(self, job: CellJob, result: Result) -> None:
+        """See :class:`bench.execution.plan.Plan`."""
 
     def wanted(self) -> int | None:
-        """See :class:`Plan`."""
+        """See :class:`bench.execution.plan.Plan`."""
         return None if self.seeds is None else sum(cell.of(self.seeds) for cell in self.cells) - self._handed
 
 
@@ -97,19 +86,19 @@ class UntilNarrow:
         self.precision = precision
         self._cells = {cell.index: _Watched(cell, list(precision.looks())) for cell in cells}
 
-    def take(self) -> Item | None:
-        """See :class:`Plan`. The cell with the fewest trials comes first."""
+    def take(self) -> CellJob | None:
+        """See :class:`bench.execution.plan.Plan`. The cell with the fewest trials comes first."""
         hungry = [each for each in self._cells.values() if each.handed < each.due]
         if not hungry:
             return None
         least = min(hungry, key=lambda each: each.handed)
         least.handed += 1
-        return least.cell, least.handed
+        return CellJob.of(least.cell, "sim", least.handed)
 
-    def tell(self, cell: Cell, seed: int, result: Result) -> None:
-        """See :class:`Plan`."""
-        each = self._cells[cell.index]
-        each.values[seed] = observed_value(result, self.precision.metric)
+    def tell(self, job: CellJob, result: Result) -> None:
+        """See :class:`bench.execution.plan.Plan`."""
+        each = self._cells[job.cell.index]
+        each.values[job.trial.seed] = observed_value(result, self.precision.metric)
         if not each.looks or len(each.values) < each.due:
             return
         # every trial up to the look has ended: which of them ended first plays no part
@@ -120,7 +109,7 @@ class UntilNarrow:
             each.looks.pop(0)
 
     def wanted(self) -> int | None:
-        """See :class:`Plan`: up to the next look of each cell."""
+        """See :class:`bench.execution.plan.Plan`: up to the next look of each cell."""
         return sum(max(0, each.due - each.handed) for each in self._cells.values())
 
 
@@ -132,19 +121,22 @@ class Saturating:
         groups: Sequence[Sequence[Cell]],
         asked: Saturation,
         make: Callable[[Cell, float], Cell],
+        runtime: str,
     ) -> None:
         """Args:
         groups: for each search the cells with its first rates.
         asked: what is searched.
         make: a cell like this one, with another rate.
+        runtime: of the trials.
         """
         self.asked = asked
         self._make = make
+        self._runtime = runtime
         self._searches = [_Search(list(cells), asked) for cells in groups]
         self._of = {cell.index: search for search in self._searches for cell in search.cells.values()}
 
-    def take(self) -> Item | None:
-        """See :class:`Plan`. The searches take turns."""
+    def take(self) -> CellJob | None:
+        """See :class:`bench.execution.plan.Plan`. The searches take turns."""
         for search in sorted(self._searches, key=lambda each: each.handed):
             for rate in search.search.wanted():
                 cell = search.cells.get(rate)
@@ -155,17 +147,17 @@ class Saturating:
                 if handed < self.asked.seeds:
                     search.seeds[rate] = handed + 1
                     search.handed += 1
-                    return cell, handed + 1
+                    return CellJob.of(cell, self._runtime, handed + 1)
         return None
 
-    def tell(self, cell: Cell, seed: int, result: Result) -> None:
-        """See :class:`Plan`."""
-        rate = float(cell.point[self.asked.axis])
-        search = self._of[cell.index]
+    def tell(self, job: CellJob, result: Result) -> None:
+        """See :class:`bench.execution.plan.Plan`."""
+        rate = float(job.point[self.asked.axis])
+        search = self._of[job.cell.index]
         if rate in search.search.loads:
             return  # it has been judged; its results need not be kept
         values = search.values.setdefault(rate, {})
-        values[seed] = result
+        values[job.trial.seed] = result
         if len(values) < self.asked.seeds:
             return
         results = [values[s] for s in sorted(values)]
@@ -175,7 +167,7 @@ class Saturating:
         del search.values[rate]
 
     def wanted(self) -> int | None:
-        """See :class:`Plan`: at the rates that are wanted now."""
+        """See :class:`bench.execution.plan.Plan`: at the rates that are wanted now."""
         return sum(
             self.asked.seeds - search.seeds.get(rate, 0) for search in self._searches for rate in search.search.wanted()
         )

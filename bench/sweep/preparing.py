@@ -8,26 +8,19 @@ from datetime import datetime
 from pathlib import Path
 
 from ..errors import HarnessError, UsageError
+from ..execution.runner import estimate_live_s
 from ..execution.worker import ENTRY, THEN, run_one
 from ..faults.notation import tag_of
 from ..provenance import ROOT
 from ..results.grid import Cell
 from ..results.mirror import shown
 from ..results.store import RunFolder
-from ..trial import Trial
 from ..trial.claims import stated
 from ..trial.mutation import load_family
 
-LIVE_OVERHEAD_S = 1.0
-"""A live trial beyond its load: settling, healing, the liveness phase and the checks."""
 GOLDEN = 0.6180339887
 ESTIMATE_S = 3.0
 """An estimate may take so long, and a trial."""
-
-
-def estimate_live_s(trial: Trial) -> float:
-    """Wall time of a live trial before one has been seen."""
-    return trial.duration / 1e9 + LIVE_OVERHEAD_S
 
 
 def stated_by(cells: Sequence[Cell]) -> list[str]:

@@ -25,19 +25,6 @@ if TYPE_CHECKING:
 LINE_EVERY_S = 5.0
 
 
-class Mean:
-    """A running mean, which costs the same after a million trials as after one."""
-
-    def __init__(self) -> None:
-        self.count = 0
-        self.value = 0.0
-
-    def add(self, value: float) -> None:
-        """Count one more."""
-        self.count += 1
-        self.value += (value - self.value) / self.count
-
-
 @dataclass
 class Tally:
     """Where one cell stands.

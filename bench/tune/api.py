@@ -10,14 +10,14 @@ from pathlib import Path
 import msgspec
 
 from ..bundle.loading import unchanging
-from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_VALID, EXIT_VIOLATION, UsageError, worst_exit
+from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_VALID, EXIT_VIOLATION, worst_exit
+from ..execution.runner import stop_on_sigterm
 from ..literal import escaped_output
 from ..provenance import provenance
+from ..results import mirror
 from ..results.grid import show
-from ..results.store import alone
-from ..sweep.phases import stop_on_sigterm
+from ..results.store import RunFolder, alone
 from ..sweep.preparing import default_folder
-from ..trial import Result
 from ..units import plural
 from . import advice, feasibility, search, stability, steps
 from .estimate import confirming, told, warned
@@ -61,16 +61,14 @@ class Tuning:
         Raises:
             UsageError: the folder cannot be used.
         """
+        mirror.check_writable(self.folder)
         with alone(self.folder), unchanging():
             return self._run()
 
     def _run(self) -> StudyResult:
         self._open()
         log = Log(self.folder)
-        log.forget_failed()
         self.progress = self._progress or make_progress(self.study, plain=self.options.plain)
-        if log.kept:
-            self.progress.note(f"resuming {self.folder}: {plural(len(log.kept), 'trial')} are known")
         measuring = Measuring(
             self.study,
             log,
@@ -78,9 +76,11 @@ class Tuning:
             address=self.options.address,
             wait_s=self.options.wait_s,
             finished=self.progress.finished,
-            keep=self._keep,
+            remark=self.progress.note,
             sitting=len(self.header.sittings),
         )
+        if log.kept:
+            self.progress.note(f"resuming {log.folder}: {plural(len(log.kept), 'trial')} are known")
         try:
             result = self._conclude(measuring)
         except KeyboardInterrupt:
@@ -91,10 +91,6 @@ class Tuning:
         return result
 
     def _open(self) -> None:
-        try:
-            self.folder.mkdir(parents=True, exist_ok=True)
-        except OSError as error:
-            raise UsageError(f"the folder {self.folder} cannot be written to: {error.strerror}") from None
         before = StudyResult.load(self.folder) if (self.folder / FILE).is_file() else None
         study = self.study
         self.header = StudyResult(
@@ -130,13 +126,6 @@ class Tuning:
             columns=tuple(each.figure for each in study.constraints if isinstance(each.figure, str) and each.figure),
         )
         self._save(self.header)
-
-    def _keep(self, result: Result) -> None:
-        """A trial that violated a safety property is kept whole, as what ``bench replay`` takes."""
-        folder = self.folder / "violations"
-        folder.mkdir(exist_ok=True)
-        name = f"{result.spec.key('')[:8]}-seed-{result.seed}.json"
-        (folder / name).write_bytes(msgspec.json.format(msgspec.json.encode(result), indent=2) + b"\n")
 
     def _conclude(self, measuring: Measuring) -> StudyResult:
         study, progress = self.study, self.progress
@@ -196,9 +185,7 @@ class Tuning:
         return result
 
     def _save(self, result: StudyResult) -> None:
-        beside = self.folder / (FILE + ".tmp")
-        beside.write_bytes(msgspec.json.format(msgspec.json.encode(result), indent=2) + b"\n")
-        beside.replace(self.folder / FILE)
+        RunFolder(self.folder).write_json(FILE, result)
 
 
 def tune(study: Study, options: TuneOptions | None = None, script: str = "") -> tuple[StudyResult, Path]:
@@ -209,7 +196,7 @@ def tune(study: Study, options: TuneOptions | None = None, script: str = "") -> 
     """
     options = options or TuneOptions()
     study = resolve(study, options)
-    check(study, call=options.out is None or not options.out.is_dir())
+    check(study, call=begun(study, options) is None)
     sitting = Tuning(study, options, script)
     return sitting.run(), sitting.folder
 
@@ -241,7 +228,8 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     for line in study.stated:
         print(line)
     if study.runtime == "ray":
-        print(f"live trials, one at a time, on {'the Ray cluster' if options.address else 'this machine'}")
+        where = "the Ray cluster" if options.address else "this machine"
+        print(f"live trials on {where}, {'one at a time' if options.jobs == 1 else 'side by side where CPUs allow'}")
     again = confirming(study)
     how = "all there are" if points is not None else study.sampler
     seeds = f"{study.looks[0]} to " * (len(study.looks) > 1) + plural(study.looks[-1], "seed")
@@ -264,22 +252,24 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
     target = None if options.publish is None else publishing.target_of(study, options, path)
     finished = _finished(study, options)
     if finished is None:
-        if options.out is None or not options.out.exists():
+        if begun(study, options) is None:
             _warn(study, options)
         result, folder = tune(study, options, script)
     else:
         result, folder = finished
+    place = mirror.shown(folder)
     if not result.finished:
-        print(f"stopped: {result.trials} trials are kept; to resume, run the same command with --out {folder}")
+        print(f"stopped: {result.trials} trials are kept; to resume, run the same command with --out {place}")
         return EXIT_INTERRUPTED
     live = None
     if options.live and not result.real:
         try:
             live = _live(resolve(study, replace(options, out=folder, settings=())), result, folder, options)
         except KeyboardInterrupt:
-            print(f"stopped: live trials are kept; to resume, run the same command with --out {folder}")
+            print(f"stopped: live trials are kept; to resume, run the same command with --out {place}")
             return EXIT_INTERRUPTED
     report = render(result, folder, folder / "report.html")
+    mirror.push(folder)
     print()
     top = opening(result, folder)
     for line in (*top.rest, *result.steps):
@@ -299,13 +289,13 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
             "ruled out"
         )
     if result.failed:
-        print(f"to repeat the failed trials, run the same command with --out {folder}")
+        print(f"to repeat the failed trials, run the same command with --out {place}")
     if result.violations:
-        print(f"{result.violations} trials violated a safety property: bench replay {folder}/violations/FILE")
+        print(f"{result.violations} trials violated a safety property: bench replay {place}/violations/FILE")
     if result.paste:
         heading = f"for {result.system}" if result.system else "configuration"
         print(f"{heading}:\n{result.paste}\n")
-    print(f"report: {report}")
+    print(f"report: {mirror.shown(report)}")
     if target is not None:
         publishing.publish(study, options, result, folder, target)
         print(f"published: {os.path.relpath(target.folder)}")
@@ -341,7 +331,14 @@ def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions)
     try:
         with alone(folder):
             return again_live(
-                study, result, folder, options.live, progress, address=options.address, wait_s=options.wait_s
+                study,
+                result,
+                folder,
+                options.live,
+                progress,
+                jobs=options.jobs,
+                address=options.address,
+                wait_s=options.wait_s,
             )
     finally:
         progress.close()

@@ -12,6 +12,7 @@ import click
 from ..errors import UsageError, storage_exit
 from ..literal import escaped_output
 from ..options import SectionedCommand, tune_options
+from ..results.mirror import folder_for
 from ..sweep.preparing import script_name
 from .api import TuneOptions, execute
 from .study import Study
@@ -20,6 +21,7 @@ from .study import Study
 def options_of(settings: Sequence[str], given: dict[str, Any]) -> TuneOptions:
     """From what click found."""
     given["plain"] = True if given["plain"] else None
+    given["out"] = None if given["out"] is None else folder_for(given["out"])
     label, asked = given.pop("publish_as", None), given.pop("publish", False)
     return TuneOptions(settings=tuple(settings), publish="" if asked and label is None else label, **given)
 

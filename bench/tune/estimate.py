@@ -8,9 +8,9 @@ from statistics import fmean
 
 import msgspec
 
+from ..execution.runner import estimate_live_s
 from ..execution.worker import run_one
 from ..run import real_system
-from ..sweep.preparing import estimate_live_s
 from ..trial import Trial
 from .runtimes import corners
 from .starts import starts

@@ -7,7 +7,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from .. import display
-from ..results.store import RunFolder, extra, flat
+from ..results.store import extra, flat
 from .log import Log
 from .outcome import StudyResult, point_of
 from .study import FRESH
@@ -41,13 +41,12 @@ class StudyRun:
         """
         import pandas as pd
 
-        results = {row.key: row.result for row in RunFolder(self.folder).rows()}
         rows = []
         for each in Log(self.folder).of_version(self.result.version):
             row = {**each.point, "phase": "confirm" if each.seed > FRESH else "search", "seed": each.seed}
             row |= {"trial": each.trial, "verdict": each.verdict, "error": each.error}
-            if (result := results.get(each.key)) is not None:
-                row |= flat(result) | extra(result)
+            if each.result is not None:
+                row |= flat(each.result) | extra(each.result)
             row |= {name: each.figure(name) for name in each.figures if name not in row}
             rows.append(row | each.point)  # a parameter keeps its name if a metric has the same
         return pd.DataFrame(rows)

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from contextlib import closing
 from pathlib import Path
 
 import msgspec
@@ -16,16 +17,15 @@ import numpy as np
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..provenance import code_version, provenance
-from ..trial import Result
+from ..results.store import RunFolder
 from ..units import plural
 from .advice import text_of
 from .log import Log, Measurement, Number, harm_of, read, same_point, sample, written
-from .measuring import measurement
+from .measuring import Measuring
 from .outcome import Finalist, StudyResult
 from .progress import Progress
 from .search import broken_flags
 from .study import FRESH, Study
-from .versions import script_hash
 
 FILE = "live.json"
 FOLDER = "live"
@@ -102,6 +102,7 @@ def again_live(
     trials: int,
     progress: Progress,
     *,
+    jobs: int | None = None,
     address: str | None = None,
     wait_s: float | None = None,
 ) -> LiveResult:
@@ -113,6 +114,7 @@ def again_live(
         folder: of the study; live trials that are kept there are not run again.
         trials: a finalist, on the first fresh seeds, the same for all.
         progress: told of each trial.
+        jobs: trials at once, at most.
         address: of a running Ray cluster.
         wait_s: seconds to wait for its CPUs.
 
@@ -123,63 +125,26 @@ def again_live(
     if study.trial is None:
         raise UsageError(f"the study {study.name} has a function, no trial: there is nothing to run live")
     chosen = [each for each in result.finalists if each.front or each.default]
-    (folder / FOLDER).mkdir(exist_ok=True)
-    log = Log(folder / FOLDER)
-    log.forget_failed()
-    found = _measure(study, chosen, folder, log, trials, progress, address, wait_s)
+    # A round takes each once, so that what drifts on a machine hits all of them alike.
+    wanted = [(each.point, seed) for seed in range(FRESH + 1, FRESH + trials + 1) for each in chosen]
+    measuring = Measuring(
+        study,
+        Log(folder / FOLDER),
+        jobs=jobs,
+        address=address,
+        wait_s=wait_s,
+        finished=progress.finished,
+        remark=progress.note,
+        repeats_live=True,
+    )
+    with closing(measuring):
+        text = f"measuring {len(chosen)} finalists and defaults live, {plural(trials, 'trial')} each"
+        progress.phase(text, measuring.unknown(wanted))
+        measured = measuring.measure(wanted)
+    found = {each.name: measured[place :: len(chosen)] for place, each in enumerate(chosen)}
     live = compared(study, result, chosen, Log(folder), found)
-    beside = folder / (FILE + ".tmp")
-    beside.write_bytes(msgspec.json.format(msgspec.json.encode(live), indent=2) + b"\n")
-    beside.replace(folder / FILE)
+    RunFolder(folder).write_json(FILE, live)
     return live
-
-
-def _measure(
-    study: Study,
-    chosen: Sequence[Finalist],
-    folder: Path,
-    log: Log,
-    trials: int,
-    progress: Progress,
-    address: str | None,
-    wait_s: float | None,
-) -> dict[str, list[Measurement]]:
-    """Finalist -> its live measurements. A round takes each once: what drifts on a machine hits all of them alike."""
-    from ..execution.cluster import check_live
-    from ..execution.live import live_session, needs_ray, no_session
-
-    identity = f"{code_version()} {script_hash(study)}"
-    order = []
-    for seed in range(FRESH + 1, FRESH + trials + 1):
-        for each in chosen:
-            trial = msgspec.structs.replace(study.build(each.point, seed, live=True), runtime="ray")
-            trial.validate()
-            order.append((each, trial, trial.key(identity)))
-    todo = [one for one in order if one[2] not in log.kept]
-    progress.phase(f"measuring {len(chosen)} finalists and defaults live, {plural(trials, 'trial')} each", len(todo))
-    if todo:
-        check_live(address, (trial for _, trial, _ in todo))
-        ray = needs_ray(address, (trial for _, trial, _ in todo))
-        session = live_session(address, entry=study.runs, name=study.name, wait_s=wait_s)
-        with session if ray else no_session(study.runs) as run_live:
-            for each, trial, key in todo:
-                ended = run_live(trial)
-                measured = measurement(key, each.point, trial.seed, ended, study)
-                if measured.unsafe:
-                    _keep(folder, ended)
-                log.add([measured])
-                progress.finished(log.kept[key])
-    found: dict[str, list[Measurement]] = {each.name: [] for each in chosen}
-    for each, _, key in order:
-        found[each.name].append(log.kept[key])
-    return found
-
-
-def _keep(folder: Path, result: Result) -> None:
-    kept = folder / "violations"
-    kept.mkdir(exist_ok=True)
-    blob = msgspec.json.format(msgspec.json.encode(result), indent=2) + b"\n"
-    (kept / f"live-{result.spec.key('')[:8]}-seed-{result.seed}.json").write_bytes(blob)
 
 
 # --- what agrees ----------------------------------------------------------------------------------------------------

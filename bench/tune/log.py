@@ -1,13 +1,13 @@
-"""What a study has measured, as it is kept: one line a trial, added as trials finish.
+"""What a study has measured: its view of the rows that its folder stores, and their export as ``trials.jsonl``.
 
-This is the only truth a study has. The search itself is a function of its seed and of these measurements, so a study
-that was killed is resumed by running the search again: what was measured is looked up, and only the rest is run.
+The search is a function of its seed and of these measurements, so a study that was killed is resumed by running the
+search again: what was measured is looked up, and only the rest is run.
 """
 
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -16,11 +16,12 @@ import msgspec
 from .. import limits
 from ..checkers import harm as harms
 from ..errors import UsageError
-from ..results.harmed import Harmed
-from ..results.store import RunFolder
+from ..results.harmed import Harmed, unchecked
+from ..results.store import Row, RunFolder
 from ..trial import Result
-from ..trial.promises import only_liveness
+from ..trial.promises import failed, only_liveness
 
+EXPORT = "trials.jsonl"
 BEYOND = "beyond"
 """In place of a number: longer than was observed. JSON has no infinity."""
 Number = float | str | None
@@ -77,6 +78,27 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
     version: str = ""
     result: Result | None = None
 
+    @classmethod
+    def of(cls, row: Row) -> Measurement:
+        """Of a row that a study stored."""
+        result, is_trial = row.result, bool(row.result.protocol)
+        return cls(
+            key=row.key,
+            point=row.point,
+            seed=result.seed,
+            figures=row.derived["figures"],
+            trial=result.trial,
+            verdict=result.verdict,
+            checks=failed(result.checks),
+            error=result.error,
+            reason=result.void_reason,
+            took_s=result.took_s,
+            harm=result.harm,
+            unchecked=is_trial and unchecked(result),
+            version=row.derived["version"],
+            result=result if is_trial else None,
+        )
+
     @property
     def harmful(self) -> bool:
         """Whether any harm happened."""
@@ -100,36 +122,20 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
 class Log:
     """The measurements of a study's folder.
 
+    Earlier releases stored them in ``trials.jsonl``, so its lines count wherever no row has taken their place.
+
     Raises:
-        UsageError: a line in the middle cannot be read. A torn last line (a kill) is cut off.
+        UsageError: a line of that file cannot be read. A torn last line, which a kill left, is ignored.
     """
 
     def __init__(self, folder: Path) -> None:
-        self.path = folder / "trials.jsonl"
-        self.kept: dict[str, Measurement] = {}
-        self._read()
-        for row in RunFolder(folder).rows():
-            if row.key in self.kept:
+        self.folder = RunFolder(folder)
+        self.kept = {each.key: each for each in _exported(folder / EXPORT)}
+        for row in self.folder.rows():
+            if row.derived.keys() >= {"figures", "version"}:
+                self.kept[row.key] = Measurement.of(row)
+            elif row.key in self.kept:
                 self.kept[row.key] = msgspec.structs.replace(self.kept[row.key], result=row.result)
-
-    def _read(self) -> None:
-        if not self.path.exists():
-            return
-        if self.path.stat().st_size > limits.FILE_BYTES.most:
-            raise limits.FILE_BYTES.exceeded(f"{self.path} is too large")
-        data = self.path.read_bytes()
-        whole = data.rfind(b"\n") + 1
-        if whole < len(data):
-            with self.path.open("r+b") as file:
-                file.truncate(whole)
-        decoder = msgspec.json.Decoder(Measurement)
-        for number, line in enumerate(data[:whole].splitlines(), 1):
-            limits.check_nesting(line, f"{self.path}, line {number}")
-            try:
-                found = decoder.decode(line)
-            except msgspec.MsgspecError as error:
-                raise UsageError(f"line {number} of {self.path} is not a measurement of a study: {error}") from None
-            self.kept[found.key] = found
 
     def forget_failed(self) -> None:
         """Treat the trials that the harness could not finish as not run, so that they are repeated."""
@@ -139,14 +145,23 @@ class Log:
         """The measurements that one version of the code made."""
         return [each for each in self.kept.values() if each.version == version]
 
-    def add(self, found: Iterable[Measurement]) -> None:
-        """Keep measurements, in one write: what a kill leaves of it is cut off when the log is read."""
-        listed = list(found)
-        if not listed:
-            return
-        with self.path.open("ab") as file:
-            file.write(b"".join(_line(each) for each in listed))
-        self.kept.update({each.key: each for each in listed})
+    def export(self) -> None:
+        """Write ``trials.jsonl``, with a line for each measurement."""
+        self.folder.write(EXPORT, b"".join(map(_line, self.kept.values())))
+
+
+def _exported(path: Path) -> Iterator[Measurement]:
+    if not path.exists():
+        return
+    if path.stat().st_size > limits.FILE_BYTES.most:
+        raise limits.FILE_BYTES.exceeded(f"{path} is too large")
+    decoder = msgspec.json.Decoder(Measurement)
+    for number, line in enumerate(path.read_bytes().split(b"\n")[:-1], 1):
+        limits.check_nesting(line, f"{path}, line {number}")
+        try:
+            yield decoder.decode(line)
+        except msgspec.MsgspecError as error:
+            raise UsageError(f"line {number} of {path} is not a measurement of a study: {error}") from None
 
 
 def _line(found: Measurement) -> bytes:

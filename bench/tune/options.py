@@ -13,6 +13,7 @@ from ..durations.settings import echo, given, read_lines
 from ..errors import UsageError, unknown_name
 from ..network.chosen import EVEN
 from ..results.grid import override
+from ..results.mirror import shown
 from ..runtime.measure.files import of_one_machine
 from ..stats.rare import KEPT, Lengths
 from .goals import wished
@@ -86,7 +87,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     settings |= {name: names[-1] for name, names in measured.files.items()}
     if before is not None:
         if (options.system or before.system, current or before.current) != (before.system, before.current):
-            raise UsageError(f"{options.out} began for another system or setting: give another folder with --out")
+            raise UsageError(f"{_place(options)} began for another system or setting: give another folder with --out")
         study = study_for(study, before.system, before.current)
     else:
         study = study_for(study, options.system, current)
@@ -94,7 +95,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
         told = {name: _as(value, study.settings.get(name)) for name, value in before.settings.items()}
         began = {**study.settings, **told}  # the study may have more settings now
         if began != settings and any(not text.startswith(CURRENT) for text in options.settings):
-            raise UsageError(f"{options.out} began with other settings: give another folder with --out")
+            raise UsageError(f"{_place(options)} began with other settings: give another folder with --out")
         settings = began
     study.validate()
     study = on_runtime(replace(study, settings=settings), _runtime(options, before))
@@ -112,7 +113,7 @@ def resolve(study: Study, options: TuneOptions) -> Study:
         for name in ("sampler", "seed"):
             if changed[name] != getattr(before, name):
                 raise UsageError(
-                    f"{options.out} began with {name} {getattr(before, name)}: give another folder with --out"
+                    f"{_place(options)} began with {name} {getattr(before, name)}: give another folder with --out"
                 )
     found = _wished(replace(study, **changed), options, before, measured.read.get(STALL))
     found.validate()
@@ -127,12 +128,16 @@ def resolve(study: Study, options: TuneOptions) -> Study:
     return found
 
 
+def _place(options: TuneOptions) -> str:
+    return "" if options.out is None else shown(options.out)
+
+
 def _runtime(options: TuneOptions, before: StudyResult | None) -> str | None:
     """The runtime that is asked for, now or when the folder began."""
     if before is None or not before.runtime:
         return options.runtime
     if options.runtime not in (None, before.runtime):
-        raise UsageError(f"{options.out} began with --runtime {before.runtime}: give another folder with --out")
+        raise UsageError(f"{_place(options)} began with --runtime {before.runtime}: give another folder with --out")
     return before.runtime
 
 
@@ -165,7 +170,7 @@ def _wished(study: Study, options: TuneOptions, before: StudyResult | None, stal
     """With what counts for the user, and the stalls that were measured."""
     if before is not None:
         if options.want is not None and options.want != before.want:
-            raise UsageError(f"{options.out} began with --want {before.want!r}: give another folder with --out")
+            raise UsageError(f"{_place(options)} began with --want {before.want!r}: give another folder with --out")
         return wished(study, before.want, before.stalls)
     return wished(study, options.want or "", _lengths(stalls))
 
@@ -189,9 +194,9 @@ def begun(study: Study, options: TuneOptions) -> StudyResult | None:
         return None
     before = StudyResult.load(options.out)
     if before.name != study.name:
-        raise UsageError(f"{options.out} holds the study {before.name}: give another folder with --out")
+        raise UsageError(f"{_place(options)} holds the study {before.name}: give another folder with --out")
     if before.command != study.command:
-        raise UsageError(f"{options.out} began as bench tune {before.command}: give another folder with --out")
+        raise UsageError(f"{_place(options)} began as bench tune {before.command}: give another folder with --out")
     return before
 
 

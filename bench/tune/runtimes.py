@@ -37,7 +37,7 @@ def on_runtime(study: Study, asked: str | None) -> Study:
 
 
 def sized_for_live(study: Study) -> Study:
-    """The study with tens of trials instead of thousands, because live trials run one at a time in real time."""
+    """The study with tens of trials instead of thousands, because live trials take real time."""
     all_tried = replace(study, candidates=MOST_COMBINATIONS).points is not None
     few = MOST_COMBINATIONS if all_tried else 4 + 4 * len(study.parameters)
     return replace(

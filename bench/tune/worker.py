@@ -1,43 +1,56 @@
-"""What runs in a worker process for a study of a pure function: one encoded call in, its figures out."""
+"""A study of a function has no trial. One without a protocol stands for each call, and holds its arguments."""
 
 from __future__ import annotations
 
+import math
 import time
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from typing import Any
 
 import msgspec
 
-from ..bundle.functions import find, name_of
-from .log import Measurement, written
+from ..bundle.functions import find
+from ..execution.worker import signed
+from ..stats.assess import failed
+from ..trial import Result, Trial
+from .log import BEYOND, Number
 
-__all__ = ["Call", "call_encoded", "call_one", "find", "name_of"]
 
-
-class Call(msgspec.Struct, frozen=True, kw_only=True):
-    """A call of a study's function: ``given`` are its arguments but the seed."""
-
-    key: str
-    point: dict[str, Any]
-    given: dict[str, Any]
-    seed: int
+def call_of(arguments: Mapping[str, Any], seed: int) -> Trial:
+    """What stands for a call."""
+    return Trial(protocol="", params=dict(arguments), seed=seed)
 
 
 def call_encoded(call: bytes, name: str) -> bytes:
-    """Call the function. Whatever goes wrong becomes a measurement with that error."""
-    return msgspec.json.encode(call_one(msgspec.json.decode(call, type=Call), find(name)))
-
-
-def call_one(call: Call, function: Callable[..., Mapping[str, float | None]]) -> Measurement:
-    """As :func:`call_encoded`, in this process."""
+    """What a worker does: call the function of this name. Whatever goes wrong becomes a result with that error."""
+    trial, function = msgspec.json.decode(call, type=Trial), find(name)
     began = time.perf_counter()
     try:
-        figures = function(**call.given, seed=call.seed)
-        kept = {name: None if value is None else written(float(value)) for name, value in figures.items()}
+        returned = function(**trial.params, seed=trial.seed)
+        values = {name: math.nan if value is None else float(value) for name, value in returned.items()}
     except Exception as error:
         text = f"{type(error).__name__}: {error}"
-        return Measurement(
-            key=call.key, point=call.point, seed=call.seed, trial="void", verdict="unknown", error=text, reason=text
+        return signed(msgspec.structs.replace(failed(trial, text, {}), void_reason=text))
+    # JSON has only finite numbers, so the other metrics are listed with the reason why they have none.
+    finite = {name: value for name, value in values.items() if math.isfinite(value)}
+    others = {name: BEYOND if math.isinf(values[name]) else "unknown" for name in values if name not in finite}
+    empty = failed(trial, "", {}, time.perf_counter() - began)
+    return signed(
+        msgspec.structs.replace(
+            empty,
+            error=None,
+            void_reason=None,
+            trial="complete",
+            verdict="valid",
+            figures=finite,
+            not_applicable=others,
         )
-    took = time.perf_counter() - began
-    return Measurement(key=call.key, point=call.point, seed=call.seed, figures=kept, took_s=took)
+    )
+
+
+def returned(result: Result) -> dict[str, Number]:
+    """The metrics that the call with this result returned."""
+    return {
+        **result.figures,
+        **{name: BEYOND if why == BEYOND else None for name, why in result.not_applicable.items()},
+    }

@@ -22,8 +22,7 @@ from bench.execution.pools import Processes, RayTasks
 from bench.execution.worker import run_encoded
 from bench.results.store import Description
 from bench.sweep import Options, Sweep
-from bench.sweep import phases as runner_module
-from bench.sweep.phases import Runner
+from bench.sweep.phases import Phases
 from bench.trial import Trial
 from bench.trial.presets import open_loop
 
@@ -61,7 +60,6 @@ def overhead(seeds: int, rate: float = 2500.0) -> tuple[float, float]:
     run_encoded(msgspec.json.encode(sweep.cells()[0].trial("sim", 99)))  # imports
     with (
         tempfile.TemporaryDirectory() as folder,
-        mock.patch.object(runner_module, "run_one", timed(runner_module.run_one)),
         mock.patch.object(worker_module, "run_one", timed(worker_module.run_one)),
     ):
         began = time.process_time()
@@ -106,9 +104,9 @@ def _swept(sweep: Sweep, pool: Any, seeds: int) -> float:
     with tempfile.TemporaryDirectory() as folder:
         description = Description(name="speed", question="?", seeds=seeds, metric="p99_s")
         options = Options(seeds=seeds, live=0, out=Path(folder) / "run", plain=True)
-        runner = Runner(description, sweep.cells(), options, entry=pool.entry)
-        runner._pool = pool
-        runner._first_look = runner._check_hosts = lambda: None  # type: ignore[method-assign]
+        runner = Phases(description, sweep.cells(), options, entry=pool.entry, first_look=False)
+        runner._executor = pool
+        runner._check_hosts = lambda: None  # type: ignore[method-assign]
         closing, pool.close = pool.close, lambda: None
         began = time.perf_counter()
         result = runner.run()

@@ -6,13 +6,14 @@ import pytest
 from bench.cli import execute, hunt
 from bench.cli.build import RunOptions, build_trial
 from bench.errors import HarnessError
+from bench.execution.executor import Executor
 from bench.execution.pools import Here
 from bench.faults.spec import FaultRecord
-from bench.trial import Bias, Floor, Latency, Operations
+from bench.trial import Bias, Floor, Latency, Operations, Trial
 from tests.bench.cli.conftest import HASH, outcome_of
 
 
-class Board:
+class Board(Executor):
     """A pool that answers at once, by a function of the seed; ``order`` says which answers come first."""
 
     def __init__(self, answer, workers=1, latest_first=False):
@@ -25,12 +26,12 @@ class Board:
 
     def submit(self, tag, trial):
         self.waiting.append((tag, trial))
-        self.submitted.append(tag)
+        self.submitted.append(msgspec.json.decode(trial)["seed"])
 
     def collect(self, timeout_s):
-        tag, _ = self.waiting.pop(-1 if self.latest_first else 0)
-        decoded = build_trial(RunOptions(protocol="raft", mutant="double-vote", seed=tag, torture=True))
-        answer = self.answer(tag, decoded)
+        tag, trial = self.waiting.pop(-1 if self.latest_first else 0)
+        decoded = msgspec.json.decode(trial, type=Trial)
+        answer = self.answer(decoded.seed, decoded)
         return [(tag, answer if isinstance(answer, str) else msgspec.json.encode(answer))]
 
     def close(self):

@@ -12,13 +12,14 @@ import numpy as np
 import pytest
 
 from bench.errors import UsageError
+from bench.execution.pools import Here
 from bench.report.conclusions import answer, looks, remarks
 from bench.results.grid import describe, expand
 from bench.stats.knee import KneeSearch, Saturation, judge, knee
 from bench.stats.looks import Precision
 from bench.sweep import Options, Sweep, SweepResult, curve, curve_panel, knees, settings
 from bench.sweep.api import execute
-from bench.sweep.plan import Fixed, UntilNarrow
+from bench.sweep.plan import CellJob, Fixed, UntilNarrow
 from bench.trial import Latency, Result, Trial
 from bench.workload.spec import Workload
 
@@ -51,9 +52,9 @@ def options(out: Path, **changes: Any) -> Options:
 
 def test_passes_alternate_so_that_a_drift_hits_all_cells_alike() -> None:
     cells = expand({"nodes": [1, 2, 3]}, build)
-    plan = Fixed(cells, 2, alternate=True)
+    plan = Fixed(cells, 2, "ray")
     taken = [item for _ in range(7) if (item := plan.take()) is not None]
-    assert [(cell.point["nodes"], seed) for cell, seed in taken] == [(1, 1), (2, 1), (3, 1), (3, 2), (2, 2), (1, 2)]
+    assert [(job.point["nodes"], job.trial.seed) for job in taken] == [(1, 1), (2, 1), (3, 1), (3, 2), (2, 2), (1, 2)]
     assert plan.wanted() == 0
 
 
@@ -62,7 +63,7 @@ def test_a_cell_gets_no_more_trials_than_it_has_a_use_for() -> None:
     plan = Fixed(cells, 4)
     assert plan.wanted() == 6
     taken = [item for _ in range(9) if (item := plan.take()) is not None]
-    assert [cell.point["nodes"] for cell, _ in taken] == [1, 2, 1, 2, 2, 2]
+    assert [job.point["nodes"] for job in taken] == [1, 2, 1, 2, 2, 2]
     endless = Fixed(cells[:1], None)
     assert [endless.take() is None for _ in range(3)] == [False, False, True]
 
@@ -70,13 +71,13 @@ def test_a_cell_gets_no_more_trials_than_it_has_a_use_for() -> None:
 def test_a_cell_waits_for_all_trials_of_a_look_whatever_their_order() -> None:
     (cell,) = expand({"nodes": [1]}, build)
     plan = UntilNarrow([cell], Precision(metric="unavailable_s", width=0.05, most=40))
-    seeds = [item[1] for _ in range(25) if (item := plan.take()) is not None]
-    assert seeds == list(range(1, 21)), "no look before 20"
-    for seed in reversed(seeds[1:]):
-        plan.tell(cell, seed, noisy(cell.trial("sim", seed), 0.5))
+    jobs = [job for _ in range(25) if (job := plan.take()) is not None]
+    assert [job.trial.seed for job in jobs] == list(range(1, 21)), "no look before 20"
+    for job in reversed(jobs[1:]):
+        plan.tell(job, noisy(job.trial, 0.5))
     assert plan.take() is None, "seed 1 is missing: stopping without it would favour what ends early"
-    plan.tell(cell, 1, noisy(cell.trial("sim", 1), 0.5))
-    assert plan.take() == (cell, 21)
+    plan.tell(jobs[0], noisy(jobs[0].trial, 0.5))
+    assert plan.take() == CellJob.of(cell, "sim", 21)
 
 
 def test_seeds_are_added_where_the_interval_is_wide(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -303,17 +304,13 @@ def test_cells_that_are_alike_are_said_to_be(tmp_path: Path, monkeypatch: pytest
 
 
 def test_the_order_of_live_trials_is_tested(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    from contextlib import contextmanager
-
-    from bench.execution import live as live_module
-
     runs = iter(range(1000))
 
-    @contextmanager
-    def session(address: str | None, **_: object) -> Any:
-        yield lambda trial: fake.result(trial, trial.nodes / 10 * (1 + next(runs) / 10))
+    def drifting(trial: Trial, **_: Any) -> tuple[Result, None]:
+        return fake.result(trial, trial.nodes / 10 * (1 + next(runs) / 10)), None
 
-    monkeypatch.setattr(live_module, "live_session", session)
+    monkeypatch.setattr(fake, "run_trial", drifting)
+    monkeypatch.setattr("bench.sweep.phases.choose_live", lambda *_, **__: Here(FAKE))
     result = sweep(seeds=0, live=8).run(options(tmp_path / "run"))
     told = [each for each in remarks(result) if "Live trials reuse" in each]
     assert len(told) == 1

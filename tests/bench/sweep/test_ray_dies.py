@@ -10,12 +10,15 @@ from types import SimpleNamespace
 from typing import Any
 from unittest.mock import MagicMock, Mock
 
+import msgspec
 import pytest
 
 from bench.errors import HarnessError
 from bench.execution import pools
-from bench.execution.live import live_session
-from bench.execution.pools import RETRIES, Here, RayTasks
+from bench.execution.executor import RETRIES, Answer
+from bench.execution.live import LiveTrials
+from bench.execution.pools import Here, RayTasks
+from bench.execution.runner import in_order
 from bench.trial import Trial
 
 
@@ -66,26 +69,23 @@ def fixture_ray(monkeypatch: pytest.MonkeyPatch) -> Ray:
     return ray
 
 
-def run(*trials: bytes) -> tuple[list[pools.Done], list[str]]:
+def run(*trials: bytes) -> tuple[list[Answer], list[str]]:
     """Every answer, and what was said."""
     pool = RayTasks()
-    for number, trial in enumerate(trials):
-        pool.submit(number, trial)
-    answers = [answer for _ in range(20) for answer in pool.collect(0.0)]
-    return answers, pool.remarks()
+    return list(in_order(trials, pool)), pool.remarks()
 
 
 def test_what_a_dead_ray_was_running_runs_again_once(ray: Ray) -> None:
     ray.deaths = 1
     answers, (remark,) = run(b"first", b"end", b"last")
-    assert answers == [(0, b"first"), (1, b"end"), (2, b"last")]
+    assert answers == [b"first", b"end", b"last"]
     assert remark.startswith("Ray died under the simulation; 2 trials that it was running run again, in Ray tasks")
 
 
 def test_processes_take_over_from_a_ray_that_dies_again_and_again(ray: Ray) -> None:
     ray.deaths = RETRIES + 1
     answers, remarks = run(b"first", b"end", b"last")
-    assert answers == [(0, b"first"), (1, b"end here"), (2, b"last here")]
+    assert answers == [b"first", b"end here", b"last here"]
     assert len(remarks) == RETRIES + 1
 
 
@@ -94,11 +94,11 @@ def test_live_trials_do_not_leave_a_lost_cluster_for_this_machine(ray: Ray, monk
     monkeypatch.setattr("bench.run.open_session", lambda *_, **__: MagicMock())
     monkeypatch.setattr("bench.run.session_alive", lambda session: False)
     monkeypatch.setattr("bench.run.floor_of", Mock(side_effect=HarnessError("disconnected")))
-    with live_session(None) as run_live, pytest.raises(HarnessError, match="was lost: disconnected"):
-        run_live(Trial(protocol="raft", runtime="ray"))
+    with pytest.raises(HarnessError, match="was lost: disconnected"):
+        next(in_order([msgspec.json.encode(Trial(protocol="raft", runtime="ray"))], LiveTrials(None)))
 
 
 def test_a_trial_whose_task_died_has_that_for_a_reason(ray: Ray) -> None:
     answers, remarks = run(b"first", b"die", b"last")
-    assert answers == [(0, b"first"), (2, b"last"), (1, "its Ray task died (The worker died unexpectedly)")]
+    assert answers == [b"first", "its Ray task died (The worker died unexpectedly)", b"last"]
     assert remarks == []

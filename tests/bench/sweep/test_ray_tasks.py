@@ -12,6 +12,7 @@ import pytest
 
 from bench.errors import UsageError
 from bench.execution.pools import RayTasks, connect
+from bench.execution.runner import in_order
 from bench.trial import Result, Trial
 
 pytestmark = [pytest.mark.live, pytest.mark.slow]
@@ -25,13 +26,7 @@ def fixture_pool() -> Iterator[RayTasks]:
 
 
 def run(pool: RayTasks, trials: list[Trial]) -> dict[Any, bytes | str]:
-    for i, trial in enumerate(trials):
-        pool.submit(i, msgspec.json.encode(trial))
-    answers: dict[Any, bytes | str] = {}
-    deadline = time.monotonic() + 60
-    while len(answers) < len(trials) and time.monotonic() < deadline:
-        answers.update(pool.collect(1.0))
-    return answers
+    return dict(enumerate(in_order(map(msgspec.json.encode, trials), pool)))
 
 
 def test_results_come_back_under_their_tags(pool: RayTasks) -> None:

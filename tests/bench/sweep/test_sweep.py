@@ -10,8 +10,7 @@ import subprocess
 import sys
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -21,15 +20,13 @@ import psutil
 import pytest
 
 from bench.errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, HarnessError, UsageError
-from bench.execution import live as live_module
 from bench.execution import pools
-from bench.execution.worker import run_one
+from bench.execution.pools import Here
 from bench.provenance import ROOT
 from bench.report.conclusions import order_of_live
 from bench.results.store import alone
 from bench.runtime.calibration import keep
-from bench.sweep import Options, Sweep, SweepResult, Threshold
-from bench.sweep import phases as runner
+from bench.sweep import Options, Sweep, SweepResult, Threshold, phases
 from bench.sweep.progress import Tally
 from bench.trial import Floor, Result, ServiceTimes, Trial
 
@@ -56,11 +53,7 @@ def fixture_log(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[],
 
 @pytest.fixture(name="fake_live")
 def fixture_fake_live(monkeypatch: pytest.MonkeyPatch) -> None:
-    @contextmanager
-    def session(address: str | None, **_: object) -> Iterator[Callable[[Trial], Result]]:
-        yield lambda trial: run_one(trial, FAKE)
-
-    monkeypatch.setattr(live_module, "live_session", session)
+    monkeypatch.setattr(phases, "choose_live", lambda *_, **__: Here(FAKE))
 
 
 def run(which: Sweep, out: Path, **options: Any) -> SweepResult:
@@ -172,8 +165,9 @@ def test_trials_that_wait_share_the_machine_and_the_others_follow(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     (folder := tmp_path / "begun").mkdir()
-    monkeypatch.setattr(live_module, "needs_ray", lambda address, trials: False)
-    monkeypatch.setattr(runner, "ENTRY", f"{__name__}:meeting")
+    for module in ("bench.sweep.phases", "bench.execution.parallel_live"):
+        monkeypatch.setattr(f"{module}.needs_ray", lambda address, trials: False)
+    monkeypatch.setattr(phases, "ENTRY", f"{__name__}:meeting")
     waiting = sweep(
         trial=lambda nodes: Trial(protocol="raft", nodes=nodes, params={"folder": str(folder)}),
         waits=lambda nodes: nodes == 2,
@@ -206,12 +200,10 @@ def test_a_failed_trial_is_a_row_with_its_error_and_the_rest_goes_on(tmp_path: P
 def test_a_live_cluster_that_does_not_start_leaves_the_simulation(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    @contextmanager
-    def session(address: str | None, **_: object) -> Iterator[Callable[[Trial], Result]]:
+    def no_room(*_: object, **__: object) -> None:
         raise RuntimeError("no room")
-        yield
 
-    monkeypatch.setattr(live_module, "live_session", session)
+    monkeypatch.setattr("bench.run.open_session", no_room)
     result = run(sweep(live=1), tmp_path / "run")
     assert len(result.rows) == 6
     assert result.description.notes == ("Live trials ended early: RuntimeError: no room",)

@@ -16,7 +16,7 @@ from bench.errors import HarnessError, UsageError
 from bench.provenance import provenance
 from bench.results import mirror, store
 from bench.sweep import Options, Sweep, SweepResult
-from bench.sweep.phases import Runner
+from bench.sweep.phases import Phases
 from bench.trial import Trial
 from bench.uris import redacted
 
@@ -65,7 +65,7 @@ def test_a_kill_after_any_transfer_loses_no_finished_trial_and_counts_none_twice
         patch.setattr(mirror, "TRANSFERS", 1)
         after(mirror.Mirror, "_upload", snapshot)
         after(mirror.Mirror, "_delete", snapshot)
-        after(Runner, "_finished", lambda batch: finished.extend(key for key, *_ in batch))
+        after(Phases, "_finished", lambda batch: finished.extend(row.key for _, row in batch))
         run(place)
     assert len(finished) == 5 and len([*place.glob("trials/*")]) == 1
     assert max(len([*left.glob("trials/*")]) for left, _ in moments) == 4  # three parts, and their merger
@@ -130,11 +130,12 @@ def test_the_verbs_read_and_write_a_uri_and_name_it(tmp_path: Path, here: Path) 
         (f"sweep raft --runtime sim --out {SECRET}", "cannot be opened"),
         ("sweep raft --runtime sim --out nosuch://me:hunter2/x@bucket/run", "percent-encoded"),
         ("sweep raft --runtime sim --out file:///dev/null/run", "file:///dev/null/run cannot be"),
+        (f"tune raft --out {SECRET}", "cannot be opened"),
         (f"report {SECRET}", "cannot be opened"),
-        ("report file:///nowhere/run", "no sweep at file:///nowhere/run"),
+        ("report file:///nowhere/run", "no sweep or study at file:///nowhere/run"),
         (f"compare {SECRET} {SECRET}", "cannot be opened"),
         (f"replay {SECRET}", "nosuch://bucket/run"),
-        *((f"{verb} --out {SECRET}", "give a local path") for verb in ("tune raft", "ask", "report x", "shrink x")),
+        *((f"{verb} --out {SECRET}", "give a local path") for verb in ("ask", "report x", "shrink x")),
         *((f"{verb} --out {SECRET}", "give a local path") for verb in ("measure", "coverage raft")),
     ],
 )
@@ -149,7 +150,7 @@ def test_no_function_makes_a_folder_of_a_uri(here: Path) -> None:
     for call in (
         lambda: bench.run_sweep(SWEEP, out=Path(SECRET)),
         lambda: SWEEP.run(Options(out=Path(SECRET))),
-        lambda: bench.run_study("raft", out=SECRET),
+        lambda: bench.run_study("raft", out=Path(SECRET)),
         lambda: bench.ask("lock-ttl", out=SECRET),
     ):
         with pytest.raises(UsageError, match=r"^nosuch:/+bucket/run is a URI"):

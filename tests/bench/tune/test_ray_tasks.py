@@ -40,7 +40,7 @@ def test_ray_tasks_find_what_one_process_finds_also_after_sigkill(tmp_path: Path
     folder = tmp_path / "study"
     process = started(folder, tmp_path / "log")
     until = time.monotonic() + 300
-    while not (folder / "trials.jsonl").exists() or len((folder / "trials.jsonl").read_bytes().splitlines()) < 30:
+    while len(Log(folder).kept) < 30:
         assert process.poll() is None, process.communicate()
         assert time.monotonic() < until
         time.sleep(0.02)

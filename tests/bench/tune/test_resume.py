@@ -101,14 +101,14 @@ def test_ctrl_c_keeps_what_is_done(
     from bench.tune.command import main
 
     calls = iter(range(1000))
-    real = Measuring._run
+    real = Measuring.measure
 
-    def interrupting(self: Measuring, todo: Any) -> None:
+    def interrupting(self: Measuring, wanted: Any) -> Any:
         if next(calls) == 2:
             raise KeyboardInterrupt
-        real(self, todo)
+        return real(self, wanted)
 
-    monkeypatch.setattr(Measuring, "_run", interrupting)
+    monkeypatch.setattr(Measuring, "measure", interrupting)
     out = tmp_path / "s"
     assert main(studies.study(), ["--out", str(out), "--jobs", "1", "--plain"]) == 130
     printed = capsys.readouterr().out
@@ -119,13 +119,13 @@ def test_ctrl_c_keeps_what_is_done(
     assert f"resuming {out}: {kept} trials are known" in capsys.readouterr().out
 
 
-def test_a_torn_last_line_is_cut_off_and_a_broken_one_named(tmp_path: Path) -> None:
+def test_a_torn_last_line_is_ignored_and_a_broken_one_named(tmp_path: Path) -> None:
     tune(studies.study(candidates=12), TuneOptions(out=tmp_path, jobs=1, plain=True))
     path = tmp_path / "trials.jsonl"
     whole = path.read_bytes()
     path.write_bytes(whole + b'{"key": "ab')
     count = len(Log(tmp_path).kept)
-    assert path.read_bytes() == whole and count == whole.count(b"\n")
+    assert count == whole.count(b"\n")
     path.write_bytes(b"what\n" + whole)
     with pytest.raises(UsageError, match="line 1 of"):
         Log(tmp_path)

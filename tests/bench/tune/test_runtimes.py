@@ -10,11 +10,13 @@ import msgspec
 import pytest
 
 from bench.errors import UsageError
+from bench.results.store import RunFolder
+from bench.stats.assess import failed
 from bench.trial import Trial
 from bench.tune import Choice, Constraint, TuneOptions, advice, search, tune
 from bench.tune.api import check, exit_code, resolve
 from bench.tune.frames import StudyRun
-from bench.tune.log import Log, Measurement
+from bench.tune.log import Measurement
 from bench.tune.measuring import Wanted
 from bench.tune.outcome import Again, summarise
 from bench.tune.page import opening
@@ -95,11 +97,12 @@ def test_resuming_repeats_a_lost_trial_and_keeps_the_runtime(tmp_path: Path) -> 
     study = studies.trials(parameters={"speed": Choice((0.3, 0.5))})
     options = TuneOptions(out=tmp_path, jobs=1, plain=True)
     first, _ = tune(study, options)
-    log = Log(tmp_path)
-    one = next(iter(log.kept.values()))
-    lost = msgspec.structs.replace(one, trial="void", error="a host died")
-    outdated = msgspec.structs.replace(one, key="old", version="old", verdict="invalid", checks=("linearizable",))
-    log.add([lost, outdated])
+    files = RunFolder(tmp_path)
+    one = files.rows()[0]
+    lost = msgspec.structs.replace(one, result=failed(one.result.spec, "a host died", {}))
+    invalid = msgspec.structs.replace(one.result, verdict="invalid", checks={"linearizable": "invalid"})
+    outdated = msgspec.structs.replace(one, key="old", derived=one.derived | {"version": "old"}, result=invalid)
+    files.append([lost, outdated])
     second, _ = tune(study, options)
     assert (second.ran, second.trials, exit_code(second)) == (1, first.trials, 0)
     assert len(StudyRun(second, tmp_path).frame()) == first.trials

@@ -110,11 +110,11 @@ PARTLY_BUSY = """
 import msgspec, ray, bench
 from contextlib import closing
 from bench.execution.parallel_live import Lanes
-from bench.execution.live import live_session
+from bench.execution.live import LiveTrials
 large = bench.make_trial("null", runtime="ray", nodes=2, rate=50, duration=10)
 small = bench.make_trial("null", runtime="ray", nodes=1, rate=50, duration=0.2)
-with live_session(None) as trials, closing(Lanes(2, trials=trials)) as lanes:
-    trials.floor(large)
+with closing(LiveTrials(None)) as trials, closing(Lanes(2, trials=trials)) as lanes:
+    lanes.measure_floors([large])
     ray.get(ray.util.placement_group([{"CPU": 1}] * 2).ready())
     lanes.submit("large", msgspec.json.encode(large))
     done = lanes.collect(0)
