@@ -130,7 +130,7 @@ def _reason(decision: Decision, winner: Group, summary: Summary) -> str:
     if len(decision.aside) == len(decision.groups) - 1:
         return f"it is the only setting {' '.join(limits)}"
     if not decision.merits:
-        return f"it is as good as any other setting {' '.join(limits)}".rstrip()
+        return f"these trials show no difference from any other setting {' '.join(limits)}".rstrip()
     *earlier, metric = decision.merits
     own = metric.cost(winner.estimate(metric))
     alone = all(own <= metric.cost(group.estimate(metric)) for group in decision.tied)
@@ -152,8 +152,8 @@ def _faster(decision: Decision, summary: Summary) -> list[str]:
         return []
     group, metric = decision.faster
     did = _did(group, decision.aside[group], summary)
-    merit = f"a {_better(metric)} {_noun(metric)} ({_value(group, metric)})"
-    return [_sentence(f"{_setting(group, decision)} has {merit}, but {did}")]
+    merit = f"the {_noun(metric)} is {_better(metric)} ({_value(group, metric)})"
+    return [f"With {_setting(group, decision)} {merit}, but it {did}."]
 
 
 def _caveats(decisions: Sequence[Decision], summary: Summary) -> list[str]:
@@ -163,7 +163,8 @@ def _caveats(decisions: Sequence[Decision], summary: Summary) -> list[str]:
         assert worst.winner is not None
         said.append(f"It {_did(worst.winner, worst.unavoidable, summary)}, which no other setting avoided.")
     if tied := [*dict.fromkeys(_setting(group, each) for each in decisions for group in each.tied)]:
-        said.append(f"Its lead over {_some(tied)} may be chance: {_more_trials(summary)}.")
+        ahead = any(each.merits for each in decisions)
+        said += [f"Its lead over {_some(tied)} may be chance: {_more_trials(summary)}."] * ahead
     return said + ["No fault was tried."] * (not _had_faults(summary))
 
 
@@ -193,7 +194,7 @@ def _by_condition(summary: Summary) -> str:
         return " ".join([*said, *_caveats(decisions, summary)])
     lines = []
     for each in decisions[: NAMED + 1]:
-        alike = [f"Its lead may be chance: {_more_trials(summary)}."] * bool(each.tied)
+        alike = [f"Its lead may be chance: {_more_trials(summary)}."] * bool(each.tied and each.merits)
         lines.append(" ".join([_decided(each, summary)[0], *alike]))
     if more := len(decisions) - len(lines):
         lines.append(f"The table marks the choice under {plural(more, 'more condition')}.")

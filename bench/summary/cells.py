@@ -13,7 +13,7 @@ from .metrics import Estimate, Measure, counts
 
 LOADS = ("rate", "clients")
 """Axes that are a load: of an open loop, and of a closed one."""
-CONDITIONS = (*LOADS, "load", "workload", "latency", "rtt", "network", "loss", "fault", "faults", PART)
+CONDITIONS = (*LOADS, "load", "keys", "latency", "rtt", "network", "loss", "fault", "faults", PART)
 """Axes that are conditions even where a script derives a parameter from them, such as a timeout from the latency."""
 
 

@@ -225,7 +225,7 @@ class Sweep:
         """
         options = self.resolve(options)
         if self.measure is None and self.compute is None:  # what these measure is known only once they have run
-            _shown(options, check=True)
+            self._shown(options)
             goal_of(options.want)
         cells, options = as_asked(self.under(options).cells(options.overrides)[: options.cells], options)
         if not options.seeds:
@@ -342,7 +342,7 @@ class Sweep:
             precision=self._precision(options),
             saturation=self.saturation,
             stated=(*self.stated, *stated_by(cells), *added, *options.notes),
-            shown=_shown(options),
+            shown=self._shown(options),
             want=options.want,
             command=self.command,
             fixed=fixed,
@@ -354,6 +354,13 @@ class Sweep:
 
             find_cluster(options.address)  # before anything is written
         return Phases(description, cells, options, entry=self.runs, at=at, build=self.trial).run()
+
+    def _shown(self, options: Options) -> tuple[str, ...]:
+        """The columns that ``--show`` names, with or without their units."""
+        names = [name.strip() for each in options.show for name in each.split(",")]
+        if self.measure is None and self.compute is None:
+            return tuple(map(column_of, names))
+        return tuple(names if self.compute else (short_names().get(name, name) for name in names))
 
     def _precision(self, options: Options) -> Precision | None:
         """What is asked for this time; a number of seeds that was asked for is just that."""
@@ -369,12 +376,6 @@ class Sweep:
         script = script_name(Path(sys.argv[0]))
         options = parse(self, sys.argv[1:] if argv is None else argv)
         return execute(self, replace(options, began=options.began or process_start()), script, Path(sys.argv[0]))
-
-
-def _shown(options: Options, *, check: bool = False) -> tuple[str, ...]:
-    """The columns that ``--show`` names, with or without their units."""
-    names = [name.strip() for each in options.show for name in each.split(",")]
-    return tuple(column_of(name) if check else short_names().get(name, name) for name in names)
 
 
 def process_start() -> float:

@@ -101,7 +101,8 @@ def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
             said.append(f"{count} {_where(result)}" if runtime == "ray" else f"{count} ran in virtual time.")
     # Two trials of a cell show whether a script varies it by the seed.
     trials = [each.spec for group in groups for each in group.trials[:2] if each.protocol]
-    return [*said, *_common(trials), *_load(trials), *_schedule(trials), *differences(trials), *result.description.stated]
+    said += [*_common(trials), *_load(trials), *_schedule(trials), *differences(trials)]
+    return [*said, *result.description.stated]
 
 
 def _schedule(trials: Sequence[Trial]) -> list[str]:

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import click
 import pytest
-from bench.report.benchmark.groups import groups_of
 
 from bench import load, make_trial, run_sweep
 from bench.cli import run
@@ -17,6 +16,7 @@ from bench.cli.trial_options import OPTIONS
 from bench.options import NUMBER
 from bench.refresh.stale import examine
 from bench.report.benchmark.conditions import facts
+from bench.summary.cells import groups_of
 from bench.sweep import Options, Sweep
 from bench.sweep.published import Published
 
@@ -96,7 +96,7 @@ def test_it_runs_on_actors_unless_simulation_is_asked_for(given, seeds, live):
         ("raft latency=1ms,", "empty value"),
         ("raft election_timeout_s=150,300", "150s or 150ms"),
         ("raft nodes=3,5 --fault 'crash n5 at 1s'", "cell nodes 3"),
-        ("raft --show needless_election", "did you mean 'needless_elections'"),
+        ("raft --show needles_elections", "did you mean 'needless_elections'"),
         ("raft --faults 'crash n1 at 1s'", "write --fault 'crash n1 at 1s'"),
         ("raft nodes=3..5", "as in nodes=3,5"),
         ("raft --publish", "--publish-as SECTION/NAME"),
@@ -130,7 +130,18 @@ def test_a_comparison_says_that_the_cluster_sizes_differ(tmp_path):
     grid = {"protocol": ["raft", "pbft"]}
     sweep = Sweep(name="sizes", question="Which is faster?", grid=grid, trial=trial, command="bench sweep raft pbft")
     result = run_sweep(sweep, runtime="sim", seeds=1, jobs=1, out=tmp_path)
-    assert "The number of servers differs: 3 for raft and 4 for pbft." in facts(result, groups_of(result))
+    assert facts(result, groups_of(result))[3:5] == [
+        "The number of servers differs: 3 for raft; 4 for pbft.",
+        "The servers' timeouts differ: 150-300 ms for raft; 500 ms for pbft.",
+    ]
+
+
+def test_a_parameter_that_only_some_protocols_have_says_which(tmp_path: Path) -> None:
+    options = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 100, "duration": 0.3, "out": tmp_path}
+    result = run_sweep(["raft", "abd"], param="pre_vote=false", **options)
+    said = facts(result, groups_of(result))
+    assert "pre_vote reaches only raft. It is no parameter of abd." in said
+    assert "The clients differ in how they find a server and retry: one for raft; one for abd." in said
 
 
 def test_one_call_gives_a_frame(tmp_path):

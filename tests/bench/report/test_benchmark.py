@@ -18,7 +18,7 @@ from bench.report.render import Kept, page
 from bench.results.answer import Choice, Comparison, words
 from bench.results.store import Description, Row
 from bench.stats.assess import SHORT, failed
-from bench.stats.intervals import median_interval
+from bench.stats.intervals import interval
 from bench.sweep import SweepResult
 from bench.trial import Bias, ClientOutage, Harm, Latency, MachineBias, Result, Timeline, Trial
 from bench.workload.spec import Workload
@@ -51,16 +51,13 @@ def swept(*cells: list[Result], axis: str = "size", **described: Any) -> SweepRe
 def column(result: SweepResult, heading: str) -> list[str]:
     scores = opening(result, "", None).scores
     assert scores is not None
-    return [" ".join(row[scores.headings.index(heading)][:2]).strip() for row in scores.rows]
-
-
-def lead(*cells: list[Result]) -> str:
-    return opening(swept(*cells), "", None).lead
+    at = [each.name for each in scores.columns].index(heading)
+    return [f"{row[at].text} {row[at].below}".strip() for row in scores.rows]
 
 
 @pytest.mark.parametrize(("n", "low", "level"), [(2, 1, 0.5), (3, 1, 0.75), (5, 1, 0.9375), (20, 6, 0.9586)])
 def test_an_interval_has_the_level_of_the_sign_test(n: int, low: int, level: float) -> None:
-    found = median_interval([*range(1, n + 1), math.nan])
+    found = interval([*range(1, n + 1), math.nan])
     assert (found.low, found.high, found.level) == (low, n + 1 - low, pytest.approx(level, abs=1e-4))
 
 
@@ -78,22 +75,12 @@ def test_an_outage_of_one_client_and_a_lower_bound_of_harm_are_shown() -> None:
     assert "one client" not in opening(swept(trials(30.0, write_outage=waited)), "", None).text()
 
 
-def test_a_winner_needs_three_trials_and_separate_intervals() -> None:
-    fast, slow = trials(0.1, 0.11, 0.12), trials(0.5, 0.6, 0.7)
-    assert lead(fast, slow, slow).endswith("raised outage from 110 ms to 600 ms. The best in outage is size 1.")
-    assert "best" not in lead(fast, fast, slow)
-    assert "may be chance" in lead(fast[:2], slow[:2], slow[:2])
-    assert lead(trials(0.1, 0.11, 0.55), slow).startswith("The cells show no clear difference")
-    assert "110 ms" not in lead(trials(0.1, 0.11, 0.12, verdict="invalid"), slow, slow)
-
-
-def test_harm_is_the_other_side_of_a_trade_off_and_never_zero_by_default() -> None:
+def test_harm_is_a_share_over_all_trials_and_never_zero_by_default() -> None:
     stale = trials(0.1, 0.1, 0.1, harm={"stale_reads": Harm(3, 100)})
     fresh = trials(0.5, 0.5, 0.5, harm={"stale_reads": Harm(0, 100)})
-    assert "lowered stale reads from 3% to 0%, but raised outage" in lead(stale, fresh)
     rare = [stale[0], *fresh[:2]]
-    assert lead(rare, fresh).endswith("p99 or outage. There were stale reads in 1 of 2 cells.")
     assert column(swept(rare, fresh, trials(0.1)), "harm: stale reads") == ["1% (0-3)", "0%", "not measured"]
+    assert "or that another read returned" in opening(swept(stale), "", None).scores.note
     assert column(swept(fresh, trials(0.1)), "harm") == ["none", "not measured"]
 
 
@@ -104,7 +91,7 @@ def test_cells_in_trouble_keep_their_rows() -> None:
         trials(0, trial="void", verdict="unknown", void_reason=f"{SHORT}: 50%", served_s=served),
         [failed(LIVE, "a host was lost", {})],
     )
-    assert column(result, "p99 of served") == ["20.0 ms", "20.0 ms", "-"]
+    assert column(result, "p99") == ["unanswered (served: 20.0 ms)", "10.0 ms", "-"]
     assert column(result, "unserved requests") == ["20%", "0%", "-"]
     assert column(result, "outage") == ["no recovery", "< 20.0 ms", "-"]
     assert column(result, "verdict") == ["valid 1/1", "overloaded 1/1", "failed 1/1"]
@@ -112,10 +99,14 @@ def test_cells_in_trouble_keep_their_rows() -> None:
     assert result.uncounted()[-1].endswith("of 1 trial 1 failed")
 
 
-@pytest.mark.parametrize(("ok", "verdict"), [((60, 60, 0), "overloaded 1/1"), ((100, 60, 0), "valid 1/1")])
-def test_a_growing_backlog_is_overload_and_a_single_stall_is_not(ok: tuple[int, ...], verdict: str) -> None:
-    course = Timeline(step_s=0.5, due=(100,) * 3, ok=ok, unserved=(0,) * 3, p99_s=(0.1,) * 3)
-    assert column(swept(trials(0.1, timeline=course)), "verdict") == [verdict]
+def test_a_growing_backlog_is_overload_even_if_the_trial_is_complete() -> None:
+    assert column(swept(trials(0.1, overloaded=True)), "verdict") == ["overloaded 1/1"]
+
+
+def test_the_latencies_of_a_closed_loop_with_an_outage_carry_a_warning() -> None:
+    result = swept([fake.result(Trial(protocol="raft"), 1.69)])
+    assert column(result, "p99") == ["10.0 ms *"]
+    assert "latencies omit it and meet no bound" in opening(result, "", None).cautions[0]
 
 
 def test_hosts_and_disturbances_are_above_the_folds(monkeypatch: pytest.MonkeyPatch) -> None:

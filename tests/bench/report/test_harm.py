@@ -26,7 +26,7 @@ from bench.compare.show import show
 from bench.compare.sides import of_results
 from bench.history.readers import read
 from bench.history.storage import write_history
-from bench.report import advice, checked, conclusions, downloads, flagged, index, markdown, model, single
+from bench.report import checked, conclusions, downloads, flagged, index, markdown, model, single
 from bench.report.render import Kept, page
 from bench.results import harmed
 from bench.results.figure import figure_of
@@ -102,7 +102,8 @@ def test_parts_without_the_columns_of_harm_merge_with_new_ones(tmp_path: Path) -
 def test_a_harm_is_a_threshold_and_one_that_nobody_measured_does_not_pass(tmp_path: Path) -> None:
     result = mixed(tmp_path)
     assert Threshold("lost_writes", at_most=0).broken_by(result) == [
-        "nodes 1 (simulated): median lost_writes 16 is above 0"
+        "nodes 1 (simulated): median lost_writes 16 is above 0",
+        "nodes 3 (simulated): no complete trial measured lost_writes",
     ]
     assert "no trial measured double_holds" in Threshold("double_holds", at_most=0).broken_by(result)[0]
 
@@ -144,11 +145,10 @@ def test_only_the_cells_with_harm_are_amber(tmp_path: Path) -> None:
     assert (entry.word, entry.caveat) == ("valid", "harm") and ("harm in 1 trial", "amber") in entry.badges
 
 
-def test_the_best_cell_is_not_named_without_its_harm(tmp_path: Path) -> None:
+def test_the_fastest_cell_is_not_named_without_its_harm(tmp_path: Path) -> None:
     rows = [made(nodes, seed, harm=LOST if nodes == 1 else NONE) for nodes in (1, 9) for seed in range(10)]
     result = stored(tmp_path, rows)
-    for answer in (advice.answer(result), conclusions.answer(result)):
-        assert "The best cell did harm in 10 of 10 trials: 320 of 580 updates lost." in answer
+    assert conclusions.answer(result).endswith("is shorter (105 ms), but it had lost writes (55.2%).")
 
 
 def test_the_page_of_a_check_has_the_harm(tmp_path: Path) -> None:
@@ -187,7 +187,7 @@ def test_fail_on_harm_alone_changes_the_exit_code_of_a_sweep(
     )
     arguments = ["--out", str(tmp_path), "--jobs", "1", "--plain"]
     assert sweep.main(arguments) == 0
-    assert "There was harm in 2 of 2 trials: 64 of 116 updates lost.\nreport: " in capsys.readouterr().out
+    assert "There was harm in 2 of 2 trials: 64 of 116 updates lost.\n" in capsys.readouterr().out
     assert sweep.main([*arguments, "--fail-on-harm"]) == 4
     result = SweepResult.load(tmp_path)
     assert (result.exit_code(), result.exit_code(fail_on_harm=True)) == (0, 4)

@@ -11,7 +11,7 @@ from click.testing import CliRunner
 
 from bench.cli import main
 from bench.cli.report import load
-from bench.report import conclusions, index, markdown, render
+from bench.report import index, markdown, render
 from bench.report.first_screen import opening, split
 from bench.report.panels import general_panels
 from bench.report.render import Drawn, Kept, kept_in, page
@@ -61,13 +61,11 @@ def test_an_old_conclusion_gets_a_table_and_its_third_sentence_is_folded(tmp_pat
 
 def test_a_large_grid_shows_its_extremes_its_violation_and_its_harm(tmp_path: Path) -> None:
     special = {7: made(7, verdict="invalid"), 9: made(9, harm=LOST)}
-    result = stored(tmp_path, [special.get(nodes) or made(nodes) for nodes in range(1, 21)])
+    result = stored(tmp_path, [special.get(nodes) or made(nodes) for nodes in range(1, 51)])
     found = opening(result, "Take 1. It is fast.", None)
-    assert found.table is not None and found.table.columns == ("unavailable", "violations", "harm")
-    assert [row.setting for row in found.table.rows] == ["1", "2", "7", "9", "19", "20"]
-    assert found.note.startswith("1 trial per cell.") and "6 of 20 cells" in found.note
+    shown = [row[0].text for row in found.scores.rows]
+    assert len(shown) == 12 and {"1", "7", "9", "50"} <= set(shown) and "12 of 50 rows" in found.scores.note
     assert found.lead.endswith("violated: nodes 7 (1 of 1 trial). Take 1.") and found.rest == ("It is fast.",)
-    assert "A property" not in opening(result, conclusions.answer(result), None).lead, "it is not said twice"
 
 
 def test_a_long_table_is_stored_whole_and_shortened_without_losing_the_marked_rows(tmp_path: Path) -> None:
@@ -79,8 +77,8 @@ def test_a_long_table_is_stored_whole_and_shortened_without_losing_the_marked_ro
 
 
 def test_the_terminal_ends_with_two_sentences_and_the_table(tmp_path: Path) -> None:
-    rest, lead, table = opening(stored(tmp_path, [made(1), made(2)]), "A. B. C.", None).text().split("\n\n")
-    assert (rest, lead, table.splitlines()[-2].split()[-3:]) == ("C.", "A. B.", ["2", "201", "ms"])
+    rest, lead, table, *_ = opening(stored(tmp_path, [made(1), made(2)]), "A. B. C.", None).text().split("\n\n")
+    assert (rest, lead) == ("C.", "A. B.") and "201 ms" in table.splitlines()[-1]
 
 
 @pytest.mark.parametrize(("metric", "title"), [("throughput_ops_s", "Throughput"), ("p99_s", "Response time, p99")])

@@ -17,7 +17,9 @@ from bench.checkers.verdict import Verdict
 from bench.faults.spec import Crash, FaultRecord
 from bench.history.emitted import STORED, Emitted, write_events
 from bench.history.storage import write_history
-from bench.report import advice, downloads, model, render, setup, single_trial, time_series, violations
+from bench.report import downloads, model, render, setup, single_trial, time_series, violations
+from bench.report.conclusions import answer
+from bench.report.first_screen import opening
 from bench.report.markdown import plain, write_markdown
 from bench.report.theme import THEMED, themed
 from bench.run import run_trial
@@ -38,7 +40,8 @@ def sweep(folder: Path, medians: list[float], spread: float = 0.1, **changes: ob
     for point, median in zip(points, medians, strict=True):
         for seed in range(20):
             value = median * (1 + spread * (seed - 9.5) / 10)
-            outcome = result(Trial(protocol="raft", seed=seed), value)
+            params = {"election_timeout_s": point["election_timeout_s"]}
+            outcome = result(Trial(protocol="raft", seed=seed, params=params), value)
             made.append(
                 Row(key=f"{point}{seed}", point=point, code_version="c", sitting=1, finished=0.0, result=outcome)
             )
@@ -50,11 +53,10 @@ def sweep(folder: Path, medians: list[float], spread: float = 0.1, **changes: ob
 
 
 def test_reversed_data_reverse_the_advice(tmp_path: Path) -> None:
-    first = advice.answer(sweep(tmp_path, [0.1, 0.2, 0.8]))
-    assert first.startswith("Election timeout 50-100 ms is the best by unavailable; the next, election timeout 150-300")
-    assert "Its median is 100 ms" in first
-    last = advice.answer(sweep(tmp_path, [0.8, 0.2, 0.1]))
-    assert last.startswith("Election timeout 500-1000 ms is the best by unavailable")
+    first = answer(sweep(tmp_path, [0.1, 0.2, 0.8]))
+    assert first == "Choose election timeout 50-100 ms: it has the shortest outage (100 ms)."
+    last = answer(sweep(tmp_path, [0.8, 0.2, 0.1]))
+    assert last.startswith("Choose election timeout 500-1000 ms")
 
 
 def test_of_throughput_more_is_better(tmp_path: Path) -> None:
@@ -65,16 +67,15 @@ def test_of_throughput_more_is_better(tmp_path: Path) -> None:
         )
         for rate, row in zip([100.0] * 20 + [500.0] * 20, made.rows, strict=True)
     )
-    told = advice.answer(SweepResult(tmp_path, made.description, rows))
-    assert told.startswith("Election timeout 150-300 ms is the best by throughput")
-    assert "Its median is 510" in told
+    told = answer(SweepResult(tmp_path, made.description, rows))
+    assert told == "Choose election timeout 150-300 ms: it has the highest throughput (510/s)."
 
 
 def test_cells_that_cannot_be_told_apart_are_said_so(tmp_path: Path) -> None:
-    told = advice.answer(sweep(tmp_path, [0.1, 0.1001, 0.0999], spread=0.5))
-    assert told.startswith("This grid cannot distinguish these cells by unavailable")
-    told = advice.answer(sweep(tmp_path, [0.1, 0.1001, 0.8], spread=0.5))
-    assert "and cannot be distinguished from election timeout 150-300 ms; the rest are worse." in told
+    told = answer(sweep(tmp_path, [0.1, 0.1001, 0.0999], spread=0.5))
+    assert "lead over election timeout 50-100 ms and election timeout 150-300 ms may be chance" in told
+    told = answer(sweep(tmp_path, [0.1, 0.1001, 0.8], spread=0.5))
+    assert "Its lead over election timeout 150-300 ms may be chance" in told
 
 
 def test_a_cell_with_a_violation_is_never_the_best(tmp_path: Path) -> None:
@@ -83,9 +84,9 @@ def test_a_cell_with_a_violation_is_never_the_best(tmp_path: Path) -> None:
     short = msgspec.structs.replace(first.spec, duration=100_000_000)
     bad = msgspec.structs.replace(made.rows[0], result=msgspec.structs.replace(first, verdict="invalid", spec=short))
     broken = SweepResult(tmp_path, made.description, (bad, *made.rows[1:]))
-    told = advice.answer(broken)
+    told = opening(broken, "", None).lead
     assert told.startswith("A property that must hold was violated: election timeout 50-100 ms (1 of 20 trials).")
-    assert "Election timeout 150-300 ms is the best" in told
+    assert "Choose election timeout 150-300 ms" in told
     words = text(render(broken, tmp_path / "a.html", conclusion()).read_text())
     assert words.index("was violated: election timeout 50-100 ms") < words.index("Take the first."), (
         "before what a script concludes"
@@ -94,7 +95,7 @@ def test_a_cell_with_a_violation_is_never_the_best(tmp_path: Path) -> None:
 
 def test_the_advice_is_the_reports_first_sentence(tmp_path: Path) -> None:
     words = text(render(sweep(tmp_path, [0.1, 0.2, 0.8]), tmp_path / "a.html").read_text())
-    assert words.index("is the best by unavailable") < words.index("More plots")
+    assert words.index("it has the shortest outage") < words.index("More plots")
 
 
 def test_where_an_axis_is_the_load_there_is_a_curve(tmp_path: Path) -> None:

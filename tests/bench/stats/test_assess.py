@@ -307,3 +307,11 @@ def test_an_outage_stays_a_lower_bound_where_its_true_end_was_not_seen(record: R
     result = judge(record)
     assert result.unavailable_censored
     assert result.unavailable_s == pytest.approx(3.0, abs=0.02)
+
+
+def test_a_slow_recovery_is_not_void_for_the_operations_that_it_prevented() -> None:
+    trial = Trial(protocol="raft", duration=2 * S)
+    rows = [*steady(0, 300 * MS, 30 * MS), *steady(1800 * MS, 2 * S, 30 * MS)]
+    crash = FaultRecord(kind="crash", targets=("n1",), start=300 * MS, end=None)
+    result = judge(RunRecord(history=history(rows), faults=[crash]), trial)
+    assert (result.operations.ok < 20, result.trial) == (True, "complete") and result.unavailable_s > 1.4

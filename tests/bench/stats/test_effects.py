@@ -9,8 +9,7 @@ import pytest
 from scipy import stats
 
 from bench.stats.effects import cliffs_delta, effect, ratio
-from bench.stats.groups import rank, warnings_of
-from bench.stats.intervals import interval
+from bench.stats.groups import rank
 
 
 def test_delta_is_what_its_definition_says() -> None:
@@ -76,13 +75,11 @@ def test_the_sentence_is_rarely_wrong_for_equal_cells_and_for_different_ones() -
     assert not any(each.indistinguishable for each in apart)
 
 
-def test_few_trials_tell_nothing_and_warn() -> None:
-    few = rank({"a": [1.0, 1.1, 1.2], "b": [9.0, 9.1, 9.2]}, "x")
+def test_three_trials_can_show_a_difference_and_two_cannot() -> None:
+    assert rank({"a": [1.0, 1.1, 1.2], "b": [9.0, 9.1, 9.2]}, "x").clear
+    few = rank({"a": [1.0, 1.1], "b": [9.0, 9.1]}, "x")
     assert few.indistinguishable and few.few == ("a", "b")
-    assert "a comparison needs at least 8" in few.sentence()
-    cells = [interval([1.0, 2.0, 3.0]), interval(list(range(20)))]
-    assert warnings_of(cells)[0].startswith("1 of 2 cells have fewer than 8 trials (the minimum is 3)")
-    assert warnings_of(cells[1:]) == []
+    assert "a comparison needs at least 3" in few.sentence()
 
 
 def test_trials_that_never_ended_are_the_worst() -> None:

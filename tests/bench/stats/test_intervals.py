@@ -19,7 +19,6 @@ def test_a_median_interval_covers_the_true_median_about_as_often_as_it_says(rng:
     covered = 0
     for i in range(150):
         found = interval(rng.lognormal(0.0, 0.6, size=40), seed=i)
-        assert found.method in ("bca", "percentile")
         covered += found.low <= 1.0 <= found.high
     assert 0.88 <= covered / 150 <= 0.995
 
@@ -30,10 +29,14 @@ def test_more_trials_narrow_it(rng: np.random.Generator) -> None:
     assert not many.few
 
 
-def test_few_trials_get_a_t_interval_and_a_flag() -> None:
-    found = interval([1.0, 2.0, 3.0])
-    assert (found.method, found.few, found.estimate) == ("t", True, 2.0)
-    assert found.high - 2.0 == pytest.approx(4.303 / math.sqrt(3), rel=1e-3)
+def test_few_trials_get_their_median_and_their_range() -> None:
+    found = interval([0.2, 0.201, 0.21, 0.214, 0.481])
+    assert (found.estimate, found.low, found.high, found.few) == (0.21, 0.2, 0.481, True)
+
+
+def test_the_interval_of_a_tail_covers_it(rng: np.random.Generator) -> None:
+    found = [interval(rng.uniform(size=60), 0.9) for _ in range(300)]
+    assert found[0].level >= 0.95 and sum(each.low <= 0.9 <= each.high for each in found) >= 280
 
 
 @pytest.mark.parametrize("values", [[], [1.0], [math.nan, 3.0]])
@@ -54,7 +57,7 @@ def test_unobserved_trials_are_left_out(rng: np.random.Generator) -> None:
 
 def test_equal_values_give_an_exact_interval() -> None:
     found = interval([0.25] * 12)
-    assert (found.low, found.high, found.method) == (0.25, 0.25, "exact")
+    assert (found.low, found.high) == (0.25, 0.25)
 
 
 def test_ties_do_not_leave_it_without_bounds() -> None:
@@ -110,9 +113,9 @@ def test_a_quantile_among_censored_trials_is_infinite_and_one_below_them_is_not(
     assert tail.high == math.inf
 
 
-def test_few_trials_with_a_censored_one_have_no_mean() -> None:
+def test_few_trials_with_a_censored_one_keep_their_median() -> None:
     found = interval([1.0, 2.0, math.inf])
-    assert (found.estimate, found.known, found.n) == (math.inf, False, 3)
+    assert (found.estimate, found.high, found.n) == (2.0, math.inf, 3)
 
 
 def test_all_trials_censored_are_infinite_without_a_doubt() -> None:

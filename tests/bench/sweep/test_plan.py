@@ -91,7 +91,7 @@ def test_seeds_are_added_where_the_interval_is_wide(tmp_path: Path, monkeypatch:
     told = " ".join(remarks(result))
     assert "20 to 50 seeds per cell" in told
     assert "1 of 2 cells stayed wider; the widest, nodes 9, is at +-" in told
-    assert answer(result).startswith("nodes 1 is the best by unavailable; the next, nodes 9, is at")
+    assert answer(result).startswith("Choose nodes 1: it has the shortest outage")
 
 
 @pytest.mark.representatives(1)
@@ -299,8 +299,7 @@ def test_a_script_whose_conclusion_fails_keeps_its_trials(tmp_path: Path, capsys
 def test_cells_that_are_alike_are_said_to_be(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(fake, "run_trial", lambda t, **_: (fake.result(t, 0.1 + (t.seed * 37 % 20) / 1000), None))
     result = sweep(seeds=20).run(options(tmp_path / "run"))
-    assert answer(result) == "This grid cannot distinguish these cells by unavailable: 20 trials per cell."
-    assert answer(result) in remarks(result)
+    assert answer(result) == "Choose nodes 1: these trials show no difference from any other setting."
 
 
 def test_the_order_of_live_trials_is_tested(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -325,7 +324,7 @@ def test_a_cell_with_a_violation_is_not_ranked(tmp_path: Path, monkeypatch: pyte
 
     monkeypatch.setattr(fake, "run_trial", run_trial)
     told = answer(sweep(seeds=20).run(options(tmp_path / "run")))
-    assert told == "1 of 2 cells violate what they promise (nodes 1); fewer than two others are left to compare."
+    assert told.startswith("Choose nodes 9: it is the only setting without a violation.")
 
 
 def test_a_rate_is_not_shown_as_a_duration() -> None:

@@ -1,0 +1,48 @@
+"""Sweeps of made-up trials, whose right answer is known."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from bench.report.conclusions import answer
+from bench.results.result import SweepResult
+from bench.results.store import Description, Row
+from bench.trial import Latency, Result, Trial
+from bench.workload.spec import Workload
+
+from ..sweep import fake
+
+OPEN = Trial(protocol="raft", workload=Workload(rate=100.0))
+CLOSED = Trial(protocol="raft")
+
+
+def cell(outage: float = 0.2, p99: float | None = 0.01, *, spec: Trial = OPEN, n: int = 3, **more: Any) -> list[Result]:
+    """Trials that differ from each other by 1%."""
+    unserved = more.pop("unserved", 0.0)
+    factors = [1 + (at - (n - 1) / 2) / 100 for at in range(n)]
+    latencies = [Latency(p50=0.002, p99=p99 and p99 * factor, censored=unserved) for factor in factors]
+    return [fake.result(spec, outage * factors[at], latency_s=latencies[at], **more) for at in range(n)]
+
+
+def swept(cells: Iterable[tuple[dict[str, Any], list[Result]]], **described: Any) -> SweepResult:
+    """The axis ``nodes`` is a setting, and every other one a condition."""
+    listed, rows = list(cells), []
+    for point, trials in listed:
+        for at, each in enumerate(trials):
+            spec = msgspec.structs.replace(each.spec, nodes=point.get("nodes", 3), seed=at + 1)
+            result = msgspec.structs.replace(each, spec=spec, seed=at + 1)
+            rows.append(Row(key=f"{point}{at}", point=point, code_version="", sitting=1, finished=0, result=result))
+    points = tuple(point for point, _ in listed)
+    return SweepResult(Path("nowhere"), Description(name="raft", question="?", points=points, **described), tuple(rows))
+
+
+def by_nodes(*cells: list[Result], **described: Any) -> SweepResult:
+    return swept((({"nodes": at}, trials) for at, trials in enumerate(cells, 1)), **described)
+
+
+def told(*cells: list[Result], **described: Any) -> str:
+    return answer(by_nodes(*cells, **described))

@@ -1,0 +1,99 @@
+"""Seeded properties of the summary: a cell never gains by getting worse, and equal cells seldom differ."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+import pytest
+from msgspec.structs import replace
+from scipy import stats
+
+from bench.stats.significance import below, p_value
+from bench.summary import summarize
+from bench.summary.trends import trends_of
+from bench.trial import Harm, Latency, Result
+
+from ..sweep import fake
+from .made import OPEN, by_nodes
+
+NOISES = {
+    "normal": lambda rng: rng.normal(1, 0.1),
+    "long tail": lambda rng: rng.lognormal(0, 0.5),
+    "an election timeout": lambda rng: rng.uniform(1, 2),
+    "a split vote in one of ten": lambda rng: rng.uniform(1, 2) + 2 * (rng.random() < 0.1),
+}
+LONG = pytest.mark.long
+
+
+def trial(outage: float, p99: float, p50: float) -> Result:
+    latency = Latency(p50=p50 / 100, p99=p99 / 10)
+    return fake.result(OPEN, outage / 5, latency_s=latency, harm={"stale_reads": Harm(0, 100)})
+
+
+def worse(result: Result, how: int, factor: float) -> Result:
+    latency = result.latency_s
+    changes: list[dict[str, Any]] = [
+        {"unavailable_s": result.unavailable_s * factor},
+        {"latency_s": replace(latency, p99=latency.p99 * factor)},
+        {"latency_s": replace(latency, p50=latency.p50 * factor)},
+        {"latency_s": replace(latency, p99=None, censored=0.2)},
+        {"harm": {"stale_reads": Harm(5, 100)}},
+        {"unavailable_censored": True},
+        {"overloaded": True},
+        {"verdict": "invalid"},
+    ]
+    return replace(result, **changes[how])
+
+
+def winner(cells: list[list[Result]]) -> int | None:
+    found = summarize(by_nodes(*cells)).winner
+    return found and found.point["nodes"] - 1
+
+
+@pytest.mark.parametrize("seeds", [40, pytest.param(2000, marks=LONG)])
+def test_making_a_cell_worse_never_makes_it_win(seeds: int) -> None:
+    for seed in range(seeds):
+        rng = np.random.default_rng(seed)
+        spread, count = rng.choice([0.01, 0.1, 0.4]), rng.choice([1, 3, 5])
+        levels = rng.choice([1, 1.05, 1.5, 3], size=(rng.integers(2, 5), 3))
+        cells = [[trial(*level * rng.lognormal(0, spread, 3)) for _ in range(count)] for level in levels]
+        at = int(rng.choice([at for at in range(len(cells)) if at != winner(cells)]))
+        how, factor = rng.integers(8), rng.choice([1.03, 1.5, 10])
+        cells[at] = [worse(each, how, factor) for each in cells[at]]
+        assert winner(cells) != at, seed
+
+
+@pytest.mark.parametrize(
+    ("noise", "cells", "trials", "draws"),
+    [
+        ("long tail", 3, 3, 60),
+        *(
+            pytest.param(noise, cells, trials, 400, marks=LONG)
+            for noise in NOISES
+            for cells, trials in ((2, 3), (3, 3), (8, 3), (3, 5), (4, 20))
+        ),
+    ],
+)
+def test_equal_cells_differ_in_at_most_one_sweep_of_twenty(noise: str, cells: int, trials: int, draws: int) -> None:
+    rng, as_settings, as_conditions = np.random.default_rng(7), 0, 0
+    for _ in range(draws):
+        grid = [[trial(*(NOISES[noise](rng) for _ in range(3))) for _ in range(trials)] for _ in range(cells)]
+        summary = summarize(by_nodes(*grid))
+        as_settings += len(summary.decisions[0].tied) < cells - 1
+        as_conditions += any(each.changes for each in trends_of(summary.leading, summary.measures))
+    print(f"{noise}, {cells} cells of {trials}: {as_settings / draws:.1%} and {as_conditions / draws:.1%}")
+    assert max(as_settings, as_conditions) <= stats.binom.ppf(0.95, draws, 0.05)
+
+
+def test_three_trials_suffice_for_a_difference_of_many_times_their_spread() -> None:
+    assert below([0.0125, 0.0127, 0.0131], [0.171, 0.178, 0.19], comparisons=100)
+    assert not below([0.0125, 0.0127], [0.171, 0.178])
+    assert not below([1.0001] * 20, [1.01] * 20), "1% decides nothing"
+
+
+@pytest.mark.parametrize("trials", [3, 5, 25])
+def test_the_test_is_that_of_welch_and_yuen_on_logarithms(trials: int) -> None:
+    rng = np.random.default_rng(trials)
+    a, b = rng.lognormal(0, 0.2, trials), rng.lognormal(0.6, 0.4, trials + 1)
+    assert p_value(a, b) == pytest.approx(stats.ttest_ind(np.log(a), np.log(b), equal_var=False, trim=0.1).pvalue)

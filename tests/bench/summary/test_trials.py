@@ -1,0 +1,31 @@
+"""What single simulated trials must report, so that a summary of them can be right."""
+
+from __future__ import annotations
+
+from bench import make_trial, run_trial
+from bench.results.outages import longest_outage
+from bench.trial import Result
+
+NARROW = {"param": ["max_in_flight=1", "max_entries=1"], "workload": "cas-only", "latency": "5ms"}
+"""Raft with one entry per round trip of 10 ms, which carries just under 100 requests per second."""
+
+
+def simulated(protocol: str, **options: object) -> Result:
+    return run_trial(make_trial(protocol, runtime="sim", **options)).result
+
+
+def test_overload_is_no_violation_and_exits_as_a_void_trial() -> None:
+    result = simulated("raft", rate=150, duration=3, liveness="1s", **NARROW)
+    assert (result.overloaded, result.checks["liveness"], result.exit_code()) == (True, "unknown", 3)
+    assert simulated("raft", rate=80, duration=3, **NARROW).exit_code() == 0
+
+
+def test_a_stall_and_a_slow_network_are_no_overload() -> None:
+    assert not simulated("raft", rate=200, duration=2, fault="pause servers at 500ms for 1s").overloaded
+    assert not simulated("abd", rate=200, duration=1.5, latency="100ms").overloaded
+
+
+def test_keys_that_are_away_have_an_outage_while_the_others_are_served() -> None:
+    options = {"nodes": 5, "keys": 100, "rate": 50, "duration": 3, "fault": "crash n5 at 500ms for 2s"}
+    result = simulated("ring", param="replicas=1", latency="1ms", **options)
+    assert result.unavailable_s < 0.3 and 1.5 < longest_outage(result)[0] < 3
