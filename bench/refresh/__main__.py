@@ -14,6 +14,8 @@ from ..literal import escaped_output
 from ..sweep import scripts
 from ..sweep.published import PROVENANCE, RESULTS, Published
 from . import pages
+from .recorded import Recorded
+from .simulated import republish
 from .stale import Finding, examine
 
 STATES = ("current", "regenerated", "stale", "unchecked", "failed")
@@ -31,18 +33,29 @@ def command_for(record: Published) -> list[str]:
     return words
 
 
-def regenerate(folder: Path, jobs: int | None) -> None:
-    """Run the recorded command.
+def regenerate(folder: Path, jobs: int | None, live: bool = True) -> str:
+    """Run the recorded command, or without ``live`` only its simulated trials. Returns what was run.
 
     Raises:
         UsageError: it published nothing. Its exit code does not say so, as a sweep may be meant to find violations.
     """
     record, before = Published.read(folder), (folder / PROVENANCE).stat().st_mtime_ns
+    if any(cell.live for cell in record.cells):
+        recorded = Recorded.load(record)
+        if not live:
+            republish(recorded, folder, jobs)
+            return f"the simulated trials of {record.command}"
+        if recorded.absent:
+            raise UsageError(
+                f"its live trials must be repeated, but the script leaves out {recorded.absent[0].label} here: "
+                f"install that system, or run {record.command} to publish without it"
+            )
     words = [sys.executable, "-m", *command_for(record), "--plain", *(["--jobs", str(jobs)] if jobs else [])]
     done = subprocess.run(words, capture_output=True, text=True, check=False)
     if (folder / PROVENANCE).stat().st_mtime_ns == before:
         said = (done.stderr.strip() or done.stdout.strip()).rpartition("\n")[2]
         raise UsageError(f"{record.command} did not replace this result: {said}")
+    return Published.read(folder).command
 
 
 def unmoved(results: Path) -> int:
@@ -54,9 +67,10 @@ def unmoved(results: Path) -> int:
 @click.command(context_settings={"help_option_names": ["-h", "--help"]})
 @click.argument("names", nargs=-1)
 @click.option("--check", is_flag=True, help="Change nothing, and exit with code 1 if a result or a page is stale.")
+@click.option("--full", is_flag=True, help="Compare all simulated trials and the recommendation, not only a sample.")
 @click.option("--jobs", type=click.IntRange(min=1), help="Simulated trials at once.  [default: every core]")
 @escaped_output()
-def main(names: tuple[str, ...], check: bool, jobs: int | None) -> None:
+def main(names: tuple[str, ...], check: bool, full: bool, jobs: int | None) -> None:
     """Regenerate the stale results in results/, then refresh the pages that include them.
 
     NAMES are sections or results, such as consensus-algorithms or families. The default is all of them.
@@ -71,11 +85,10 @@ def main(names: tuple[str, ...], check: bool, jobs: int | None) -> None:
     counts: Counter[str] = Counter()
     for folder in (each for each in folders if not names or set(names) & set(called[each])):
         try:
-            found = examine(folder)
+            found = examine(folder, full=full, jobs=jobs)
             print(f"{found.state:12}{called[folder][2]}: {found.reason}", flush=True)
             if found.state == "stale" and not check:
-                regenerate(folder, jobs)
-                found = Finding("regenerated", Published.read(folder).command)
+                found = Finding("regenerated", regenerate(folder, jobs, found.live))
         except UsageError as error:
             found = Finding("failed", str(error))
         if found.state in ("regenerated", "failed"):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import ast
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -47,6 +47,15 @@ def script_digest(script: Path, name: str = "sweep") -> str:
         used |= more
         reached.update(*(_names(body[at]) for at in more))
     return _digest([_syntax(body[at]) for at in sorted(used)])
+
+
+def measure_digest(script: Path, measure: Callable[..., Any] | None) -> str:
+    """A hash of the code that adds the script's own metrics to a trial. Stored trials hold while it is the same."""
+    if measure is None:
+        return ""
+    name = getattr(measure, "__name__", "")
+    defined = any(name in _defined(each) for each in ast.parse(script.read_bytes()).body)
+    return script_digest(script, name if defined else "sweep")
 
 
 def _defined(statement: ast.stmt) -> set[str]:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import csv
+import gzip
 import re
 import shlex
+import zlib
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -14,14 +16,18 @@ import msgspec
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..report.basis import ALIKE, basis
-from ..results.grid import Cell, axis_title
-from ..results.store import extra, flat
+from ..results.grid import Cell, axis_title, frozen
+from ..results.store import Row, extra, flat
 from ..stats.significance import FEWEST
 from ..trial import Result
 
 RESULTS = "results"
 PROVENANCE = "provenance.json"
 REFERENCE = "reference.csv"
+LIVE = "live.json.gz"
+SIMULATED = "simulated"
+"""The subfolder with a newer simulated part, in a result that was published without :data:`LIVE`."""
+ORIGIN = ("commit", "dirty", "code_version", "time", "machine", "versions")
 
 
 class Ran(msgspec.Struct, frozen=True):
@@ -41,6 +47,7 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         calibrated: the simulated service times were those of that machine.
         script_digest, grid_digest: see :mod:`bench.sweep.digests`. The first is empty if there is no script.
         cells: in the order of the grid, followed by those that a search added. A study has none.
+        live_origin: the :data:`ORIGIN` of the live trials, if they were kept from an earlier run.
     """
 
     command: str
@@ -54,6 +61,7 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
     script_digest: str
     grid_digest: str
     cells: tuple[Ran, ...]
+    live_origin: dict[str, Any] | None = None
 
     @classmethod
     def read(cls, folder: Path) -> Published:
@@ -75,12 +83,50 @@ class Published(msgspec.Struct, frozen=True, kw_only=True):
         """The command as arguments."""
         return shlex.split(self.command)
 
+    @property
+    def origin(self) -> dict[str, Any]:
+        """The code and the machine of the run."""
+        return {name: getattr(self, name) for name in ORIGIN}
+
     def write(self, folder: Path) -> None:
         """Write one line per field and per cell, which keeps both the file and its diffs short."""
         fields = msgspec.structs.asdict(self)
         cells = ",\n".join(f"    {_json(cell)}" for cell in fields.pop("cells"))
         lines = "".join(f'  "{name}": {_json(value)},\n' for name, value in fields.items())
         (folder / PROVENANCE).write_text(f'{{\n{lines}  "cells": [\n{cells}\n  ]\n}}\n', encoding="utf-8")
+
+
+class LiveTrials(msgspec.Struct, frozen=True):
+    """The live trials of a result that also has simulated ones, so that those can be repeated without them.
+
+    Attributes:
+        measure_digest: see :func:`bench.sweep.digests.measure_digest`.
+    """
+
+    measure_digest: str
+    rows: tuple[Row, ...]
+
+    @classmethod
+    def read(cls, folder: Path) -> LiveTrials:
+        """The live trials of a published result.
+
+        Raises:
+            UsageError: they cannot be read.
+        """
+        try:
+            found = msgspec.json.decode(gzip.decompress((folder / LIVE).read_bytes()), type=cls)
+        except (msgspec.MsgspecError, OSError, EOFError, zlib.error) as error:
+            raise UsageError(f"{LIVE} cannot be read: {error}") from None
+        points = ({name: frozen(value) for name, value in row.point.items()} for row in found.rows)
+        rows = (msgspec.structs.replace(row, point=point) for row, point in zip(found.rows, points, strict=True))
+        return cls(found.measure_digest, tuple(rows))
+
+    def write(self, folder: Path) -> None:
+        """Write them without the paths of the machine that ran them."""
+        results = (msgspec.structs.replace(row.result, history="", provenance={}) for row in self.rows)
+        rows = (msgspec.structs.replace(row, result=result) for row, result in zip(self.rows, results, strict=True))
+        content = msgspec.json.encode(LiveTrials(self.measure_digest, tuple(rows)))
+        (folder / LIVE).write_bytes(gzip.compress(content, mtime=0))
 
 
 def _json(value: Any) -> str:
@@ -97,7 +143,11 @@ def basis_of(folder: Path) -> str:
         rows = list(csv.DictReader(file))
     sizes = [(row["world"], int(row["complete"])) for row in rows]
     alike = re.search(rf"{ALIKE}(.*): \d", details.read_text(encoding="utf-8")) if details.is_file() else None
-    return basis(sizes, alike_by=alike[1] if alike and not _apart(rows, alike[1]) else "")
+    said = basis(sizes, alike_by=alike[1] if alike and not _apart(rows, alike[1]) else "")
+    if (folder / SIMULATED).is_dir():
+        return f"{said} The simulated numbers are out of date; the result's folder `{SIMULATED}` has newer ones."
+    kept = (folder / LIVE).is_file() and Published.read(folder).live_origin
+    return f"{said} The live trials ran on earlier code than the simulated ones." if kept else said
 
 
 def _apart(rows: Sequence[dict[str, str]], title: str) -> bool:
@@ -116,9 +166,9 @@ def _apart(rows: Sequence[dict[str, str]], title: str) -> bool:
 
 def write_basis(folder: Path) -> None:
     """Put those sentences below the result's own table, once its other files are written."""
-    if (folder / "table.md").is_file():
-        with (folder / "table.md").open("a", encoding="utf-8") as file:
-            file.write(f"\n{basis_of(folder)}\n")
+    if (table := folder / "table.md").is_file():
+        rows = table.read_text(encoding="utf-8").partition("\n\n")[0].rstrip()
+        table.write_text(f"{rows}\n\n{basis_of(folder)}\n", encoding="utf-8")
 
 
 def row_of(result: Result) -> dict[str, str]:

@@ -21,8 +21,8 @@ from ..report.conclusions import concluded
 from ..results.grid import Cell, Point, calibrated, describe, expand
 from ..results.result import ENDED_EARLY, Options, SweepResult
 from ..results.store import Description, Row, RunFolder
-from .digests import grid_digest, script_digest
-from .published import PROVENANCE, RESULTS, Published, Ran, sample, write_basis, write_reference
+from .digests import grid_digest, measure_digest, script_digest
+from .published import ORIGIN, PROVENANCE, RESULTS, LiveTrials, Published, Ran, sample, write_basis, write_reference
 from .runtimes import only_live
 
 if TYPE_CHECKING:
@@ -187,6 +187,17 @@ def _size(ran: Description, cells: Sequence[Cell], trials: dict[tuple[int, str],
     return [*words, *(["--live", str(ran.live or live)] if live else ["--no-live"])]
 
 
+@dataclass(frozen=True)
+class Publication:
+    """All that goes into a published result. ``trials`` has the rows of each cell's index and runtime, by seed."""
+
+    record: Published
+    result: SweepResult
+    cells: Sequence[Cell]
+    trials: dict[tuple[int, str], list[Row]]
+    measure_digest: str
+
+
 def publish(sweep: Sweep, options: Options, result: SweepResult, target: Target) -> Published:
     """Replace the published result with that of this run.
 
@@ -194,8 +205,17 @@ def publish(sweep: Sweep, options: Options, result: SweepResult, target: Target)
         UsageError: the run is incomplete, its conclusion or a plot fails, or the folder cannot be written to. The
             earlier result is left as it was.
     """
-    from ..report.publication import write_files
+    publication = gather(sweep, options, result, target)
+    write(publication, sweep, target.folder)
+    return publication.record
 
+
+def gather(sweep: Sweep, options: Options, result: SweepResult, target: Target) -> Publication:
+    """The trials of this run that are published, and the record of how they were made.
+
+    Raises:
+        UsageError: the run is incomplete.
+    """
     ran = result.description
     grid, cells = _cells(sweep, options, ran)
     trials = _trials(result, cells)
@@ -212,29 +232,44 @@ def publish(sweep: Sweep, options: Options, result: SweepResult, target: Target)
     # Workers finish in any order, which must not move an interval. Live trials keep theirs, as it is analysed.
     rows = [row for each in trials.values() for row in each]
     result = replace(result, rows=tuple(sorted(rows, key=lambda row: row.finished * (row.result.runtime == "ray"))))
-    conclusion, problem = concluded(result, sweep.conclude)
-    if problem:
-        raise UsageError(f"nothing is published, as {problem}")
     origin = ran.sittings[-1]
     record = Published(
         command=shlex.join(words),
-        **{name: origin[name] for name in ("commit", "dirty", "code_version", "time", "machine", "versions")},
+        **{name: origin[name] for name in ORIGIN},
         calibrated=ran.calibration is not None,
         script_digest="" if target.script is None else script_digest(target.script),
         grid_digest=grid_digest(grid),
         cells=tuple(Ran(cell.point, len(trials[cell.index, "sim"]), len(trials[cell.index, "ray"])) for cell in cells),
     )
+    measured = "" if target.script is None else measure_digest(target.script, sweep.measure)
+    return Publication(record, result, cells, trials, measured)
+
+
+def write(publication: Publication, sweep: Sweep, folder: Path) -> None:
+    """Draw the conclusion, and replace the result in ``folder``.
+
+    Raises:
+        UsageError: the conclusion or a plot fails, or the folder cannot be written to. It is then left as it was.
+    """
+    from ..report.publication import write_files
+
+    result, cells, trials = publication.result, publication.cells, publication.trials
+    conclusion, problem = concluded(result, sweep.conclude)
+    if problem:
+        raise UsageError(f"nothing is published, as {problem}")
+    live = tuple(row for row in result.rows if row.result.runtime == "ray")
     simulated = [
         (cell.index, trials[cell.index, "sim"]) for cell in sample([c for c in cells if trials[c.index, "sim"]])
     ]
-    with replacing(target.folder) as new:
+    with replacing(folder) as new:
         write_files(result, conclusion, new)
         if simulated:
             # The seeds take turns, so that the check does not rest on the faults that one seed happens to draw.
             write_reference(new, [(cell, own[at % len(own)].result) for at, (cell, own) in enumerate(simulated)])
-        record.write(new)
+        if simulated and live and publication.record.script_digest:
+            LiveTrials(publication.measure_digest, live).write(new)
+        publication.record.write(new)
         write_basis(new)
-    return record
 
 
 @contextmanager

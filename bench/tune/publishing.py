@@ -7,6 +7,7 @@ import tempfile
 from collections.abc import Sequence
 from dataclasses import replace
 from pathlib import Path
+from typing import Any
 
 import msgspec
 
@@ -27,8 +28,9 @@ from .panels import panels
 from .study import Study
 
 REFERENCE = "reference.json"
-"""The first fresh trial of some finalists. A live study has none."""
+"""The first fresh trials of some finalists. A live study has none."""
 COMPARED = 3
+COMPARED_SEEDS = 20
 
 
 def target_of(study: Study, options: TuneOptions, script: Path | None) -> Target:
@@ -73,12 +75,13 @@ def _command(study: Study, options: TuneOptions, result: StudyResult, target: Ta
 
 
 def _reference(study: Study, result: StudyResult, folder: Path) -> list[Measurement]:
-    seed = fresh_seeds(study)[0]
+    seeds = fresh_seeds(study)[:COMPARED_SEEDS]
     points = [each.point for each in result.finalists[:COMPARED]]
-    if study.trial is not None and study.build(points[0], seed).runtime != "sim":
+    if study.trial is not None and study.build(points[0], seeds[0]).runtime != "sim":
         return []
-    first = [each for each in reversed(Log(folder).kept.values()) if each.seed == seed]
-    found = [next(each for each in first if same_point(each.point, point)) for point in points]
+    kept = Log(folder).kept.values()
+    by_seed = ({each.seed: each for each in kept if same_point(each.point, point)} for point in points)
+    found = [trials[seed] for trials in by_seed for seed in seeds if seed in trials]
     return [msgspec.structs.replace(each, key="", version="", took_s=0.0, result=None) for each in found]
 
 
@@ -111,12 +114,12 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
         write_basis(new)
 
 
-def measured_again(study: Study, stored: Sequence[Measurement]) -> list[Measurement]:
-    """The same trials with today's code."""
+def measured_again(study: Study, wanted: Sequence[tuple[dict[str, Any], int]]) -> list[Measurement]:
+    """The trials of these points and seeds, with today's code."""
     with tempfile.TemporaryDirectory() as folder:
         measuring = Measuring(study, Log(Path(folder)), jobs=1)
         try:
-            return measuring.measure([(each.point, each.seed) for each in stored])
+            return measuring.measure(wanted)
         finally:
             measuring.close()
 

@@ -112,8 +112,28 @@ def test_a_result_is_stale_when_its_meaning_changes_and_only_then(tmp_path: Path
         found = examine(FOLDER)
         assert (found.state, why in found.reason) == ("stale", True)
     TOY.write_text(SCRIPT)
-    Path("factor").write_text("3")
-    assert examine(FOLDER).reason == "kind b|c, size 2, seed 2: cost_s was 0.008, is 0.012"
+    Path("factor").write_text("2.1")
+    found = examine(FOLDER)
+    assert (found.state, "1 changed, but not what is published" in found.reason) == ("current", True)
+    Path("factor").write_text("30")
+    found = examine(FOLDER)
+    assert (found.state, found.live) == ("stale", False)
+    assert found.reason.startswith("kind b|c, size 2: the median of cost_s was 0.008, and is ")
+
+
+def test_a_full_comparison_finds_another_recommendation_and_cells_outside_the_sample() -> None:
+    edit(TOY, 'recommended=kind == "a"', "recommended=mean == means.min()")
+    edit(TOY, "size * seed * factor", 'size * (100 + seed) * factor * (1 + Path(f"slow-{kind}-{size}").exists())')
+    Path("factor").write_text("1.001")
+    publish(*run())
+    assert examine(FOLDER, full=True, jobs=1).state == "current"
+    Path("factor").write_text("0.999")
+    assert examine(FOLDER).state == "current"
+    assert examine(FOLDER, full=True, jobs=1).reason == "it recommended a, and now b\\|c"
+    Path("factor").write_text("1.001")
+    Path("slow-b|c-3").touch()
+    assert examine(FOLDER).state == "current"
+    assert examine(FOLDER, full=True, jobs=1).reason.startswith("kind b|c, size 3: the median of cost_s was")
 
 
 def test_rows_differ_by_more_than_their_last_digits() -> None:

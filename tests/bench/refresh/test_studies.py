@@ -49,8 +49,11 @@ def test_a_finished_study_is_published_and_found_stale() -> None:
     assert Published.read(FOLDER).command == "bench tune toy.py --candidates 96 --confirm 9 --publish"
     assert "| **x 2** |" in (FOLDER / "table.md").read_text()
     assert examine(FOLDER).state == "current"
+    Path("base").write_text("1.001")
+    assert (examine(FOLDER).state, examine(FOLDER, full=True).state) == ("current", "stale")
     Path("base").write_text("2")
-    assert (examine(FOLDER).state, examine(FOLDER).reason) == ("stale", "x 2: cost changed")
+    found = examine(FOLDER)
+    assert (found.state, found.reason.partition(";")[0]) == ("stale", "x 2: the median of cost was 1.01, and is 2.01")
     Path("toy.py").write_text(SCRIPT.replace("** 2", "** 4"))
     assert examine(FOLDER).reason == "the code of toy.py has changed"
 

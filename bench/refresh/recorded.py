@@ -1,0 +1,69 @@
+"""The sweep of a published result, loaded from today's script with the recorded arguments."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from ..errors import UsageError
+from ..results.grid import Cell, Point, frozen
+from ..results.result import Options
+from ..sweep import Sweep, scripts
+from ..sweep.command import parse
+from ..sweep.published import Published, Ran
+from ..sweep.publishing import cell_at
+
+
+def point_of(ran: Ran) -> Point:
+    """The point of a recorded cell, with ranges as tuples."""
+    return {name: frozen(value) for name, value in ran.point.items()}
+
+
+@dataclass(frozen=True)
+class Recorded:
+    """A published sweep and what its command means today.
+
+    Attributes:
+        grid: today's cells, with the ``absent`` ones in their recorded places.
+        absent: recorded cells that only ran live and that the script leaves out here, as it does with a server that
+            is not installed.
+    """
+
+    record: Published
+    script: Path
+    sweep: Sweep
+    options: Options
+    grid: list[Cell]
+    absent: list[Cell]
+
+    @classmethod
+    def load(cls, record: Published) -> Recorded:
+        """Load the script. Paths in the recorded command start from the current folder.
+
+        Raises:
+            UsageError: the command no longer works.
+        """
+        script = scripts.find(record.words[2])
+        sweep = scripts.load(script)
+        try:
+            options = parse(sweep, record.words[3:])
+        except SystemExit:
+            raise UsageError(f"the recorded command is invalid: {record.command}") from None
+        sweep = sweep.under(options)
+        grid = sweep.cells(options.overrides)[: options.cells]
+        offered, absent = [cell.point for cell in grid], []
+        for index, ran in enumerate(record.cells):
+            if ran.live and not ran.seeds and point_of(ran) not in offered:
+                try:
+                    cell = cell_at(sweep, point_of(ran), index)
+                except UsageError:  # the script no longer knows these values, so its grid has changed
+                    continue
+                absent.append(replace(cell, enough=sweep.enough and sweep.enough(**cell.point)))
+                grid.insert(index, absent[-1])
+        grid = [replace(cell, index=index) for index, cell in enumerate(grid)]
+        return cls(record, script, sweep, options, grid, absent)
+
+    def cell(self, point: Point, index: int) -> Cell:
+        """The cell at a point of the grid, or at one that a search added."""
+        found = next((cell for cell in self.grid if cell.point == point), None)
+        return cell_at(self.sweep, point, index) if found is None else replace(found, index=index)
