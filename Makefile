@@ -70,9 +70,10 @@ pure: setup
 background-%:
 	@nice $(MAKE) --no-print-directory $*
 
-# Every test at full length, real servers and benchmarks included; after a kill it goes on where it was.
-long: lint
-	$(BIN)/python -m tests.long $(PARTS)
+# The next shard of every test at full length, on a frozen commit (docs/testing.md). ARGS=--status lists what has passed.
+# COMMIT counts only on the command line, because CI systems export a variable of that name.
+long: setup
+	$(BIN)/python -m tests.long $(PARTS) $(if $(filter command line,$(origin COMMIT)),--commit='$(COMMIT)') $(ARGS)
 
 # The tests nearest to what changed since the last commit, or since BASE, for about a minute.
 near: setup
