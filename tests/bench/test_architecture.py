@@ -33,7 +33,7 @@ def test_the_picture_has_a_path_for_each_import_between_rooms(imports: dict[str,
 
 
 def test_each_step_of_a_sweep_names_a_function_in_the_linked_file() -> None:
-    page = (ROOT / "docs" / "house.md").read_text()
+    page = (ROOT / "docs" / "architecture.md").read_text()
     link = r"\[`([\w.]+)`\]\(\.\./([\w/]+)\.py\)"
     steps = re.findall(r"^\| \d+ \| (.*?) \|", page, re.MULTILINE)
     assert steps and all(re.fullmatch(link, step) for step in steps)
