@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -16,6 +16,21 @@ from .uris import local_path
 F = TypeVar("F", bound=Callable[..., Any])
 
 WANT_HELP = "What to choose a setting by, such as 'p99 <= 50ms, then outage'. Exit code 4 if none meets it."
+
+
+def joined_values(words: Iterable[str]) -> tuple[str, ...]:
+    """The words of a command line, with a list of values in one piece again where the shell split it at a space.
+
+    >>> joined_values(["raft", "nodes=3,", "5", ",", "7", "rate=1,", "clients=2"])
+    ('raft', 'nodes=3,5,7', 'rate=1,', 'clients=2')
+    """
+    found: list[str] = []
+    for word in words:
+        if found and "=" in found[-1] and "=" not in word and (found[-1].endswith(",") or word.startswith(",")):
+            found[-1] += word
+        else:
+            found.append(word)
+    return tuple(found)
 
 
 class SectionedOption(click.Option):

@@ -113,14 +113,20 @@ def _register(family: Family, owner: Owner, source: Source, attribute: str) -> s
     return name
 
 
-def _find(given: Path) -> Path:
-    """The file beside the script that names it, or else in the current folder."""
+def locate(given: Path) -> Path | None:
+    """The file beside the script that names it, or else in the current folder; None if there is none."""
     frames = (frame.f_globals for frame, _ in traceback.walk_stack(None))
     caller = Source.of(next((each for each in frames if not each.get("__name__", "").startswith("bench.")), {}))
     beside = [] if caller is None or caller.is_library else [caller.path.parent]
     for folder in (*beside, Path(), *loading.folders):
         if os.path.isfile(folder / given):
             return (folder / given).resolve()
+    return None
+
+
+def _find(given: Path) -> Path:
+    if (found := locate(given)) is not None:
+        return found
     others = [str(each) for each in sorted(given.parent.glob("*.py")) if declares(each)]
     raise unknown_name("protocol file", str(given), others) if others else UsageError(f"there is no file {given}")
 

@@ -11,7 +11,7 @@ import click
 
 from .. import waiting
 from ..errors import UsageError
-from ..options import NUMBER, WANT_HELP, SectionedCommand, option, verb
+from ..options import NUMBER, WANT_HELP, SectionedCommand, joined_values, option, verb
 from .trial_options import OPTIONS, take, trial_options
 
 if TYPE_CHECKING:
@@ -125,7 +125,7 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
     from . import listing
 
     of_trials = take(given)
-    words = [] if script is None else [script, *overrides]
+    words = [] if script is None else list(joined_values([script, *overrides]))
     axes = [word for word in words if "=" in word and not os.path.isfile(word)]
     names = [*given["protocol"], *(word for word in words if word not in axes)]
     if not names and ("bin" in of_trials or any(word.startswith("bin=") for word in axes)):

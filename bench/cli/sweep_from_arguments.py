@@ -13,6 +13,7 @@ import msgspec
 from protocols.family import Family
 
 from .. import plugins
+from ..bundle import families
 from ..errors import UsageError, unknown_name
 from ..results.grid import UNUSED, axis_title, listed
 from ..sweep import Options, Sweep
@@ -41,8 +42,9 @@ def script_of(name: str | Path, what: str = "sweep") -> Path | None:
     Raises:
         UsageError: it is none of these.
     """
+    beside = families.locate(Path(name)) if str(name).endswith(".py") else None
     try:
-        path = find(name, what)
+        path = find(name if beside is None or beside == Path(name).resolve() else beside, what)
     except UsageError as error:
         text = str(name)
         if is_protocol(text):
@@ -136,6 +138,8 @@ def protocol_sweep(
 def _runtime(options: Options, torture: bool) -> str | None:
     """``ray`` unless the options ask for simulated trials; None if they ask for both kinds."""
     runtime = options.runtime
+    if runtime is None and options.seeds == 0 and not options.live:
+        raise UsageError("nothing to run with --seeds 0: give at least 1, or ask for live trials with --live")
     if runtime is None and (options.live == 0 or torture):
         runtime = "sim"
     if runtime is None and not (options.live and (options.seeds or options.precision)):

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 
 import click
 
-from ..options import tune_options, verb
+from ..options import joined_values, tune_options, verb
 from .trial_options import take, trial_options
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -55,6 +55,9 @@ def command(study: str | None, settings: tuple[str, ...], **given: Any) -> int:
     """List, or hand over to the study."""
     from . import listing
 
+    if study is not None:
+        words = joined_values([study, *settings])
+        study, settings = words[0], words[1:]
     if (study is None or "=" in study) and given["bin"]:
         study, settings = "program", (*filter(None, [study]), *settings)
     if study is None:

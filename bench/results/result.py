@@ -42,7 +42,7 @@ class SweepResult:
     Attributes:
         folder: where it is kept. For a URI this is a local copy, which is removed when the process ends.
         description: of the sweep and its sittings.
-        rows: finished trials of the latest code version, in the order they finished; failed ones among them.
+        rows: finished trials of the latest code version and grid, in the order they finished; failed ones among them.
         other_code: trials in the folder that an earlier code version ran; they enter nothing.
         interrupted: whether it was stopped before its end.
     """
@@ -67,8 +67,10 @@ class SweepResult:
             raise UsageError(f"{folder} is not the folder of a sweep: it has no sweep.json")
         every = files.rows()
         outdated = set(description.outdated)
-        rows = tuple(row for row in every if row.code_version == description.code_version and row.key not in outdated)
-        return cls(folder, description, rows, len(every) - len(rows), not description.finished)
+        current = [row for row in every if row.code_version == description.code_version and row.key not in outdated]
+        cells = set(map(_frozen_point, description.points))
+        rows = tuple(row for row in current if not cells or _frozen_point(row.point) in cells)
+        return cls(folder, description, rows, len(every) - len(current), not description.finished)
 
     def frame(self) -> pd.DataFrame:
         """One row a trial: the axes' values (ranges as tuples), then the figures; times in seconds.

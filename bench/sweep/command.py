@@ -13,7 +13,7 @@ from .. import waiting
 from ..errors import UsageError
 from ..execution.parallel_live import WAITING
 from ..literal import escaped_output
-from ..options import WANT_HELP
+from ..options import WANT_HELP, joined_values
 from ..results.mirror import fetched, folder_for
 from ..results.result import Options
 from .explain import axes_help
@@ -142,7 +142,7 @@ def parse(sweep: Sweep, argv: Sequence[str]) -> Options:
                 force=force,
                 dry_run=dry_run,
                 plain=True if plain else None,
-                overrides=overrides,
+                overrides=joined_values(overrides),
                 precision=precision,
                 cells=cells,
                 publish="" if publish and publish_as is None else publish_as,

@@ -115,6 +115,22 @@ def test_a_second_start_runs_only_what_is_missing(tmp_path: Path, log: Callable[
     assert len(result.description.sittings) == 2
 
 
+def test_cells_that_a_second_start_leaves_out_decide_nothing_and_can_come_back(
+    tmp_path: Path, log: Callable[[], list[str]], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    real = fake.run_trial
+
+    def one_node_violates(trial: Trial) -> tuple[Result, None]:
+        return msgspec.structs.replace(real(trial)[0], verdict="invalid" if trial.nodes == 1 else "valid"), None
+
+    monkeypatch.setattr(fake, "run_trial", one_node_violates)
+    assert run(sweep(), tmp_path / "run", overrides=["nodes=1"]).exit_code() == 1
+    second = run(sweep(), tmp_path / "run", overrides=["nodes=2"])
+    assert (second.exit_code(), {row.result.nodes for row in second.rows}, second.other_code) == (0, {2}, 0)
+    both = run(sweep(), tmp_path / "run")
+    assert (both.exit_code(), len(both.rows), len(log())) == (1, 6, 6)
+
+
 def test_what_a_cell_has_a_use_for_bounds_its_simulated_trials_only(
     tmp_path: Path, log: Callable[[], list[str]], fake_live: None
 ) -> None:
