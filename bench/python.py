@@ -400,7 +400,7 @@ def load(path: str | Path = "runs") -> pd.DataFrame:
     """Results as a data frame, one row per trial, times in seconds.
 
     Args:
-        path: a sweep's folder or URI, a run's folder or its ``result.json``, or a folder that holds runs.
+        path: the folder or URI of a sweep or study, a run's folder or its ``result.json``, or a folder that holds runs.
 
     Raises:
         UsageError: nothing of that kind is there.
@@ -416,6 +416,10 @@ def load(path: str | Path = "runs") -> pd.DataFrame:
     folder = fetched(path)
     if (folder / "sweep.json").is_file():
         return SweepResult.load(folder).frame()
+    if (folder / "study.json").is_file():
+        from .tune import StudyResult, StudyRun
+
+        return StudyRun(StudyResult.load(folder), folder).frame()
     if not folder.exists():
         raise UsageError(f"{folder} does not exist")
     found = [folder] if folder.is_file() else sorted(folder.glob("result.json")) or sorted(folder.glob("*/result.json"))

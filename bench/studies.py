@@ -53,10 +53,10 @@ def run_study(
     """
     from .cli.trial_options import OPTIONS, converted
     from .cli.tune_target import chosen
-    from .results.mirror import folder_for, push
+    from .results.mirror import folder_for
     from .sweep.preparing import script_name
     from .tune import StudyRun, TuneOptions, tune
-    from .tune.page import render
+    from .tune.exports import write_report
 
     for name in options:
         if name not in (*OPTIONS, *_SEARCH):
@@ -70,8 +70,7 @@ def run_study(
     declared, how, script = chosen(names, written, how)
     result, folder = tune(declared, how, "" if script is None else script_name(script))
     if result.finished:
-        render(result, folder, folder / "report.html")
-        push(folder)
+        write_report(result, folder)
     return StudyRun(result, folder)
 
 

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from ..sweep import SweepResult
 
 HELP = """Write the report of RUN: the folder of a sweep, study, run or answer, the JSON of a run, part of a name in
-runs/, latest, or the URI of a sweep.
+runs/, latest, or the URI of a sweep or study.
 
 The report is one HTML file that needs no network. With --markdown there is report.md beside it, with its plots as PNG
 files in figures/, to be put into a README.
@@ -54,16 +54,15 @@ def command(run: str | None, out: Path | None, markdown: bool, index: bool) -> i
     mirror.check_writable(target)
 
     if (folder / "study.json").is_file():
-        if markdown:
-            raise UsageError("--markdown is for sweeps and runs: a study has report.html and study.json")
+        from ..tune.exports import write_report
         from ..tune.outcome import StudyResult
-        from ..tune.page import render as render_study
 
-        click.echo(str(render_study(StudyResult.load(folder), folder, target)))
+        for file in write_report(StudyResult.load(folder), folder, target, as_markdown=markdown):
+            click.echo(mirror.shown(file))
         return 0
     if (folder / "answer.json").is_file() and (source.is_dir() or source.name == "answer.json"):
         if markdown:
-            raise UsageError("--markdown is for sweeps and runs: an answer has report.html and answer.json")
+            raise UsageError("--markdown is for sweeps, studies and runs: an answer has report.html and answer.json")
         from ..report import answer
         from ..report.render import write_page
 

@@ -43,7 +43,9 @@ def _plain(value: Any) -> Any:
     return "..".join(f"{each:g}" if isinstance(each, int | float) else str(each) for each in value)
 
 
-def _csv(frame: Any) -> bytes:
+def frame_csv(frame: Any) -> bytes:
+    """A data frame as CSV."""
+    frame = frame.assign(**{name: frame[name].map(_plain) for name in frame if frame[name].dtype == object})
     return to_csv(frame, float_format="%.6g").encode(errors="backslashreplace")
 
 
@@ -52,9 +54,7 @@ def trials_csv(result: SweepResult) -> Download | None:
     if not result.rows:
         return None
     frame = result.frame()
-    for name in result.axes:
-        frame[name] = [_plain(value) for value in frame[name]]
-    content = _csv(frame)
+    content = frame_csv(frame)
     count = len(frame)
     which = "the trial" if count == 1 else f"all {count:,} trials"
     return _download("trials.csv", "text/csv", content, f"CSV of {which}")
@@ -63,7 +63,7 @@ def trials_csv(result: SweepResult) -> Download | None:
 def cells_csv(result: SweepResult) -> Download | None:
     """The rows of :func:`cells_frame`; None if there are none."""
     frame = cells_frame(result)
-    return None if frame.empty else _download("cells.csv", "text/csv", _csv(frame), "CSV of the cells")
+    return None if frame.empty else _download("cells.csv", "text/csv", frame_csv(frame), "CSV of the cells")
 
 
 def cells_frame(result: SweepResult) -> Any:

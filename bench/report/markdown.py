@@ -14,7 +14,7 @@ from ..results.answer import Comparison
 from ..results.result import SweepResult
 from . import flagged, harm, live, model, setup, single_trial, violations
 from .benchmark import plots as benchmark
-from .first_screen import opening
+from .first_screen import Opening, opening
 from .model import Cell, Table
 from .plots import on_white
 from .render import OWN, Kept, draw_png, kept_in, provenance_of
@@ -55,14 +55,9 @@ def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]
     if trial is not None and (headline := harm.headline(trial)) is not None:
         parts.append(f"**{headline.word}**{plain(headline.caveat)}")
     top = opening(result, kept.answer, kept.table)
-    parts.append(plain(top.lead))
-    if top.table is not None:
-        parts += [comparison(top.table), f"*{plain(top.note)}*" * bool(top.note)]
-    if top.scores is not None:
-        parts += [comparison(top.scores.comparison()), f"*{plain(top.scores.note)}*" * bool(top.scores.note)]
-    parts += [plain(" ".join(top.facts)), *(f"⚠️ {plain(line)}" for line in top.cautions)]
+    parts += first_screen(top)
     parts += [f"⚠️ {plain(line)}" for line in top.warnings if trial is None]
-    parts += _plots(figures[:1])
+    parts += plots(figures[:1])
     parts.append(" · ".join(plain(words) for words, _ in model.totals(result)))
     broken, total = violations.listed(result)
     if broken:
@@ -70,29 +65,41 @@ def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]
         more = f"\n\nThe first {len(broken)} of {total}." if total > len(broken) else ""
         parts.append("\n".join(_violation(each) for each in broken) + more)
     if (lost := harm.total_table(result)) is not None:
-        parts += ["### Harm", table(lost)] if result.harmful else [_folded("Harm", [table(lost)])]
+        parts += ["### Harm", table(lost)] if result.harmful else [folded("Harm", [table(lost)])]
     details = "\n".join(f"- {plain(line)}" for line in (*top.rest, *kept.details))
-    parts.append(_folded("Details", [comparison(top.whole) if top.whole else "", details]))
-    parts.append(_folded("More plots", _plots(figures[1:])))
-    parts.append(_folded("Results", _results(result)))
+    parts.append(folded("Details", [comparison(top.whole) if top.whole else "", details]))
+    parts.append(folded("More plots", plots(figures[1:])))
+    parts.append(folded("Results", _results(result)))
     if result.rows:
-        parts.append(_folded("Verdicts", [table(model.matrix(result))]))
-    parts.append(_folded("Trials to look at", [*map(_flagged, flagged.groups(result))]))
+        parts.append(folded("Verdicts", [table(model.matrix(result))]))
+    parts.append(folded("Trials to look at", [*map(_flagged, flagged.groups(result))]))
     floor = live.floor_table(result.rows)
     if floor is not None:
-        parts.append(_folded("Floor of the machine", [live.cores_sentence(result.rows), table(floor)]))
+        parts.append(folded("Floor of the machine", [live.cores_sentence(result.rows), table(floor)]))
     facts = setup.setup(result) + provenance_of(result)
-    parts.append(_folded("Provenance", ["\n".join(f"- {plain(name)}: {plain(words)}" for name, words in facts)]))
+    parts.append(folded("Provenance", ["\n".join(f"- {plain(name)}: {plain(words)}" for name, words in facts)]))
     return "\n\n".join(part for part in parts if part) + "\n"
 
 
-def _folded(title: str, parts: Sequence[str]) -> str:
+def first_screen(top: Opening) -> list[str]:
+    """The paragraphs of the answer, its table and its conditions."""
+    parts = [plain(top.lead)]
+    if top.table is not None:
+        parts += [comparison(top.table), f"*{plain(top.note)}*" * bool(top.note)]
+    if top.scores is not None:
+        parts += [comparison(top.scores.comparison()), f"*{plain(top.scores.note)}*" * bool(top.scores.note)]
+    parts += [plain(" ".join(top.facts)), *(f"⚠️ {plain(line)}" for line in top.cautions)]
+    return parts
+
+
+def folded(title: str, parts: Sequence[str]) -> str:
     """A section that opens on a click; nothing if it would be empty."""
     summary = f"<details><summary>{html.escape(' '.join(title.split()))}</summary>"
     return "\n\n".join([summary, *filter(None, parts), "</details>"]) if any(parts) else ""
 
 
-def _plots(figures: Sequence[tuple[str, str, str]]) -> list[str]:
+def plots(figures: Sequence[tuple[str, str, str]]) -> list[str]:
+    """The paragraphs of figures, each given as title, caption and address."""
     parts = []
     for title, caption, address in figures:
         parts += [f"### {plain(title)}", f"![{plain(title)}]({address})", f"*{plain(caption)}*" * bool(caption)]
@@ -135,7 +142,7 @@ def _flagged(group: flagged.Group) -> str:
         f"- seed {each.seed}: {plain(each.what)}" + (f": {_code(each.command)}" if each.command else "")
         for each in group.trials
     ]
-    return _folded(f"{group.title}: {group.counts}", ["\n".join(lines)])
+    return folded(f"{group.title}: {group.counts}", ["\n".join(lines)])
 
 
 def _code(words: str) -> str:

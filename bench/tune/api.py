@@ -242,7 +242,8 @@ def dry_run(study: Study, options: TuneOptions) -> None:
 def execute(study: Study, options: TuneOptions, script: str = "", path: Path | None = None) -> int:
     """Run, report, and print the answer; return the exit code, which is 4 where nothing keeps the constraints."""
     from . import publishing
-    from .page import opening, render
+    from .exports import write_report
+    from .page import opening
 
     stop_on_sigterm()
     echo_files(study, options)
@@ -268,8 +269,7 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
         except KeyboardInterrupt:
             print(f"stopped: live trials are kept; to resume, run the same command with --out {place}")
             return EXIT_INTERRUPTED
-    report = render(result, folder, folder / "report.html")
-    mirror.push(folder)
+    report = write_report(result, folder)[0]
     print()
     top = opening(result, folder)
     for line in (*top.rest, *result.steps):

@@ -19,6 +19,7 @@ from bench.sweep import Options, Sweep, SweepResult
 from bench.sweep.phases import Phases
 from bench.trial import Trial
 from bench.uris import redacted
+from tests.bench.tune import studies
 
 SWEEP = Sweep(
     name="stored",
@@ -82,7 +83,7 @@ def test_two_drivers_do_not_overwrite_each_others_trials(tmp_path: Path) -> None
     first, second = (mirror.folder_for(place.as_uri()) for _ in range(2))
     for folder, nodes in ((first, 1), (second, 2)):
         replace(SWEEP, grid={"nodes": [nodes]}).run(Options(out=folder, jobs=1, plain=True))
-    assert len(keys(place)) == 2
+    assert len(store.RunFolder(place).keys()) == 2
 
 
 def test_a_reader_starts_again_when_parts_are_merged_under_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -170,3 +171,15 @@ def test_no_function_makes_a_folder_of_a_uri(here: Path) -> None:
 )
 def test_provenance_has_the_uri_without_its_credentials(typed: str, public: str) -> None:
     assert redacted(typed) == public and provenance(["bench", typed])["argv"] == ["bench", public]
+
+
+def test_a_study_at_a_uri_is_stored_there_and_resumes_from_there(tmp_path: Path, here: Path) -> None:
+    uri = (place := tmp_path / "study").as_uri()
+    first = bench.run_study(studies.trials(), jobs=1, out=uri)
+    assert {"study.json", "report.html", "trials.jsonl", "trials.csv"} <= {each.name for each in place.iterdir()}
+    second = bench.run_study(studies.trials(), jobs=1, out=uri)
+    assert first.result.ran > 0 and (second.result.ran, second.best) == (0, first.best)
+    assert len(bench.load(uri)) == first.result.ran
+    done = CliRunner().invoke(main, ["report", uri, "--markdown"])
+    assert done.output.split() == [f"{uri}/{name}" for name in ("report.html", "report.md")]
+    assert (place / "report.md").is_file() and not any(here.iterdir())
