@@ -1,13 +1,16 @@
-"""What the import contracts do not hold: no circle within a room, and the picture of the rooms."""
+"""What the import contracts do not check: import cycles, and the page on the architecture."""
 
 import pkgutil
 import re
+import tomllib
 from graphlib import TopologicalSorter
 
 import grimp
 import pytest
 
 from bench.provenance import ROOT
+
+PAGE = ROOT / "docs" / "architecture.md"
 
 
 @pytest.fixture(scope="module")
@@ -20,20 +23,17 @@ def test_no_modules_import_each_other_in_a_circle(imports: dict[str, set[str]]) 
     TopologicalSorter(imports).prepare()  # its error names the circle
 
 
-def test_the_picture_has_a_path_for_each_import_between_rooms(imports: dict[str, set[str]]) -> None:
-    arrows = re.findall(r"<title>(\w+)&#45;&gt;(\w+)</title>", (ROOT / "docs" / "house.svg").read_text())
-    rooms = {room for arrow in arrows for room in arrow}
-    assert {file.parent.name for file in (ROOT / "bench").glob("*/__init__.py")} <= rooms
-
-    def below(room: str) -> set[str]:
-        return {room}.union(*(below(lower) for upper, lower in arrows if upper == room))
-
-    used = {(f"{one}.".split(".")[1], f"{other}.".split(".")[1]) for one in imports for other in imports[one]}
-    assert not [(one, other) for one, other in used if {one, other} <= rooms and other not in below(one)]
+def test_the_page_lists_every_package_in_the_order_of_the_import_contract() -> None:
+    contracts = tomllib.loads((ROOT / "pyproject.toml").read_text())["tool"]["importlinter"]["contracts"]
+    (layers,) = [each["layers"] for each in contracts if each.get("containers") == ["bench"]]
+    first_column = re.findall(r"^\| (`.*?`) \|", PAGE.read_text(), re.MULTILINE)
+    listed = re.findall(r"`(\w+)/`", " ".join(first_column))
+    packages = {file.parent.name for file in (ROOT / "bench").glob("*/__init__.py")}
+    assert listed == [name for layer in layers for name in layer.split(" : ") if name in packages]
 
 
 def test_each_step_of_a_sweep_names_a_function_in_the_linked_file() -> None:
-    page = (ROOT / "docs" / "architecture.md").read_text()
+    page = PAGE.read_text()
     link = r"\[`([\w.]+)`\]\(\.\./([\w/]+)\.py\)"
     steps = re.findall(r"^\| \d+ \| (.*?) \|", page, re.MULTILINE)
     assert steps and all(re.fullmatch(link, step) for step in steps)
