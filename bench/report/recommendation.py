@@ -130,7 +130,7 @@ def _reason(decision: Decision, winner: Group, summary: Summary) -> str:
     if len(decision.aside) == len(decision.groups) - 1:
         return f"it is the only setting {' '.join(limits)}"
     if not decision.merits:
-        return f"these trials show no difference from any other setting {' '.join(limits)}".rstrip()
+        return " ".join(["no other setting", *limits, "did better"])
     *earlier, metric = decision.merits
     own = metric.cost(winner.estimate(metric))
     alone = all(own <= metric.cost(group.estimate(metric)) for group in decision.tied)
