@@ -115,11 +115,13 @@ class Learner(Node):
             self.chosen, self.settled = message.slot, max(self.settled, message.settled)
             self._replace(ctx, message, 0)
         else:
+            before = self.chosen
             for slot, vote in enumerate(message.votes, message.first):  # type: ignore[union-attr]
                 if slot == self.chosen + 1:
                     self._keep(ctx, slot, vote)
                     self._execute(ctx)
-            if len(message.votes) < self.config.page_slots:  # type: ignore[union-attr]
+            # To ask again after a duplicate would start a second stream of pages beside the first.
+            if self.chosen == before or len(message.votes) < self.config.page_slots:  # type: ignore[union-attr]
                 return
         ctx.send(source, Missing(self.chosen + 1))  # there may be more
 

@@ -26,7 +26,7 @@ from .messages import (
     Refused,
     Snapshot,
 )
-from .sessions import SessionExpired, state_machine
+from .sessions import EXPIRED, SessionExpired, state_machine
 
 FOLLOWER, PRE_CANDIDATE, CANDIDATE, LEADER, AMNESIAC = "follower", "pre-candidate", "candidate", "leader", "amnesiac"
 UNHEARD = -(1 << 62)
@@ -97,6 +97,7 @@ class Progress(msgspec.Struct, gc=False):
     active: bool = False  # answered since the last quorum check
     sending: Snapshot | None = None  # it lacks what is gone from the log
     offset: int = 0  # bytes of it that are known to have arrived
+    piece_round: int = 0  # the round in which the last piece of it was sent
     goal: int = 0  # a learner's round ends when it has this entry (4.2.1)
     since: int = 0  # when the round began, ns
     caught_up: bool = False
@@ -110,7 +111,9 @@ class Core(Node):
     its end."""
 
     # CPython reads attributes and finds methods more slowly on an object that has more than 29 in its dictionary.
-    __slots__ = ("applied", "commit", "heard_at", "leader", "log", "progress", "role", "snapshot", "term", "votes")
+    __slots__ = (
+        "applied", "commit", "heard_at", "leader", "log", "progress", "role", "snapshot", "taken", "term", "votes",
+    )  # fmt: skip
 
     config: RaftConfig
 
@@ -139,7 +142,8 @@ class Core(Node):
         self.stood = 0  # the turn in which we last stood for election
         self.progress: dict[str, Progress] = {}
         self.matches: dict[str, int] = {}  # server -> index that it has on disk; ours among them
-        self.waiting: dict[int, tuple[str, int]] = {}  # index -> (client, operation)
+        self.waiting: dict[int, tuple[str, int, int]] = {}  # index -> (client, operation, sequence number)
+        self.taken: set[tuple[str, int, int]] = set()  # the same requests, to recognise their retries
         self.reads: list[tuple[int, int, str, Asked]] = []  # (round, read index, who asks, what)
         self.round = 0
         self.rounds: dict[str, int] = {}  # server -> latest round that it has answered; ours among them
@@ -224,12 +228,13 @@ class Core(Node):
         """Tell waiting clients. Their entries are in the log and may yet be committed by another leader."""
         ctx.mark("retired", term=self.term)
         self._stop_leading(ctx)
-        for client, operation in self.waiting.values():
+        for client, operation, _ in self.waiting.values():
             ctx.send(client, Deposed(operation, ""))
         for _, _, client, asked in self.reads:
             if type(asked) is ClientRequest:
                 ctx.send(client, Refused(asked.operation, ""))
         self.waiting.clear()
+        self.taken.clear()
         self.reads.clear()
         self._await_leader(ctx)
 
@@ -253,11 +258,15 @@ class Core(Node):
                 result, expired = None, True
             self.applied += 1
             if waiting and (asker := waiting.pop(self.applied, None)):
-                client, operation = asker
+                self.taken.remove(asker)
+                client, operation, _ = asker
                 if entry.command.request is None:
                     ctx.send(client, Opened(operation, entry.command.session))
+                elif expired:
+                    ctx.mark(EXPIRED)
+                    ctx.send(client, Expired(operation))
                 else:
-                    ctx.send(client, Expired(operation) if expired else Done(operation, result))
+                    ctx.send(client, Done(operation, result))
         if self.parked:
             self._serve_parked(ctx)
         if self.applied - log.changes[0][0] >= self.config.snapshot_entries:

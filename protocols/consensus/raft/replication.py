@@ -72,11 +72,19 @@ class Replication(Core):
         self._take(ctx, source, message.operation, Command(str(self.log.last + 1), 0, None))
 
     def _take(self, ctx: Context, source: str, operation: int, command: Command) -> None:
+        """Append a request, unless a copy of it is waiting in our log: that one's answer will serve both.
+
+        As entries, retries would lengthen the backlog that has caused them.
+        """
         if self.role != LEADER or self.transferee:
             ctx.send(source, Refused(operation, self.transferee or self.leader))
             return
+        asker = (source, operation, command.sequence)  # the number differs between opening a session and using it
+        if asker in self.taken:
+            return
+        self.taken.add(asker)
         entry = Entry(self.term, command)
-        self.waiting[self.log.append(entry, ctx.turn)] = (source, operation)
+        self.waiting[self.log.append(entry, ctx.turn)] = asker
         ctx.append("log", (entry,))
         ctx.at_batch_end()
 

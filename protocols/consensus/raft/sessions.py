@@ -11,8 +11,14 @@ has; and a command whose session the table does not hold is refused.
 
 from __future__ import annotations
 
+from collections.abc import Collection
+
 from ...requests import Read
 from ...statemachine import Command, KeyValue, Result
+from .config import RaftConfig
+
+EXPIRED = "session_expired"
+"""The mark of a leader that refuses a command because its session is forgotten."""
 
 
 class SessionExpired(Exception):
@@ -55,3 +61,10 @@ class BoundedKeyValue(KeyValue):
 def state_machine(bound: int) -> KeyValue:
     """The state machine of servers that remember at most so many sessions; 0: all, and none has to be opened."""
     return BoundedKeyValue(bound) if bound else KeyValue()
+
+
+def starves(config: RaftConfig, clients: int, marks: Collection[str]) -> str:
+    """With fewer sessions than clients, each new session may evict one that has not been used yet, without end."""
+    if EXPIRED not in marks or config.max_sessions >= clients:
+        return ""
+    return f"{clients} clients kept evicting each other from max_sessions={config.max_sessions}, which is too few"

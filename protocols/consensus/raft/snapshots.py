@@ -51,6 +51,8 @@ class Snapshots(Core):
         # A follower that lost all pieces (it crashed) says so when asked; one that has them all answers by Appended.
         piece = b"" if progress.waiting else snapshot.state[start : start + self.config.snapshot_chunk]
         self._send_piece(ctx, peer, snapshot, start, piece)
+        if piece:
+            progress.piece_round = self.round
         progress.waiting = True
 
     def _send_piece(self, ctx: Context, peer: str, snapshot: Snapshot, start: int, piece: bytes) -> None:
@@ -62,7 +64,11 @@ class Snapshots(Core):
 
     @on(SnapshotStored)
     def snapshot_stored(self, ctx: Context, source: str, message: SnapshotStored) -> None:
-        """Go on where the follower is."""
+        """Go on where the follower is, if it has got further, or if a later question shows that the piece is lost.
+
+        Any other answer is a duplicate, or to a question that crossed the last answer. A piece in reply to it would
+        start a second stream of pieces beside the first, which would never end.
+        """
         if self.role == AMNESIAC:
             return
         self._observe(ctx, message.term)
@@ -71,8 +77,9 @@ class Snapshots(Core):
         progress = self._alive(ctx, source, message.round)
         if progress is None or progress.sending is None or progress.sending.index != message.index:
             return
-        progress.offset, progress.waiting = message.offset, False
-        self._send_snapshot(ctx, source, progress)
+        if message.offset > progress.offset or message.round > progress.piece_round:
+            progress.offset, progress.waiting = message.offset, False
+            self._send_snapshot(ctx, source, progress)
 
     # --- receiving it ------------------------------------------------------------------------------------------------
 

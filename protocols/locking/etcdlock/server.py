@@ -22,8 +22,8 @@ class Replica(raft.Server):
         return self.term if self.role == LEADER else None
 
     def order(self, ctx: Context, command: Command) -> None:
-        """Append the command."""
-        self._take(ctx, ctx.id, 0, command)
+        """Append the command. It is numbered by its index, so that Raft never takes it for a retry of another."""
+        self._take(ctx, ctx.id, self.log.last + 1, command)
 
     @on(Done, Refused, Deposed)
     def ordered(self, ctx: Context, source: str, message: Done | Refused | Deposed) -> None:

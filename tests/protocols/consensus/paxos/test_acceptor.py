@@ -112,6 +112,13 @@ def test_it_asks_for_what_does_not_arrive_by_itself() -> None:
     assert not of(Missing, rig.receive("n2", accept(1, 3, chosen=2))), "once"
 
 
+def test_only_a_page_that_brings_something_new_draws_the_next() -> None:
+    rig = server(page_slots=2)
+    page = Chosen(1, (vote(1, "a"), vote(1, "b")))
+    assert rig.receive("n2", page) == [("n2", Missing(3))]
+    assert rig.receive("n2", page) == []
+
+
 def test_what_is_forgotten_is_told_by_a_snapshot_and_never_left_out_of_a_promise() -> None:
     """A promise without those votes would say that there were none, and another value could be chosen."""
     rig = server(snapshot_slots=3, snapshot_trailing=1)

@@ -333,6 +333,17 @@ def test_figure_8_with_an_entry_of_its_own_term_on_a_majority_it_is() -> None:
 # --- losing the leadership -------------------------------------------------------------------------------------------
 
 
+def test_a_retry_of_a_waiting_request_is_not_appended_again() -> None:
+    rig = leader(1)
+    before = rig.node.log.last
+    for _ in range(3):
+        rig.receive("c1", write(7))
+    assert rig.node.log.last == before + 1
+    assert of(Done, ack(rig, "n2")) == [("c1", Done(7, None))]
+    rig.receive("c1", write(7))
+    assert of(Done, ack(rig, "n2")) == [("c1", Done(7, None))], "the first answer may have been lost"
+
+
 def test_a_deposed_leader_tells_who_waits_that_it_does_not_know() -> None:
     """What is in its log may yet be committed by another; a read it never answered did not happen."""
     rig = leader(1)
@@ -341,7 +352,7 @@ def test_a_deposed_leader_tells_who_waits_that_it_does_not_know() -> None:
     out = rig.receive("n3", AppendEntries(9, 0, 0, (), 0, 1))
     assert of(Deposed, out) == [("c1", Deposed(7, ""))]
     assert of(Refused, out) == [("c2", Refused(8, ""))]
-    assert (rig.node.waiting, rig.node.reads) == ({}, [])
+    assert (rig.node.waiting, rig.node.taken, rig.node.reads) == ({}, set(), [])
     assert "heartbeat" not in rig.timers
 
 

@@ -110,6 +110,25 @@ def test_a_heartbeat_asks_after_the_pieces_instead_of_repeating_them() -> None:
     assert probe.data == b"" and not probe.done
 
 
+def test_only_progress_or_a_later_question_draws_a_piece() -> None:
+    rig = busy()
+    rig.fire("heartbeat")
+
+    def drawn(offset: int, round: int) -> list[int]:
+        return [each.offset for _, each in of(InstallSnapshot, rig.receive("n3", SnapshotStored(1, 4, offset, round)))]
+
+    first = rig.node.round
+    rig.fire("heartbeat")
+    assert drawn(16, first) == [16]
+    assert drawn(16, first) == [], "a duplicate"
+    assert drawn(16, first + 1) == [], "the question was asked before that piece left"
+    rig.fire("heartbeat")
+    assert drawn(16, first + 2) == [16], "the piece was lost"
+    assert drawn(16, first + 2) == []
+    rig.fire("heartbeat")
+    assert drawn(0, first + 3) == [0], "the follower has restarted"
+
+
 def test_a_leader_that_compacts_further_finishes_the_snapshot_that_it_is_sending() -> None:
     rig = busy()
     rig.fire("heartbeat")
