@@ -71,8 +71,9 @@ def conclude(result: SweepResult) -> Conclusion:
     details = []
     for (scheme, skew), rows in df.groupby(["scheme", "skew_s"], sort=False):
         lost = "" if scheme == WAITS else f"{rows['lost'].mean():.1%} of the acknowledged writes were lost, "
+        stale = f"{rows[STALE].mean():.1%} of reads were stale, " if rows[STALE].notna().any() else ""
         details.append(
-            f"{scheme}, clocks off by up to {skew * 1e3:g} ms: {lost}{rows[STALE].mean():.1%} of reads were stale, "
+            f"{scheme}, clocks off by up to {skew * 1e3:g} ms: {lost}{stale}"
             f"{(rows['holds.register'] == 'valid').mean():.0%} of histories are linearizable and "
             f"{(rows['holds.read-your-writes'] == 'valid').mean():.0%} let clients read their writes."
         )

@@ -34,8 +34,7 @@ def trial(conflict: str, writes: int) -> Trial:
     for number in range(writes):
         script.append(Call(at=number * TURN, client=number % WRITERS, function="write", value=number + 1))
         script.append(Call(at=number * TURN + TURN // 2, client=WRITERS, function="read"))
-    # A history holds one value per read, the sibling with the highest version. That is the latest write only if one
-    # server numbers them all; otherwise a read that returned the latest write among its siblings would count as stale.
+    # With token routing, one server numbers all writes.
     return scripted("leaderless", script, writes * TURN / 1e9, params={"conflict": conflict, "routing": "token"})
 
 

@@ -25,9 +25,9 @@ def claimed(server: ServerConfig, client: ClientConfig, nodes: int) -> tuple[str
     """The models that every history satisfies.
 
     Writes that ``deletes`` turns into deletes are writes of values in the history, so nothing is said of sessions that
-    may miss these.
+    may miss these. With siblings the history has only one of the values that a read returned, so its age says nothing.
     """
-    base = ("read-consistency", "bounded-staleness")
+    base = ("read-consistency", "bounded-staleness") if server.conflict == "lww" else ("read-consistency",)
     if client.sessions and not client.deletes and remembers(server):
         return (*base, "read-your-writes", "monotonic-reads")
     return base
@@ -47,7 +47,9 @@ def reads(server: ServerConfig, client: ClientConfig, nodes: int) -> Reads:
     """Strict quorums find every acknowledged write that has not lost to an older one with a greater timestamp."""
     if client.deletes or client.cart:  # the history has a value where a tombstone or a set was written
         return "opaque"
-    return "current" if _strict(server, client, nodes) and server.conflict == "lww" else "any"
+    if server.conflict != "lww":  # the history has one of the siblings that a read returned, and the others look lost
+        return "opaque"
+    return "current" if _strict(server, client, nodes) else "any"
 
 
 def _strict(server: ServerConfig, client: ClientConfig, nodes: int) -> bool:
@@ -57,8 +59,6 @@ def _strict(server: ServerConfig, client: ClientConfig, nodes: int) -> bool:
 def allows(server: ServerConfig, client: ClientConfig, nodes: int, kind: str) -> dict[str, str]:
     """See :attr:`protocols.family.Family.allows`."""
     order = f"the greater timestamp wins, whichever write came later (conflict=lww, clock={client.clock})"
-    if server.conflict != "lww":
-        order = f"a read returns one of several siblings (conflict={server.conflict})"
     stale = lost = order
     if server.sloppy:
         stale = "stand-ins count towards quorums (sloppy=true)"

@@ -155,3 +155,15 @@ def test_a_write_that_went_with_its_only_disk_is_no_violation() -> None:
     store.wait(2)
     assert store.read("k") == b"00000001"
     assert not store.world.violations
+
+
+@pytest.mark.parametrize("conflict", ["vv", "dvv"])
+def test_writes_that_are_kept_as_siblings_are_neither_lost_nor_stale(conflict: str) -> None:
+    trial = Trial(
+        protocol="leaderless", duration=500 * MS, params={"conflict": conflict}, workload=Workload(rate=200.0, keys=2)
+    )
+    result, _ = run_trial(trial)
+    assert result.coverage["siblings"] > 0
+    assert result.checks["nothing_is_lost"] == "valid"
+    assert result.harm == {}
+    assert "bounded-staleness.stale_share" not in result.figures
