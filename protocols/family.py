@@ -261,6 +261,10 @@ class Family:
             kinds such as ``lose-disk`` or ``clock-jump``, and ``one-way`` for links that work in one direction only.
         expects_absence: whether a compare-and-set can expect that a key is absent. If not, the load expects 0 in its
             place, which it never writes.
+        starves: (server config, clients, marks made late in the wait for service) -> why these settings promise so many
+            clients no progress; empty if they do. With a reason, unserved clients are no violation of liveness.
+        aliases: further names of parameters, each with the field that it sets. One sweep then reaches the same timer in
+            protocols whose papers name it differently.
     """
 
     name: str
@@ -316,6 +320,8 @@ class Family:
     risky_marks: tuple[str, ...] = ()
     excludes: tuple[str, ...] = ()
     expects_absence: bool = True
+    starves: Callable[[Any, int, Collection[str]], str] | None = None
+    aliases: Mapping[str, str] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if self.server_config is Parameters:

@@ -20,7 +20,7 @@ from ..history.history import CAS, READ, WRITE
 from ..network.replay import Replays
 from ..runtime import opinions
 from ..trial import ClockReport, Floor, Latency, Messages, Operations, Recovery, Result, Trial
-from ..trial.claims import allowed_because, measures, stated, withdrawn
+from ..trial.claims import allowed_because, excused, measures, stated, withdrawn
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
@@ -218,7 +218,7 @@ def all_verdicts(
     trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None = None
 ) -> list[Verdict]:
     """What every check says of a run: those of the promised models, or else ``checks``, and those of the runtime."""
-    of_runtime = [_unless_overloaded(each, trial, record) for each in record.verdicts]
+    of_runtime = [_unless_overloaded(each, trial, record) for each in excused(trial, family, record)]
     return [*_run_checks(trial, record, family, checks), *of_runtime, *opinions.judge(trial, record, family)]
 
 

@@ -9,6 +9,7 @@ from protocols.family import Family, Reads
 from protocols.risks import LOST_DISK, Happened, Promise
 
 from ..checkers.harm import Harm, done
+from ..checkers.verdict import Verdict, inapplicable
 from ..faults.nemesis import generate
 from ..faults.spec import ClockJump, LoseDisk
 from ..faults.targets import aims_at_a_role
@@ -17,6 +18,7 @@ from ..workload.loads import kind_of
 from ..workload.loads import promised as models_of
 from . import Trial
 from .params import build_configs
+from .record import RunRecord
 from .timing import timing_of
 
 GENERAL = {
@@ -54,6 +56,18 @@ def withdrawn(trial: Trial, family: Family, happened: tuple[str, ...] | None) ->
     kept = promised(trial, family, happened)
     reason = f"these settings do not promise it after what happened ({', '.join(happened).replace('_', ' ')})"
     return {model: reason for model in promised(trial, family, ()) if model not in kept}
+
+
+def excused(trial: Trial, family: Family, record: RunRecord) -> list[Verdict]:
+    """The runtime's verdicts, in which liveness does not apply if the settings themselves have starved the clients."""
+    starved = [each for each in record.verdicts if each.name == "liveness" and each.verdict == "invalid"]
+    if not starved or family.starves is None:
+        return record.verdicts
+    late = record.load_end + timing_of(trial, family).liveness // 2
+    marks = {mark.name for mark in record.marks if mark.at >= late}
+    if not (reason := family.starves(_configs(trial, family)[0], trial.workload.clients, marks)):
+        return record.verdicts
+    return [inapplicable("liveness", reason) if each in starved else each for each in record.verdicts]
 
 
 def _in_run(trial: Trial, family: Family, happened: Happened | None) -> Promise | None:

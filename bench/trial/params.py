@@ -1,7 +1,7 @@
 """A protocol's parameters: from ``--param name=value`` to the family's configuration Structs.
 
 The parameters are the fields of the family's two Structs; types, defaults and documentation are read from there. A
-name that both have goes to both.
+name that both have goes to both. An alias (:attr:`protocols.family.Family.aliases`) is stored under its field's name.
 """
 
 from __future__ import annotations
@@ -45,8 +45,10 @@ class _Field(NamedTuple):
 
 
 def _fields(family: Family) -> dict[str, _Field]:
-    """All parameters by name, the server's first."""
-    return _fields_of(family.server_config, family.client_config)
+    """All parameters by name: the server's first, and last the aliases whose fields exist."""
+    own = _fields_of(family.server_config, family.client_config)
+    # A plug-in that replaces the configuration of a built-in family may have other fields.
+    return own | {alias: own[name] for alias, name in family.aliases.items() if name in own and alias not in own}
 
 
 @functools.cache
@@ -196,7 +198,7 @@ def _in_seconds(name: str) -> bool:
 
 
 def parse_param(family: Family, text: str) -> tuple[str, Any]:
-    """``election_timeout_s=150ms..300ms`` as (name, value); the value has the type that the field declares.
+    """``election_timeout_s=150ms..300ms`` as (name, value); the name and the type are those of the field.
 
     Raises:
         UsageError: no such parameter, or not a value of its type.
@@ -207,7 +209,7 @@ def parse_param(family: Family, text: str) -> tuple[str, Any]:
         raise UsageError(f"parameter {text!r} is malformed: write name=value, as in election_timeout_s=0.15..0.3")
     field = _field(family, name)
     try:
-        return name, _read(value, field.annotation, _in_seconds(name))
+        return field.name, _read(value, field.annotation, _in_seconds(name))
     except _Unreadable:
         choices = _choices(field.annotation)
         if choices:
@@ -226,9 +228,31 @@ def parse_params(family: Family, texts: Iterable[str]) -> dict[str, Any]:
     for text in texts:
         name, value = parse_param(family, text)
         if name in params:
-            raise UsageError(f"parameter {name} is given twice")
+            raise _given_twice(family, name)
         params[name] = value
     return params
+
+
+def _given_twice(family: Family, name: str) -> UsageError:
+    others = [alias for alias, field in _fields(family).items() if field.name == name != alias]
+    also = f": {' and '.join(others)} is another name for it" if others else ""
+    return UsageError(f"parameter {name} is given twice{also}")
+
+
+def own_names(family: Family, params: Mapping[str, Any]) -> dict[str, Any]:
+    """The parameters with each alias replaced by the name of its field.
+
+    Raises:
+        UsageError: one is given under two names.
+    """
+    fields = _fields(family)
+    renamed: dict[str, Any] = {}
+    for given, value in params.items():
+        name = fields[given].name if given in fields else given
+        if name in renamed:
+            raise _given_twice(family, name)
+        renamed[name] = value
+    return renamed
 
 
 def check_units(family: Family, texts: Iterable[str]) -> None:
@@ -266,6 +290,7 @@ def build_configs(family: Family, params: Mapping[str, Any], nodes: int) -> tupl
     if family.all_to_all:
         parts = f"{nodes:,} nodes of {family.name}, each of which may send to all others,"
         limits.LINKS.check_total(nodes * (nodes - 1), parts)
+    params = own_names(family, params)
     for name, value in params.items():
         field = _field(family, name)
         _check_type(field, value)
@@ -340,12 +365,14 @@ def _attribute_docs(struct: type) -> dict[str, str]:
 
 
 def describe(family: Family) -> list[Parameter]:
-    """Every parameter of a protocol, the server's first, in the order of declaration."""
+    """Every parameter of a protocol, the server's first, in the order of declaration; then the aliases."""
     described = []
-    for field in _fields(family).values():
+    for name, field in _fields(family).items():
         both = len(field.structs) == 2
         role = "both" if both else "server" if field.structs[0] is family.server_config else "client"
         what, _ = _expected(field.annotation, _in_seconds(field.name))
         doc = _attribute_docs(field.structs[0]).get(field.name, "")
-        described.append(Parameter(field.name, what, format_value(field.default), doc, role))
+        if name != field.name:
+            doc = f"another name for ``{field.name}``."
+        described.append(Parameter(name, what, format_value(field.default), doc, role))
     return described

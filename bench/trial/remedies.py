@@ -12,6 +12,7 @@ from protocols.family import Family
 from ..units import format_duration, nanoseconds
 from . import LIVENESS, Trial
 from .durations import durations, round_trip_s
+from .params import own_names
 from .timing import accepted, expiring, stretched, timing_of, too_short
 
 
@@ -48,7 +49,8 @@ def remedy(trial: Trial, family: Family) -> str:
     blamed = [f"{each.name}={_written(each.value)}" for each in culprits if each.name in values]
     options = [_option(name, value) for name, value in values.items()]
     if not trial.derives_liveness:
-        enough = max(LIVENESS, timing_of(replace(trial, params={**trial.params, **values}), family).needed)
+        remedied = replace(trial, params=own_names(family, trial.params) | values)
+        enough = max(LIVENESS, timing_of(remedied, family).needed)
         if trial.liveness < max(LIVENESS, timing.needed):
             blamed.append(f"--liveness {format_duration(trial.liveness)}")
         if trial.liveness < enough:

@@ -20,7 +20,7 @@ from ..units import nanoseconds
 from . import Trial
 from .durations import Duration, durations, round_trip_s
 from .mutation import brought
-from .params import build_configs, largest
+from .params import build_configs, largest, own_names
 
 ROUND_TRIPS = 8
 """Round trips that one operation may take; an update under a replicated lock takes about as many."""
@@ -68,7 +68,7 @@ def timing_of(trial: Trial, family: Family) -> Timing:
     Raises:
         UsageError: its parameters are invalid.
     """
-    params = {**brought(trial.protocol, trial.mutant, trial.params), **trial.params}
+    params = {**brought(trial.protocol, trial.mutant, trial.params), **own_names(family, trial.params)}
     found, trip_s = durations(trial, family, params), round_trip_s(trial)
     timeouts: dict[str, Any] = {}
     for each, seconds in too_short(trial, found, trip_s):

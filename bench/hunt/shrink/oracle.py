@@ -12,6 +12,7 @@ from ...runtime.opinions import judge as judge_opinions
 from ...runtime.sim.run import simulate
 from ...stats.assess import judged, promised
 from ...trial import Trial
+from ...trial.claims import excused
 from ...trial.happened import happened_in
 from ...trial.record import RunRecord, moment
 
@@ -52,7 +53,8 @@ def run_against(trial: Trial, check: str) -> Failure | None:
 
 def verdict_of(check: str, trial: Trial, record: RunRecord, family: Family, models: tuple[str, ...]) -> Verdict | None:
     """The failing verdict of that check, or None; ``models``: the protocol's promises with the trial's parameters."""
-    own = [verdict for verdict in (*record.verdicts, *judge_opinions(trial, record, family)) if verdict.name == check]
+    of_runtime = (*excused(trial, family, record), *judge_opinions(trial, record, family))
+    own = [verdict for verdict in of_runtime if verdict.name == check]
     if own:
         return next((verdict for verdict in own if verdict.verdict == "invalid"), None)
     for verdict in (verdict for model in models for verdict in judged(record, model, BUDGET_S)):

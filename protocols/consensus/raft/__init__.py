@@ -9,6 +9,7 @@ from .core import glance
 from .invariants import invariants
 from .mutants import MUTANTS
 from .server import Server, View, leads
+from .sessions import starves
 
 family = Family(
     name="raft",
@@ -29,8 +30,8 @@ family = Family(
     # Without PreVote a server that hears nobody deposes one leader after the other, by ever higher terms.
     lives_partitioned=lambda config: config.pre_vote and config.check_quorum,
     timescale=lambda config: config.election_timeout_s[0],
-    # Few sessions never come with few entries a message: every command opens a session first and retries of both are
-    # entries too, which one entry a message cannot carry at the load of the torture.
+    # Few sessions never come with few entries per message: most commands then open a session first, and one entry per
+    # message cannot carry both at the load of the torture.
     variants=(
         {},
         {"pre_vote": False, "election_timeout_s": (0.06, 0.12), "max_sessions": 4},
@@ -52,6 +53,7 @@ family = Family(
     ),
     audits=audits,
     lagging=lagging,
+    starves=starves,
     knobs={
         "reads": ("follower", "follower", "lease", "log"),
         "drift_bound_ppm": (200_000.0,),

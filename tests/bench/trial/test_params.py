@@ -4,6 +4,7 @@ from typing import Literal
 import msgspec
 import pytest
 
+from bench.cli.axes import Subject
 from bench.errors import UsageError
 from bench.trial.params import build_configs, describe, format_value, parse_param, parse_params
 from protocols.family import Family
@@ -212,3 +213,20 @@ def test_servers_join_and_leave_only_where_the_protocol_can_do_that() -> None:
 def test_letters_of_papers_are_known() -> None:
     with pytest.raises(UsageError, match="unknown parameter of leaderless 'r': R is called read_level here"):
         parse_param(load("leaderless"), "r=2")
+
+
+@pytest.mark.parametrize(("protocol", "own"), [("vr", "view_timeout_s"), ("zab", "timeout_s")])
+def test_election_timeout_reaches_the_timer_of_another_name(protocol: str, own: str) -> None:
+    family = load(protocol)
+    assert parse_params(family, ["election_timeout_s=1s..2s"]) == {own: (1.0, 2.0)}
+    assert getattr(build_configs(family, {"election_timeout_s": (1.0, 2.0)}, 3)[0], own) == (1.0, 2.0)
+    twice = f"{own} is given twice: election_timeout_s is another name for it"
+    with pytest.raises(UsageError, match=twice):
+        parse_params(family, ["election_timeout_s=1..2", f"{own}=1..2"])
+    with pytest.raises(UsageError, match=twice):
+        build_configs(family, {"election_timeout_s": (1.0, 2.0), own: (1.0, 2.0)}, 3)
+
+    both = ("raft", protocol)
+    by_option = Subject(both, {"param": ("election_timeout_s=1s..2s",)}, "sim").trial(protocol=protocol)
+    by_axis = Subject(both, {}, "sim").trial(protocol=protocol, election_timeout_s=1.0)
+    assert by_option.params == by_axis.params == {own: (1.0, 2.0)}

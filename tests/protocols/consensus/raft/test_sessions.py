@@ -8,12 +8,20 @@ from typing import Any
 import msgspec
 import pytest
 
+from bench import make_trial
+from bench.run import run_trial
+from bench.runtime.phases import liveness_verdict
+from bench.stats.assess import all_verdicts
+from bench.trial import Trial
+from bench.trial.record import Mark
+from bench.workload.spec import Workload
+from protocols.consensus.raft import family
 from protocols.consensus.raft.client import Client
 from protocols.consensus.raft.config import ClientConfig, RaftConfig
 from protocols.consensus.raft.invariants import SessionAgreement
 from protocols.consensus.raft.messages import ClientRequest, Done, Expired, Opened, OpenSession, Refused
-from protocols.consensus.raft.sessions import BoundedKeyValue, SessionExpired
-from protocols.node import Fail, Info, Ok
+from protocols.consensus.raft.sessions import EXPIRED, BoundedKeyValue, SessionExpired
+from protocols.node import SECOND, Fail, Info, Ok
 from protocols.requests import Cas, Read, Write
 from protocols.statemachine import NOOP, Command
 from tests.toys.rig import Rig, Sent
@@ -282,3 +290,38 @@ def test_without_a_bound_there_is_nothing_to_compare() -> None:
     assert check.step("n1", view(3, "1", bound=0), {}) is None
     assert check.step("n2", view(3, "1", "2", "3", bound=0), {}) is None
     assert check.figures() == {"most_sessions": 3.0}
+
+
+# --- progress --------------------------------------------------------------------------------------------------------
+
+
+def test_opening_a_session_and_using_it_are_not_taken_for_retries_of_each_other() -> None:
+    rig = leader(1, config=TWO)
+    before = rig.node.log.last
+    for message in (OpenSession(7), OpenSession(7), write(7), write(7)):
+        rig.receive("c1", message)
+    assert rig.node.log.last == before + 2
+
+
+def test_no_progress_is_owed_to_clients_that_keep_evicting_each_other() -> None:
+    options = {"clients": 10, "mix": "write=1", "latency": "2ms", "duration": 0.1, "liveness": "400ms"}
+    result, _ = run_trial(make_trial("raft", param={"max_sessions": 1}, **options))
+    assert result.violations == ()
+    assert "10 clients kept evicting each other from max_sessions=1" in result.not_applicable["liveness"]
+
+
+@pytest.mark.parametrize(("max_sessions", "marked_s", "owed"), [(2, 9, False), (2, 2, True), (5, 9, True)])
+def test_it_is_owed_with_enough_sessions_or_once_none_expires(max_sessions: int, marked_s: int, owed: bool) -> None:
+    """Of a run whose clients were not served, and in which a session last expired at ``marked_s``."""
+    trial = Trial(
+        protocol="raft",
+        params={"max_sessions": max_sessions},
+        duration=SECOND // 10,
+        liveness=10 * SECOND,
+        workload=Workload(clients=5, rate=100.0),
+    )
+    _, record = run_trial(trial)
+    record.verdicts = [liveness_verdict(trial, "5 of 5 clients were not served")]
+    record.marks = [Mark(marked_s * SECOND, "n1", EXPIRED, {})]
+    (liveness,) = (each for each in all_verdicts(trial, record, family) if each.name == "liveness")
+    assert (liveness.verdict, liveness.applies) == (("invalid", True) if owed else ("valid", False))
