@@ -33,15 +33,17 @@ class Client(LogClient):
 
     @on(Pong)
     def pong(self, ctx: Context, source: str, message: Pong) -> None:
-        """The first answer counts."""
+        """The first answer counts, and ends the wait of the requests that had no replica to go to."""
         if not self.nearest and message.attempt == self.searches:
-            self.nearest = self.leader = source
+            self._revive(source)
+            self.nearest = source
+            self._leads(ctx, source, self.delivered)
 
     @on(Done)
     def done(self, ctx: Context, source: str, message: Done) -> None:
         """Whoever was asked meanwhile is not for that the nearest."""
         super().done(ctx, source, message)
-        self.leader = self.nearest or source
+        self.leader = self.nearest or self.leader
 
     @on_timer("retry")
     def retry_timeout(self, ctx: Context, key: Any) -> None:

@@ -42,6 +42,7 @@ class Client(Node):
         """A client remembers nothing: after a crash its sessions are new, and old operations stay unanswered."""
         self.faults = faults(len(ctx.bootstrap))
         self.view = 0
+        self.broken: dict[str, int] = {}  # when the connection broke, of replicas that have not been heard since
         self.asked: dict[int, Asked] = {}
         self.sessions: dict[str, Asked] = {}  # with an operation under way
         self.idle: list[tuple[str, int]] = []  # without one, and their last numbers
@@ -59,9 +60,10 @@ class Client(Node):
         asked = Asked(operation, Request(command, ctx.sign(encode(command))), now + self.patience)
         self.asked[operation] = self.sessions[session] = asked
         ctx.attempt(operation)
-        if self.retry < self.patience:
-            ctx.send(primary(self.view, ctx.bootstrap), asked.request)
-        else:  # without a retry, the backups would never learn that the primary ignores it
+        leader = primary(self.view, ctx.bootstrap)
+        if self.retry < self.patience and leader not in self.broken:
+            ctx.send(leader, asked.request)
+        else:  # the backups must learn that the primary ignores it: no retry will tell them, or it is probably dead
             ctx.broadcast(asked.request)
         self._look(ctx, asked, now + self.retry, now)
 
@@ -72,6 +74,8 @@ class Client(Node):
     @on(Reply)
     def reply(self, ctx: Context, source: str, message: Reply) -> None:
         """With f + 1 equal results one is from a correct replica, which has executed what a quorum committed."""
+        if source in self.broken and ctx.monotonic() >= self.broken[source] + self.retry:
+            del self.broken[source]  # an earlier reply may have been under way when it died
         asked = self.sessions.get(message.session)
         if asked is None or asked.request.command.sequence != message.sequence or source not in ctx.bootstrap:
             return
@@ -112,9 +116,9 @@ class Client(Node):
     @on_disconnect
     def disconnected(self, ctx: Context, peer: str) -> None:
         """Whoever we asked is probably dead, if it was the primary: ask everybody, soon and not all at once."""
+        now = self.broken[peer] = ctx.monotonic()
         if peer != primary(self.view, ctx.bootstrap):
             return
-        now = ctx.monotonic()
         for asked in self.asked.values():
             if not asked.retries:
                 self._look(ctx, asked, now + int(ctx.rng.random() * self.retry / 10), now)

@@ -25,7 +25,7 @@ CORE: tuple[Mutant, ...] = (
         file="core",
         edits=(("HardState(self.term, self.voted_for))", "HardState(0, self.voted_for))"),),
         caught_by=("election_safety",),
-        seed=15,
+        seed=8,
     ),
     Mutant(
         name="double-vote",
@@ -60,7 +60,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=15,
+        seed=115,
         extremes=(),
         params={"max_entries": 1},
     ),
@@ -70,7 +70,7 @@ CORE: tuple[Mutant, ...] = (
         file="quorum",
         edits=(("return (last_term, last_index) >= (my_term, my_index)", "return last_index >= my_index"),),
         caught_by=("leader_completeness", "state_machine_safety"),
-        seed=1,
+        seed=4,
         extremes=("deposed",),
     ),
     Mutant(
@@ -79,7 +79,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("min(message.commit, match))", "min(message.commit, log.last))"),),
         caught_by=("state_machine_safety",),
-        seed=34,
+        seed=26,
         extremes=(),
     ),
     Mutant(
@@ -141,7 +141,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=31,
+        seed=39,
         extremes=(),
     ),
     Mutant(
@@ -178,9 +178,8 @@ CORE: tuple[Mutant, ...] = (
                 "        self._redirect(ctx, source, message.operation, message.leader)\n\n    @on(Deposed)",
             ),
             (
-                "        self._redirect(ctx, source, message.operation, message.leader)\n\n    def _redirect",
-                "        ctx.attempt_failed(message.operation)\n"
-                "        self._redirect(ctx, source, message.operation, message.leader)\n\n    def _redirect",
+                'recognises a repetition."""\n',
+                'recognises a repetition."""\n        ctx.attempt_failed(message.operation)\n',
             ),
         ),
         caught_by=("linearizable",),
@@ -199,7 +198,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
-        seed=27,
+        seed=22,
         extremes=(),
         params={"operation_timeout_s": 0.3},
     ),

@@ -31,9 +31,10 @@ SESSIONS: tuple[Mutant, ...] = (
         file="client",
         edits=(
             (
-                "        pending = self.pending.pop(message.operation, None)\n"
+                "        pending = self._answered(ctx, source, message.operation)\n"
                 "        if pending is not None:\n"
-                '            self._end(ctx, pending, "the session has expired")\n',
+                "            self._leads(ctx, source, pending.sent)\n"
+                '            self._end(ctx, message.operation, pending, "the session has expired")\n',
                 "        if pending := self.pending.get(message.operation):\n"
                 "            pending.message = OpenSession(message.operation)\n"
                 "            now = ctx.monotonic()\n"

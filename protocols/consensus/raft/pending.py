@@ -4,17 +4,13 @@ from __future__ import annotations
 
 import msgspec
 
+from ...deadlines import NEVER
 from ...requests import Applicable
 from .messages import ClientRequest, OpenSession
 
-NEVER = 1 << 63
-
 
 class Pending(msgspec.Struct, gc=False):
-    """What is under way as one command: the operations, what they ask, where it was last sent.
-
-    At ``due`` (ns) it is asked again, and from ``deadline`` on no more.
-    """
+    """One command: its operations, what they ask, and the fields of :class:`..failover.Request`."""
 
     message: ClientRequest | OpenSession
     requests: tuple[Applicable, ...]
@@ -24,5 +20,4 @@ class Pending(msgspec.Struct, gc=False):
     server: str = ""
     sent: int = 0
     hinted: bool = False
-    """Following a hint; the next one waits, for two servers may name each other."""
     retries: int = 0
