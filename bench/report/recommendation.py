@@ -90,8 +90,15 @@ def _setting(group: Group, decision: Decision) -> str:
     return point_text(own) or group.trials[0].protocol
 
 
-def _outcome_noun(name: str) -> str:
+def outcome_noun(name: str) -> str:
+    """A bad outcome as a noun: ``a needless election``."""
     return OUTCOMES[name][0] if name in OUTCOMES else axis_title(name)
+
+
+def outcome_text(name: str, group: Group) -> str:
+    """What a cell with a bad outcome did: ``left 3% of the requests unserved``."""
+    phrase = OUTCOMES[name][1] if name in OUTCOMES else f"had {axis_title(name)} ({{}})"
+    return phrase.format(_value(group, measure(name))) if "{}" in phrase else phrase
 
 
 def _did(group: Group, names: Sequence[str], summary: Summary) -> str:
@@ -104,8 +111,7 @@ def _did(group: Group, names: Sequence[str], summary: Summary) -> str:
             unfit = found is not None and math.isinf(found.worst) and math.isfinite(found.value)
             why = ", which omits an outage or an overload" * unfit
             return f"missed {name} ({_value(group, bounds[name])}{why})"
-        phrase = OUTCOMES[name][1] if name in OUTCOMES else f"had {axis_title(name)} ({{}})"
-        return phrase.format(_value(group, measure(name))) if "{}" in phrase else phrase
+        return outcome_text(name, group)
 
     return listed([told(name) for name in names[:2]])
 
@@ -126,7 +132,7 @@ def _reason(decision: Decision, winner: Group, summary: Summary) -> str:
     avoided = [name for names in decision.aside.values() for name in names[:1]]
     avoided = [name for name in dict.fromkeys(avoided) if name not in {each.text for each in summary.goal.bounds}]
     limits = [f"that meets {listed([each.text for each in summary.goal.bounds])}"] * bool(summary.goal.bounds)
-    limits += [f"without {' or '.join(map(_outcome_noun, avoided))}"] * bool(avoided)
+    limits += [f"without {' or '.join(map(outcome_noun, avoided))}"] * bool(avoided)
     if len(decision.aside) == len(decision.groups) - 1:
         return f"it is the only setting {' '.join(limits)}"
     if not decision.merits:
@@ -216,7 +222,7 @@ def _trends(summary: Summary) -> str:
     measures = [*dict.fromkeys([*summary.ranking, *summary.measures])]
     said = [_trend(each, measures, summary) for each in trends_of(summary.leading, measures)]
     for name, group in onsets(summary.leading).items():
-        noun = _outcome_noun(name)
+        noun = outcome_noun(name)
         said.append(f"Every cell had {noun}." if group is None else f"The first cell with {noun} is {group.name}.")
     return " ".join(said) or "No two cells differ in only one axis, so the table has to speak for them."
 

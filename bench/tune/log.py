@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Iterator, Mapping, Sequence
+from functools import cached_property
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +19,7 @@ from ..checkers import harm as harms
 from ..errors import UsageError
 from ..results.harmed import Harmed, unchecked
 from ..results.store import Row, RunFolder
+from ..summary.metrics import Reading, counts, measure
 from ..trial import Result
 from ..trial.promises import failed, only_liveness
 
@@ -42,7 +44,7 @@ def read(value: Number) -> float:
     return math.inf if isinstance(value, str) else float(value)
 
 
-class Measurement(msgspec.Struct, frozen=True, kw_only=True):
+class Measurement(msgspec.Struct, frozen=True, kw_only=True, dict=True):
     """One trial (or one call of a study's function).
 
     Attributes:
@@ -113,6 +115,21 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True):
     def stuck(self) -> bool:
         """Whether it violated liveness alone: its candidate is no choice, and no answer was wrong."""
         return self.verdict == "invalid" and only_liveness(self.checks)
+
+    @property
+    def counts(self) -> bool:
+        """Whether its numbers describe the system, as those of an overloaded trial do although it may be void."""
+        return self.trial == "complete" if self.result is None else counts(self.result)
+
+    @cached_property
+    def _readings(self) -> dict[str, Reading | None]:
+        return {}
+
+    def reading(self, column: str) -> Reading | None:
+        """A column of its result as the summary reads it. A search asks for the same one many times."""
+        if column not in self._readings:
+            self._readings[column] = measure(column).read(self.result) if self.result and self.counts else None
+        return self._readings[column]
 
     def figure(self, name: str) -> float:
         """A figure; NaN if it was not observed or the trial is void."""
