@@ -12,7 +12,7 @@ from ..errors import UsageError
 from ..faults.notation import parse_fault
 from ..results.grid import axis_title
 from ..run import prepare
-from ..summary.metrics import column_of
+from ..summary.metrics import LONGEST_OUTAGE, column_of
 from ..trial import Trial
 from ..trial.claims import stated
 from ..trial.mutation import load_family
@@ -20,7 +20,7 @@ from ..trial.params import parse_param
 from ..tune import metrics
 from ..tune.runtimes import corners, sized_for_live
 from ..tune.study import Choice, Default, Objective, Point, Range, Real, Study, Whole
-from ..units import seconds
+from ..units import UnitMissing, seconds
 from .axes import PROTOCOL, TIMES, Subject, assignments, split
 from .build import duration_of
 from .trial_options import arguments
@@ -29,10 +29,17 @@ WIDE = 5
 """A range whose ends differ by this factor or more is searched on a logarithmic scale."""
 LOAD_S, RANDOM_FAULTS_S, RECOVERY_S = 2.0, 5.0, 1.5
 """The default load: without faults, with random or preset ones, and after the last fault that was written out."""
+CHEAP, MORE_SEEDS = 3_000, 60
+"""If no simulated trial has more requests times nodes than the first number, a goal is confirmed on the second."""
 
 
 def study_of(
-    typed: Sequence[str], protocols: Sequence[str], values: Sequence[str], options: Mapping[str, Any], runtime: str
+    typed: Sequence[str],
+    protocols: Sequence[str],
+    values: Sequence[str],
+    options: Mapping[str, Any],
+    runtime: str,
+    goal: bool = False,
 ) -> Study:
     """The study of some protocols or real systems.
 
@@ -42,6 +49,7 @@ def study_of(
         values: each is ``NAME=LOW..HIGH``, ``NAME=A,B,C`` or ``NAME=VALUE``.
         options: those of ``bench run`` that were given.
         runtime: ``ray`` or ``sim``.
+        goal: the user gave ``--want``.
 
     Raises:
         UsageError: a name or a value is invalid, or nothing varies.
@@ -93,7 +101,15 @@ def study_of(
     extremes = [trial(**point) for point in corners(study) if admits(**point)]
     assumed = dict.fromkeys(sentence for each in extremes for sentence in stated(each, load_family(each.protocol)))
     study = replace(study, defaults=defaults, stated=(*study.stated, *assumed))
-    return sized_for_live(study) if runtime == "ray" else study
+    if runtime == "ray":
+        return sized_for_live(study)
+    return replace(study, confirm=MORE_SEEDS) if goal and all(map(_cheap, extremes)) else study
+
+
+def _cheap(trial: Trial) -> bool:
+    """Judged by the size of a trial, because a simulated result must not depend on the machine's speed."""
+    rate = trial.workload.rate
+    return rate is not None and rate * seconds(trial.duration) * trial.nodes <= CHEAP
 
 
 def _duration_s(options: Mapping[str, Any]) -> float:
@@ -117,6 +133,8 @@ def _axes(subject: Subject, texts: Mapping[str, str]) -> tuple[dict[str, Range],
             ranges[name] = Choice(tuple(dict.fromkeys(subject.value(name, each) for each in values)))
         elif ".." in text and not {"(", "/"} & set(text):  # a distribution or a path may have dots too
             numeric = f"{name}_s" if subject.varied.get(name) in TIMES and not name.endswith("_s") else name
+            if numeric != name:
+                _check_units(subject, name, text)
             ranges[numeric] = _range(subject, numeric, text)
         else:
             fixed[name] = subject.value(name, text)
@@ -126,6 +144,17 @@ def _axes(subject: Subject, texts: Mapping[str, str]) -> tuple[dict[str, Range],
             f"The parameters are {', '.join(subject.parameters) or 'none'}"
         )
     return ranges, fixed
+
+
+def _check_units(subject: Subject, name: str, text: str) -> None:
+    """Refuse an end of a range that lacks a unit which ``bench run`` asks for. Other errors are reported later."""
+    for end in text.split("..", 1):
+        try:
+            subject.trial(**{name: subject.value(name, end.strip())})
+        except UnitMissing:
+            raise
+        except UsageError:
+            continue
 
 
 def _range(subject: Subject, name: str, text: str) -> Range:
@@ -148,7 +177,7 @@ def _objectives(given: Mapping[str, Any]) -> list[Objective]:
         names = ["outage", "p99"]
     else:
         names = ["p99"] if given.get("rate") else ["throughput", "p99"]
-    return [metrics.objective(column_of(name), name) for name in names]
+    return [metrics.objective(LONGEST_OUTAGE if name == "outage" else column_of(name), name) for name in names]
 
 
 def _defaults(subject: Subject, ranges: Mapping[str, Range]) -> list[Default]:

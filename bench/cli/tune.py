@@ -42,7 +42,7 @@ Examples:
   bench tune tune_election --for etcd stall=500ms current=1000ms/100ms
   bench tune tune_election --live 5 --out runs/lan
 
-Exit code 4: no candidate meets the constraints.
+Exit code 4: every candidate is ruled out. Exit code 3: all trials were void.
 """
 
 

@@ -55,4 +55,4 @@ def _of_protocols(names: Sequence[Any], trial_options: Mapping[str, Any], option
         raise unknown_name("runtime", runtime, RUNTIMES)
     typed = [name.name if isinstance(name, Family) else str(name) for name in names]
     protocols = programs.among(list(dict.fromkeys(map(plugins.protocol_of, names))), trial_options)
-    return study_of(typed, protocols, options.settings, trial_options, runtime or "ray")
+    return study_of(typed, protocols, options.settings, trial_options, runtime or "ray", bool(options.want))

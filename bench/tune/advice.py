@@ -8,12 +8,19 @@ from statistics import NormalDist
 
 import numpy as np
 
+from ..checkers.harm import WORDS as HARMS
 from ..report.model import number_text, seconds_text
+from ..report.recommendation import outcome_noun, outcome_text
+from ..results.grid import listed as in_a_list
 from ..results.harmed import UNCHECKED, harm_in
 from ..stats.intervals import LEVEL
+from ..stats.significance import exceeds
+from ..summary.metrics import cost
 from ..units import plural
+from . import metrics
+from .confirming import NOT_HELD, Again, Contest, apart
 from .log import harm_of
-from .outcome import Again, Comparison, Estimate, Finalist, Kept, apart, interval_name
+from .outcome import Comparison, Estimate, Finalist, Kept, interval_name
 from .study import YOURS, Objective, Study
 
 
@@ -28,12 +35,19 @@ def text_of(value: float, unit: str) -> str:
     return f"{number_text(value)} {unit}".strip()
 
 
+def value_text(found: Estimate, unit: str) -> str:
+    """An estimate with its unit. An outage that was too short to detect is ``less than 300 ms``."""
+    return "less than " * found.at_most + text_of(found.number, unit)
+
+
 def spanned(found: Estimate, unit: str) -> str:
-    """A figure with its interval: ``142 ms (135 to 150 ms)``."""
+    """An estimate with its interval: ``142 ms (135 to 150 ms)``."""
     low, high = found.bounds
-    if math.isnan(low) or low == high:
-        return text_of(found.number, unit)
+    if math.isnan(low) or low == high or found.at_most:
+        return value_text(found, unit)
     first, last = text_of(low, unit), text_of(high, unit)
+    if low == 0 and unit == "s":  # some trials detected no outage
+        return f"{text_of(found.number, unit)} (up to {last})"
     if first == last:
         return text_of(found.number, unit)
     first, _, same = first.partition(" ")
@@ -46,52 +60,8 @@ UNSETTLED = "Not settled:"
 """How a sentence begins that doubts whether the recommended setting keeps a constraint."""
 EXTREME = "Where "
 """How a sentence begins that names the best setting for one objective alone."""
-NEARLY = 0.05
-"""Objectives that differ by no more than this share are alike, where the user said which counts first."""
-
-
-# --- choosing -------------------------------------------------------------------------------------------------------
-
-
-def choose(found: Sequence[Finalist], study: Study) -> Finalist | None:
-    """The recommended one: the best; of several objectives the compromise.
-
-    The compromise is the point of the front nearest to the best value of every objective at once, each objective
-    scaled to the front's own range (its logarithm, where that spans more than a factor of six).
-    """
-    front = [each for each in found if each.front]
-    if not front:
-        return None
-    values = [[each.objectives[objective.name].number for objective in study.objectives] for each in front]
-    return front[compromise(values, study)]
-
-
-def compromise(front: Sequence[Sequence[float]], study: Study) -> int:
-    """Which point of a front :func:`choose` takes; ``front`` has the objectives of each.
-
-    Where the user said in which order objectives count, it is the best in the first; of those that are nearly as good,
-    the best in the second, and so on.
-    """
-    if study.want:
-        left = list(range(len(front)))
-        for column, objective in enumerate(study.objectives):
-            sign = -1 if objective.maximise else 1
-            left.sort(key=lambda i: sign * front[i][column])
-            best = front[left[0]][column]
-            left = [i for i in left if abs(front[i][column] - best) <= NEARLY * abs(best)]
-        return left[0]
-    columns = [_scaled([each[i] for each in front], objective) for i, objective in enumerate(study.objectives)]
-    return int(np.argmin(np.hypot.reduce(np.array(columns), axis=0)))
-
-
-def _scaled(values: Sequence[float], objective: Objective) -> list[float]:
-    """0 for the best, 1 for the worst."""
-    low, high = min(values), max(values)
-    if low > 0 and high / low > 6:
-        low, high, values = math.log(low), math.log(high), [math.log(each) for each in values]
-    if high == low:
-        return [0.0] * len(values)
-    return [((high - each) if objective.maximise else (each - low)) / (high - low) for each in values]
+NO_MARGIN = 0.1
+"""If the trials leave room for a larger share of runs that break a bound, the answer says so."""
 
 
 # --- words ----------------------------------------------------------------------------------------------------------
@@ -108,11 +78,12 @@ def _figures(each: Finalist, study: Study) -> str:
     return ", and ".join(f"{o.title} is {spanned(each.objectives[o.name], o.unit)}" for o in study.objectives)
 
 
-def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Finalist | None, bool]:
+def answer(contest: Contest, found: Sequence[Finalist]) -> tuple[tuple[str, ...], Finalist | None, bool]:
     """(sentences, the recommended one or None, whether the trials cannot tell the candidates apart)."""
-    best = choose(found, study)
-    if best is None:
-        return _none(found, study), None, False
+    study = contest.study
+    if contest.winner is None:
+        return _none(contest, found), None, False
+    best = found[contest.winner]
     feasible = [each for each in found if each.feasible and not each.passed_over]
     undecided = len(feasible) > 1 and set(best.alike) == {each.name for each in feasible} - {best.name}
     mine = next((each for each in feasible if each.name == YOURS and YOURS in (best.name, *best.alike)), None)
@@ -136,7 +107,7 @@ def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Fi
         lines += _extremes(found, best, study)
     best = mine or best
     lines += _doubts(best)
-    if study.frugal:
+    if study.trial is not None:
         lines += _no_margin(best, study)
     if passed := [_named(each) for each in found if each.passed_over]:
         more = f" and {len(passed) - 2} more" * (len(passed) > 2)
@@ -148,13 +119,10 @@ def answer(found: Sequence[Finalist], study: Study) -> tuple[tuple[str, ...], Fi
 def with_harm(
     lines: Sequence[str], rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None, scripted: bool = True
 ) -> tuple[str, ...]:
-    """The answer, with the harm of the recommended setting in its first line, and that of the other finalists after it.
-
-    Harm that only the search saw counts too: a rare loss need not come up again on the fresh seeds.
-    """
+    """The answer, with the harm of the recommended setting in its first line, and then that of the others."""
     if best is None:
         return tuple(lines)
-    harmed = {row.name: harm_of([*row.found, *(row.candidate.found if row.candidate else ())]) for row in rows}
+    harmed = {row.name: harm_of(row.every) for row in rows}
     mine = harmed[best.name]
     others = [each for each in found if each.feasible and each.name != best.name]
     first, more = lines[0], []
@@ -181,8 +149,8 @@ def _extremes(found: Sequence[Finalist], best: Finalist, study: Study) -> list[s
         if extreme.name == best.name or extreme.name in best.alike:
             continue
         lost = f", with {harm_in(extreme.harmful, extreme.trials, extreme.harm)}" if extreme.harmful else ""
-        metrics = _figures(extreme, study)
-        lines.append(f"{EXTREME}{objective.title} alone counts: {_named(extreme)}, with which {metrics}{lost}.")
+        values = _figures(extreme, study)
+        lines.append(f"{EXTREME}{objective.title} alone counts: {_named(extreme)}, with which {values}{lost}.")
     return lines
 
 
@@ -207,6 +175,8 @@ def _no_margin(best: Finalist, study: Study) -> list[str]:
     if not strict:
         return []
     kept = min((best.constraints[name] for name in strict), key=lambda each: each.trials)
+    if kept.share.bounds[1] <= NO_MARGIN:
+        return []
     return [
         f"{UNSETTLED} this setting kept its bounds in {plural(kept.trials, 'trial')}, but may still break them in up "
         f"to {kept.share.bounds[1]:.0%} of runs. Leave a margin, or raise --confirm."
@@ -219,22 +189,68 @@ def _enough(tolerated: float) -> int:
 
 
 def _how(kept: Kept) -> str:
-    if not kept.trials:
-        return "cannot be ruled out, because no trial measured it"
     return "by calculation" if kept.computed else f"in {kept.broken} of {plural(kept.trials, 'trial')}"
 
 
-def _none(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:
-    lines = ["No candidate meets the constraints."]
-    for each in found:
-        broken = [
-            f"{name} {_how(kept)}"
-            for name, kept in each.constraints.items()
-            if kept.word in ("broken", "unlikely", "unknown")
-        ]
-        broken += [f"no trial measured {o.title}" for o in study.objectives if not each.objectives[o.name].n]
-        lines.append(f"{_named(each)}: {', '.join(broken) or 'too little was observed'}.")
+def ruled_out_by(each: Finalist) -> list[str]:
+    """The names of the constraints that a finalist broke, and of its bad outcomes."""
+    broken = [name for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
+    return [*broken, *(name if name == NOT_HELD else outcome_noun(name) for name in each.aside)]
+
+
+def _faults(row: Again, each: Finalist, study: Study) -> list[str]:
+    """What ruled a finalist out, each as a phrase that follows its name."""
+    said = [
+        f"had {name} {_how(kept)}" if kept.trials else f"may have {name}, which no trial measured"
+        for name, kept in each.constraints.items()
+        if kept.word in ("broken", "unlikely", "unknown")
+    ]
+    said += [f"did not hold in {name}" if name == NOT_HELD else outcome_text(name, row.group) for name in each.aside]
+    return said + [f"had no trial that measured {o.title}" for o in study.objectives if not each.objectives[o.name].n]
+
+
+def all_void(rows: Sequence[Again]) -> list[str]:
+    """If no trial counts, a sentence with the reason; else nothing."""
+    trials = [each for row in rows for each in row.found]
+    if not trials or any(each.counts or each.verdict == "invalid" for each in trials):
+        return []
+    reason = (trials[0].error or trials[0].reason or "no reason was stored").partition("\n")[0].rstrip(".")
+    what = "failed" if all(each.error for each in trials) else "were void"
+    return [f"Nothing can be recommended, because all trials {what}: {reason}."]
+
+
+def _none(contest: Contest, found: Sequence[Finalist]) -> tuple[str, ...]:
+    study = contest.study
+    lines = ["No candidate meets the constraints." if study.constraints else "Every candidate is ruled out."]
+    for row, each in zip(contest.rows, found, strict=True):
+        lines.append(_sentence(f"{_named(each)} {in_a_list(_faults(row, each, study)) or 'had too few results'}"))
     return tuple(lines)
+
+
+def _sentence(text: str) -> str:
+    """A setting in a system's own keys keeps its case."""
+    return f"{text if '=' in text.partition(' ')[0] else text[:1].upper() + text[1:]}."
+
+
+def caveats(contest: Contest, found: Sequence[Finalist], best: Finalist) -> list[str]:
+    """What was the matter with a finalist that is better than the recommended one, and with the recommended one."""
+    study, rows = contest.study, contest.rows
+    own = found.index(best)
+    said = []
+    # The sentence on the longer trials already names the rate that did not hold.
+    out = [at for at, each in enumerate(found) if rows[at].held is not False and ruled_out_by(each)]
+    for column, objective in enumerate(study.objectives):
+        costs = [cost(each[column], objective.maximise) for each in contest.estimates]
+        if ahead := [at for at in out if exceeds(costs[own], costs[at])]:
+            at = min(ahead, key=costs.__getitem__)
+            merit = f"{objective.title} ({value_text(found[at].objectives[objective.name], objective.unit)})"
+            faults = in_a_list(_faults(rows[at], found[at], study)[:2])
+            said.append(_sentence(f"{_named(found[at])} is better in {merit}, but {faults}"))
+            break
+    has = metrics.outcomes(rows[own].every, study)
+    if shared := [outcome_text(name, rows[own].group) for name in has if has[name] and name not in HARMS]:
+        said.append(f"The recommended setting {in_a_list(shared)}, which no other finalist avoided.")
+    return said
 
 
 # --- beside the defaults --------------------------------------------------------------------------------------------
@@ -254,18 +270,16 @@ def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | N
         told: dict[str, bool] = {}
         parts = []
         for objective in study.objectives:
-            a, b = each.objectives[objective.name].number, best.objectives[objective.name].number
-            ratio = a / b if math.isfinite(a) and math.isfinite(b) and b > 0 else None
+            a, b = each.objectives[objective.name], best.objectives[objective.name]
+            exact = all(math.isfinite(one.number) and not one.at_most for one in (a, b))
+            ratio = a.number / b.number if exact and b.number > 0 else None
             ratios[objective.name] = ratio
             told[objective.name] = apart(row, mine, objective, comparisons)
             parts.append(_part(objective, a, ratio, told[objective.name]))
-        broken = [
-            f"{name} {_how(kept)}" for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")
-        ]
         if each.harmful:
             parts.append(harm_in(each.harmful, each.trials, each.harm))
-        if broken:
-            parts.append(f"{' and '.join(broken)}, so it is ruled out")
+        if faults := _faults(row, each, study):
+            parts.append(f"it {in_a_list(faults)}, so it is ruled out")
         if each.passed_over:
             parts.append("it was passed over, because the trials leave a constraint in doubt")
         text = f"{each.name} ({each.settings}): {'; '.join(parts)}."
@@ -273,8 +287,8 @@ def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | N
     return listed
 
 
-def _part(objective: Objective, value: float, ratio: float | None, told: bool) -> str:
-    text = f"{objective.title} {text_of(value, objective.unit)}{' what was observed' * math.isinf(value)}"
+def _part(objective: Objective, found: Estimate, ratio: float | None, told: bool) -> str:
+    text = f"{objective.title} {value_text(found, objective.unit)}{' what was observed' * math.isinf(found.number)}"
     if not told:
         return f"{text}, no significant difference"
     if ratio is None:
@@ -288,7 +302,7 @@ def details(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:
     trials = found[0].trials if found else 0
     listed = [
         f"{len(found)} finalists and defaults were measured again on {trials} seeds that the search had not seen; "
-        f"brackets give the {interval_name(study.runtime, trials)} over trials, not corrected for selection: "
+        f"brackets give the {interval_name(trials)} over trials, not corrected for selection: "
         "part of the winner's lead may be chance."
     ]
     for objective in study.objectives:

@@ -10,7 +10,7 @@ from pathlib import Path
 import msgspec
 
 from ..bundle.loading import unchanging
-from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_VALID, EXIT_VIOLATION, worst_exit
+from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, worst_exit
 from ..execution.runner import stop_on_sigterm
 from ..literal import escaped_output
 from ..provenance import provenance
@@ -20,6 +20,7 @@ from ..results.store import RunFolder, alone
 from ..sweep.preparing import default_folder
 from ..units import plural
 from . import advice, feasibility, search, stability, steps
+from .confirming import Contest, again
 from .estimate import confirming, told, warned
 from .live import LiveResult, again_live
 from .log import Log
@@ -28,10 +29,11 @@ from .options import TuneOptions as TuneOptions
 from .options import begun, echo_files, files_read, unused
 from .options import check as check
 from .options import resolve as resolve
-from .outcome import FILE, ObjectiveNote, StudyResult, again, summarise, tried
+from .outcome import FILE, ObjectiveNote, StudyResult, tried
 from .progress import Progress, make_progress
 from .sensitivity import sensitivity
-from .study import Choice, Range, Study
+from .study import LONG_S, Choice, Range, Study
+from .sustained import Sustaining, rate_parameter
 from .system_limits import to_paste
 from .tie_break import reserves
 
@@ -133,24 +135,37 @@ class Tuning:
         progress.phase(f"searching among {', '.join(study.parameters)}{how}")
         found = search.run(study, measuring.measure, progress.told)
         text = f"measuring the best and the defaults again on {plural(study.confirm, 'fresh seed')}"
-        more = [*reserves(found, study), *feasibility.runners_up(found, study)]
+        more = [*reserves(found, study), *feasibility.runners_up(found, study), *search.faster(found, study)]
         if study.frugal:
             chosen = [each.point for each in search.finalists(found, study)]
             more = [each for each in more if each.point not in chosen][:1]
         rows = again(
             study, found, measuring.measure, lambda wanted: progress.phase(text, measuring.unknown(wanted)), more
         )
-        finalists = summarise(rows, study)
-        lines, best, undecided = advice.answer(finalists, study)
-        lines = advice.with_harm(lines, rows, finalists, best, scripted=not study.command)
-        again_and_again = stability.stability(rows, best, study)
-        lines += (*feasibility.told(study, rows, finalists, best), stability.told(again_and_again, finalists))
+        longer = Sustaining(study, measuring.measure, progress.phase)
+        rows = longer.confirmed(rows, len(found.candidates))
+        contest = Contest(rows, study)
+        finalists = contest.finalists()
+        lines, best, undecided = advice.answer(contest, finalists)
+        first, *rest = advice.with_harm(lines, rows, finalists, best, scripted=not study.command)
+        lead = [first, *feasibility.verdict(study, rows, best)]
+        if best is None:
+            lead, rest = [*lead, *rest], []
+        else:
+            lead += [*longer.told(best.point), *advice.caveats(contest, finalists, best)]
+        again_and_again = stability.stability(contest, best)
+        rest += [*feasibility.told(study, rows, finalists, best), stability.told(again_and_again, finalists)]
+        if void := advice.all_void(rows):
+            lead, rest = void, []
+        lines = (*lead, *rest)
         if study.system and (caveat := study.systems[study.system].caveat):
             lines += (caveat,)
         result = msgspec.structs.replace(
             self.header,
             finished=True,
             answer=lines,
+            lead=len(lead),
+            ranked_by=tuple(each.figure for each in study.objectives if isinstance(each.figure, str)),
             details=advice.details(finalists, study),
             recommended=None if best is None else best.name,
             undecided=undecided,
@@ -236,6 +251,8 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     most = f"{'at most ' * (len(study.looks) > 1)}{plural(total * study.looks[-1], 'trial')}"
     print(f"{plural(total, 'candidate')} ({how}), {seeds} each: {most}, then at most {again:,} on fresh seeds")
     print(told(study, total, again, options.jobs))
+    if rate_parameter(study):
+        print(f"then a few trials of {LONG_S[0]} to {LONG_S[1]} s check that the recommended rate holds")
 
 
 @escaped_output()
@@ -345,6 +362,7 @@ def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions)
 
 
 def exit_code(result: StudyResult) -> int:
-    """1 after any violation of safety, 70 after a failure of the harness, 4 where nothing keeps the constraints."""
+    """1 after a violation of safety, 70 after a failure, 3 if all trials were void, 4 if nothing is recommended."""
     codes = [EXIT_VIOLATION] * bool(result.violations) + [EXIT_HARNESS] * bool(result.failed)
-    return worst_exit([*codes, *([EXIT_THRESHOLD] if result.recommended is None else [])])
+    void = bool(result.finalists) and not result.stuck and all(each.void == each.trials for each in result.finalists)
+    return worst_exit([*codes, *[EXIT_UNKNOWN if void else EXIT_THRESHOLD] * (result.recommended is None)])

@@ -1,7 +1,8 @@
-"""What clients saw of the finalists of a live study, in the table and the plots of every benchmark."""
+"""What clients saw of the finalists of a study, in the table and the plots of every benchmark."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
@@ -15,18 +16,19 @@ from ..results.result import Panel, SweepResult
 from ..results.store import Description, Row, RunFolder
 from ..summary.cells import groups_of
 from ..summary.sweeps import measures_of
-from .outcome import StudyResult
+from ..units import plural
+from .outcome import Finalist, StudyResult
 
 
 def as_sweep(result: StudyResult, folder: Path) -> SweepResult | None:
-    """The live trials on fresh seeds, with a cell for each finalist; None if there are none."""
+    """The trials on fresh seeds, with a cell for each finalist; None if there are none."""
     finalists = [each for each in result.ranked if each.keys]
     stored = {row.key: row for row in RunFolder(folder).rows()} if finalists else {}
     axes = dict.fromkeys(name for each in finalists for name in each.shown)
     points: list[Point] = []
     rows: list[Row] = []
     for each in finalists:
-        point = {name: frozen(each.shown.get(name, UNUSED)) for name in axes}
+        point = _cell(each, axes)
         if point not in points:  # two systems may have the same default
             points.append(point)
             rows += [msgspec.structs.replace(stored[key], point=point) for key in each.keys if key in stored]
@@ -34,7 +36,7 @@ def as_sweep(result: StudyResult, folder: Path) -> SweepResult | None:
         name=result.name,
         question=result.question,
         points=tuple(points),
-        live=result.confirm,
+        live=result.confirm * result.real,
         sittings=result.sittings,
         finished=result.finished,
         stated=result.stated,
@@ -42,13 +44,21 @@ def as_sweep(result: StudyResult, folder: Path) -> SweepResult | None:
     return SweepResult(folder, description, tuple(rows)) if rows else None
 
 
+def _cell(finalist: Finalist, axes: Iterable[str]) -> Point:
+    return {name: frozen(finalist.shown.get(name, UNUSED)) for name in axes}
+
+
 def with_scores(top: Opening, result: StudyResult, measured: SweepResult) -> Opening:
-    """The opening with the benchmark's table, the hosts, and what disturbed the trials."""
+    """The opening with the summary's table, the conditions of the trials, and what disturbed them."""
     groups = groups_of(measured)
-    fresh = f"After a search with {result.trials - len(measured.rows)} trials, these settings were measured again."
+    fresh = f"After {plural(result.trials - len(measured.rows), 'other trial')}, these settings got fresh seeds."
+    best = [each for each in result.finalists if each.name == result.recommended]
+    chosen = [group for group in groups for each in best if group.point == _cell(each, group.point)]
+    served = any(row.result.operations.ok for row in measured.rows)  # a failure detector has no clients
+    measures = measures_of(groups, [*result.ranked_by, *result.columns])
     return replace(
         top,
-        scores=scores_of(groups, measures_of(groups, result.columns)) if groups else None,
+        scores=scores_of(groups, measures, chosen) if served else None,
         facts=(fresh, *conditions.facts(measured, groups)),
         cautions=tuple(conditions.cautions(measured, groups)),
     )
@@ -56,5 +66,5 @@ def with_scores(top: Opening, result: StudyResult, measured: SweepResult) -> Ope
 
 def panels(result: StudyResult, folder: Path) -> list[Panel]:
     """Throughput and latency over time; nothing for a study that did not run live."""
-    measured = as_sweep(result, folder)
+    measured = as_sweep(result, folder) if result.real else None
     return [] if measured is None else plots.panels(measured)

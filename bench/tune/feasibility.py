@@ -8,16 +8,17 @@ from dataclasses import replace
 
 from ..report.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
+from ..summary import metrics as summary
 from ..summary.goals import MONTH, Bound
 from ..units import plural
-from .advice import text_of
+from . import metrics
+from .advice import value_text
+from .confirming import Again, Contest, apart
 from .goals import key_of, loosened, name_of, rides_out, weaker
-from .metrics import outage_at_most
-from .outcome import Again, Finalist, apart
+from .outcome import Estimate, Finalist
 from .rates import pooled
-from .search import Candidate, Search, excesses, finalists, value
+from .search import Candidate, Search, broken_flags, excesses, finalists, with_aside
 from .study import YOURS, Study
-from .tie_break import safest
 
 LIKELY = 2
 """Candidates of a weaker wish: they were given up early, so the best of them may be so by luck."""
@@ -33,7 +34,7 @@ def runners_up(search: Search, study: Study) -> list[Candidate]:
             for each in search.candidates
             if each.fate != "beaten"
         ]
-        best = finalists(Search(pool), looser)[:LIKELY]
+        best = finalists(Search(with_aside(pool)), looser)[:LIKELY]
         found += [each for each in best if each.feasible]
     return found
 
@@ -105,7 +106,7 @@ def told(study: Study, rows: Sequence[Again], found: Sequence[Finalist], best: F
             return []
         texts = [_known(at[best.name], key, study) for key, rate in study.rates.items() if rate.rides_out is not None]
         return [f"{text[:1].upper()}{text[1:]}." for text in texts]
-    lines = [_verdict(study, best, at)]
+    lines = []
     for bound in study.bounds:
         if bound.key not in study.rates:
             lines += _reached(study, bound, best, at)
@@ -127,8 +128,8 @@ def _reached(study: Study, bound: Bound, best: Finalist | None, at: dict[str, Ag
     quantile = constraint.tolerated if bound.more else 1 - constraint.tolerated
 
     def figure(name: str) -> str:
-        text = text_of(value(at[name].found, constraint.name, quantile), bound.unit)
-        return f"at most {text}" if constraint.figure is outage_at_most else text
+        readings = metrics.readings(at[name].found, constraint)
+        return value_text(Estimate.stored(summary.Estimate.of(readings, quantile)), bound.unit)
 
     mine = f", with what you have {figure(YOURS)}" if YOURS in at and best.name != YOURS else ""
     return [f"With it, {bound.key} is {figure(best.name)}{mine}."]
@@ -153,17 +154,27 @@ def _known(row: Again, key: str, study: Study) -> str:
     return "" if found is None else found[1]
 
 
-def _verdict(study: Study, best: Finalist | None, at: dict[str, Again]) -> str:
+def verdict(study: Study, rows: Sequence[Again], best: Finalist | None) -> list[str]:
+    """In how many trials the recommended setting kept the user's bounds; nothing if there are none."""
+    if not study.bounds:
+        return []
     if best is None:
-        return f"Your goal ({study.want}) is met by no setting that was tried."
-    sure = True
-    for bound in study.bounds:
-        known = evidence(at[best.name], bound.key, study) if bound.key in study.rates else None
-        sure = sure and (known is None or known[0].high <= bound.limit)
-    met = f"was met in {plural(best.trials - best.void, 'live trial')}" if study.runtime == "ray" else "is met"
-    how = met if sure else "is met as far as these trials show"
+        return [f"Your goal ({study.want}) is met by no setting that was tried."]
+    row = next(each for each in rows if each.name == best.name)
+    rates = [(evidence(row, bound.key, study), bound) for bound in study.bounds if bound.key in study.rates]
+    sure = all(known is None or known[0].high <= bound.limit for known, bound in rates)
     doubt = "" if sure else " Too little was observed to rule out a higher rate."
-    return f"Your goal ({study.want}) {how}, by {best.settings}.{doubt}"
+    names = [name_of(bound) for bound in study.bounds]
+    measured = [each for each in study.constraints if each.name in names and each.computed is None]
+    if not measured:
+        return [f"Your goal ({study.want}) is met by calculation.{doubt}"]
+    counted = [each for each in row.found if each.counts]
+    # A bound on a rate holds for all trials together, so no single trial breaks it.
+    each_trial = [each for each in measured if each.seen is None]
+    kept = sum(all(broken_flags([trial], each) == [False] for each in each_trial) for trial in counted)
+    kind = "trial" if study.trial is None else "live trial" if study.runtime == "ray" else "simulated trial"
+    some = f"{kept} of " * (kept < len(counted))
+    return [f"Your goal ({study.want}) was kept in {some}{plural(len(counted), kind)}.{doubt}"]
 
 
 def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None) -> str:
@@ -173,21 +184,17 @@ def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Fi
         return "What a weaker constraint would save depends on shorter stalls: give stall=FILE with times, or FILE@24h."
     looser, objective = loosened(study, bound), study.objectives[0]
     next_one = weaker(bound).text
-    sign = -1 if objective.maximise else 1
-    pairs = [
-        (row, each)
-        for row, each in zip(rows, found, strict=True)
-        if all(excess <= 0 for excess in excesses(row.found, looser))
-    ]
-    pairs = [pairs[at] for at in safest([row.found for row, _ in pairs], looser)]
-    if not pairs:
+    if any(row.held for row in rows):  # where the rate is searched, only one that held may be named
+        rows = [row for row in rows if row.held]
+    at = Contest(rows, looser).winner
+    if at is None:
         return f"{next_one}, the next weaker constraint, is met by none of them either."
-    row, other = min(pairs, key=lambda pair: sign * pair[1].objectives[objective.name].number)
-    reached = f"{objective.title} {text_of(other.objectives[objective.name].number, objective.unit)}"
+    other = next(each for each in found if each.name == rows[at].name)
+    reached = f"{objective.title} {value_text(other.objectives[objective.name], objective.unit)}"
     if best is None:
         return f"{next_one}, the next weaker constraint, is met by {other.settings}: {reached}."
-    mine = next(each for each in rows if each.name == best.name)
-    if other.name == best.name or not apart(row, mine, objective, 1):
+    mine = next((each for each in rows if each.name == best.name), rows[at])
+    if mine is rows[at] or not apart(rows[at], mine, objective, 1):
         return f"{next_one}, the next weaker constraint, would save nothing that these trials show."
-    instead = text_of(best.objectives[objective.name].number, objective.unit)
+    instead = value_text(best.objectives[objective.name], objective.unit)
     return f"{next_one}, the next weaker constraint, would allow {other.settings}: {reached} instead of {instead}."

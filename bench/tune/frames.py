@@ -10,10 +10,14 @@ from .. import display
 from ..results.store import extra, flat
 from .log import Log
 from .outcome import StudyResult, point_of
-from .study import FRESH
+from .study import FRESH, LONG
 
 if TYPE_CHECKING:
     import pandas as pd
+
+
+def _phase(seed: int) -> str:
+    return "sustain" if seed > LONG else "confirm" if seed > FRESH else "search"
 
 
 @dataclass(frozen=True)
@@ -37,13 +41,14 @@ class StudyRun:
     def frame(self) -> pd.DataFrame:
         """One row per trial: the parameters, ``phase``, the columns of a sweep, and each objective and constraint.
 
-        ``phase`` is ``search``, or ``confirm`` for the fresh seeds on which the recommendation rests.
+        ``phase`` is ``search``, ``confirm`` for the fresh seeds on which the recommendation rests, or ``sustain`` for
+        the longer trials that show whether a rate holds.
         """
         import pandas as pd
 
         rows = []
         for each in Log(self.folder).of_version(self.result.version):
-            row = {**each.point, "phase": "confirm" if each.seed > FRESH else "search", "seed": each.seed}
+            row = {**each.point, "phase": _phase(each.seed), "seed": each.seed}
             row |= {"trial": each.trial, "verdict": each.verdict, "error": each.error}
             if each.result is not None:
                 row |= flat(each.result) | extra(each.result)

@@ -54,8 +54,6 @@ def wished(study: Study, text: str, stalls: Lengths | None) -> Study:
         stalls = Lengths.assuming(float(study.settings["stall_s"]))
     fit = replace(study, want=text, stalls=stalls, bounds=wish.bounds)
     added = [bounded(fit, bound) for bound in wish.bounds]
-    if metrics.UNDETECTED not in fit.stated and any(each.figure is metrics.outage_at_most for each in added):
-        fit = replace(fit, stated=(*fit.stated, metrics.UNDETECTED))
     gone = {study.rates[bound.key].instead for bound in wish.bounds if bound.key in study.rates}
     objectives = {key_of(each): each for each in study.objectives}
     return replace(
@@ -70,7 +68,8 @@ def _with_metrics(study: Study, goal: Goal) -> Study:
     """The study with an objective for each metric that the goal names, and a rate for each that it bounds as one."""
     rates = {each.key: metrics.rate(goal.columns[each.key]) for each in goal.bounds if each.unit in (SHARE, *PERIODS)}
     objectives = [metrics.objective(column, key) for key, column in goal.columns.items()]
-    return replace(study, objectives=objectives, rates=rates)
+    bounded = [goal.columns[each.key] for each in goal.bounds]
+    return replace(study, objectives=objectives, rates=rates, bounded=bounded)
 
 
 def bounded(study: Study, bound: Bound) -> Constraint:
@@ -80,10 +79,7 @@ def bounded(study: Study, bound: Bound) -> Constraint:
         objective = next(each for each in study.objectives if key_of(each) == bound.key)
         most, least = (None, bound.limit) if objective.maximise else (bound.limit, None)
         beyond = objective.quantile if objective.maximise else 1 - objective.quantile
-        # With the user's own load, an outage of 0 may only mean that requests were too rare to show it.
-        strict = study.command and objective.figure in metrics.OUTAGES and bound.limit > 0
-        figure = metrics.outage_at_most if strict else objective.figure
-        return Constraint(name, figure, most, least, tolerated=0.0 if objective.always else beyond)
+        return Constraint(name, objective.figure, most, least, tolerated=0.0 if objective.always else beyond)
     if rate.rides_out is None:
         return Constraint(name, rate.figure or "", at_most=bound.limit, seen=rate.seen)
 

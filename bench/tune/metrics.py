@@ -1,55 +1,136 @@
-"""The metrics that ``--want`` can name in a study without a script: the columns of a sweep's frame."""
+"""A study's objectives, constraints and bad outcomes, read from its trials by the rules of :mod:`bench.summary`."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 
 from ..checkers.harm import WORDS as HARMS
-from ..results.figure import LATENCIES, figure_of, more_is_better
-from ..results.grid import axis_title, in_seconds
+from ..results.figure import LATENCIES, figure_of
+from ..results.grid import axis_title
 from ..stats.rare import MONTH_S
-from ..summary.metrics import EVENTS, LONGEST_OUTAGE, OUTAGE, measure
+from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Estimate, Reading, measure, short_names
+from ..summary.outcomes import IN_THE_MEDIAN, VIOLATION, outcomes_of, set_aside
 from ..trial import Result
-from .study import Objective, Rate
+from .log import Measurement
+from .study import Constraint, Objective, Rate, Study
 
-UNDETECTED = (
-    "For the bound, an undetected outage counts as the longest that this load could miss. More load detects "
-    "shorter ones."
-)
-OUTAGES = (OUTAGE, LONGEST_OUTAGE)
-TITLES = {OUTAGE: "outage", LONGEST_OUTAGE: "outage", "harmful": "harm"}
-TITLES |= {name: f"{axis_title(name)} latency" for name in LATENCIES}
+NAMES = {OUTAGE: "outage", LONGEST_OUTAGE: "outage", "harmful": "harm"}
+NAMES |= {name: f"{axis_title(name)} latency" for name in LATENCIES}
+PERCENT = 100
+
+
+@dataclass(frozen=True)
+class HarmShare:
+    """The share of a harm in one trial, times ``scale``. Its count would favour whatever serves least."""
+
+    column: str
+    scale: int = 1
+
+    def __call__(self, result: Result) -> float | None:
+        """None if the trial did not measure this harm."""
+        found = measure(self.column).read(result)
+        return None if found is None else self.scale * found.value
 
 
 def objective(column: str, key: str = "") -> Objective:
-    """A column as an objective. A harm is a percentage, because its count would favour whatever serves least."""
-    title = TITLES.get(column, axis_title(column))
-    if column in HARMS:
-        return Objective(title, _share(column, 100), unit="%", key=key)
-    unit = "s" if in_seconds(column) else "operations/s" if column.endswith("_ops_s") else ""
-    return Objective(title, column, maximise=more_is_better(column), unit=unit, key=key, always=column in EVENTS)
+    """A column of a sweep's frame as an objective."""
+    name, metric = NAMES.get(column, axis_title(column)), measure(column)
+    if metric.harm:
+        return Objective(name, HarmShare(column, PERCENT), unit="%", key=key)
+    unit = "" if metric.unit == "share" else metric.unit
+    label = metric.title if column == LONGEST_OUTAGE else ""
+    return Objective(name, column, maximise=metric.maximise, unit=unit, key=key, label=label, always=metric.always)
 
 
 def rate(column: str) -> Rate:
     """The rate over all trials that a bound such as ``0.1%`` or ``1/hour`` limits."""
     if column in HARMS:
-        return Rate(axis_title(column), HARMS[column].split()[0].removesuffix("s"), _share(column, 1), f"{column}_of")
+        return Rate(axis_title(column), HARMS[column].split()[0].removesuffix("s"), HarmShare(column), f"{column}_of")
     return Rate(axis_title(column), "month", lambda result: figure_of(result, column) / _months(result), _months)
-
-
-def outage_at_most(result: Result) -> float | None:
-    """The longest outage, or if the load could detect none, the longest that it may have missed."""
-    found = measure(LONGEST_OUTAGE).read(result)
-    return None if found is None else found.worst
-
-
-def _share(harm: str, scale: int) -> Callable[[Result], float | None]:
-    def share(result: Result) -> float | None:
-        found = result.harm.get(harm)
-        return scale * found.count / found.of if found is not None and found.of else None
-
-    return share
 
 
 def _months(result: Result) -> float:
     return result.duration_s / MONTH_S
+
+
+# --- estimates ------------------------------------------------------------------------------------------------------
+
+
+def results(found: Sequence[Measurement]) -> list[Result]:
+    """The results of some trials. The calls of a function have none."""
+    return [each.result for each in found if each.result is not None]
+
+
+def readings(found: Sequence[Measurement], metric: Objective | Constraint) -> list[Reading]:
+    """One reading for each trial that measured the metric."""
+    return [reading for each in found if (reading := _reading(each, metric)) is not None]
+
+
+def _reading(trial: Measurement, metric: Objective | Constraint) -> Reading | None:
+    # To a script, the column of a harm is a count. The summary would read it as a share.
+    if trial.result is not None and isinstance(metric.figure, str) and metric.figure not in HARMS:
+        return trial.reading(metric.figure)
+    value = trial.figure(metric.name)
+    return None if math.isnan(value) else Reading(value, value, value)
+
+
+def estimate(found: Sequence[Measurement], objective: Objective) -> Estimate | None:
+    """An objective over some trials; None if none of them measured it."""
+    if not isinstance(objective.figure, HarmShare):
+        return Estimate.of(readings(found, objective), objective.quantile)
+    share, scale = measure(objective.figure.column).of(results(found)), objective.figure.scale
+    if share is None:
+        return None
+    scaled = tuple(Reading(*(scale * number for number in each)) for each in share.readings)
+    return Estimate(scale * share.value, scale * share.low, scale * share.high, scaled, False, scale * share.worst)
+
+
+def breaches(found: Sequence[Measurement], constraint: Constraint) -> list[bool]:
+    """For each trial that measured the constraint's metric, whether it may have broken the constraint."""
+    # A script that allows no outage at all can only mean that none was detected.
+    detected = constraint.figure == OUTAGE and constraint.at_most == 0
+    return [constraint.broken(each.best if detected else each.worst) for each in readings(found, constraint)]
+
+
+def comparable(values: Sequence[float]) -> bool:
+    """Whether a candidate with these objectives can be ranked: all were measured, and not all are infinite."""
+    return not any(map(math.isnan, values)) and any(map(math.isfinite, values))
+
+
+# --- bad outcomes ---------------------------------------------------------------------------------------------------
+
+
+def replaced(study: Study) -> list[str]:
+    """The columns whose bad outcomes the study judges by a bound of its own, or trades for another objective.
+
+    A metric that a script computes may stand for any of them, such as a tolerated share of stale reads. Such a script
+    alone says what is acceptable, short of a violation or overload.
+    """
+    known = set(short_names().values())
+    every = [each.figure for each in (*study.objectives, *study.constraints)]
+    if not study.command and not all(isinstance(each, str) and each in known for each in every):
+        return [*HARMS, *IN_THE_MEDIAN]
+    named = [each.figure for each in (*study.constraints, *(() if study.want else study.objectives))]
+    return [*study.bounded, *(each for each in named if isinstance(each, str))]
+
+
+def outcomes(found: Sequence[Measurement], study: Study) -> dict[str, bool]:
+    """Whether a candidate has each bad outcome that counts in this study."""
+    own = replaced(study)
+    own += list(HARMS) * ("harmful" in own)
+    return {name: has for name, has in outcomes_of(results(found)).items() if name not in own}
+
+
+def aside(own: Sequence[Mapping[str, bool]], admitted: Sequence[bool]) -> list[tuple[str, ...]]:
+    """For each candidate, the bad outcomes for which it is set aside. A violation is left to the constraints.
+
+    Args:
+        own: the :func:`outcomes` of each candidate.
+        admitted: whether it keeps the constraints. Only such a candidate shows that an outcome can be avoided.
+    """
+    kinds = {tuple(each.items()): each for each, counts in zip(own, admitted, strict=True) if counts}
+    rivals = list(kinds.values())
+    found = (set_aside(dict(enumerate([each, *rivals]))).get(0, ()) for each in own)
+    return [tuple(name for name in names if name != VIOLATION) for names in found]

@@ -1,12 +1,8 @@
-"""What a study found, measured again on fresh seeds: the candidates that did best owe part of it to their seeds, and
-only seeds that the search has not seen show how much (the winner's curse).
-"""
+"""What a study found, as ``study.json`` stores it."""
 
 from __future__ import annotations
 
-import math
-from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, Literal
 
@@ -16,40 +12,41 @@ from .. import display
 from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..history.readers.text import json_text
-from ..stats.intervals import LEVEL, Interval, interval, share
+from ..stats.intervals import LEVEL, Interval, interval
 from ..stats.rare import Lengths
-from ..stats.significance import below
+from ..summary import metrics as summary
 from ..units import plural
-from .log import Measurement, Number, harm_of, read, same_point, sample, written
-from .measuring import Wanted
+from . import metrics
+from .log import Number, harm_of, read, written
 from .resampling import Stability
-from .search import (
-    ALWAYS,
-    MOST_VOID,
-    STUCK,
-    VIOLATIONS,
-    Candidate,
-    Search,
-    broken_flags,
-    finalists,
-    front,
-    same_setting,
-)
-from .study import FRESH, YOURS, Objective, Study
-from .tie_break import safest
+from .search import ALWAYS, Search
+from .study import FRESH, YOURS, Study
 
 SCHEMA_VERSION = 1
 FILE = "study.json"
 
 
 class Estimate(msgspec.Struct, frozen=True, kw_only=True):
-    """An :class:`bench.stats.intervals.Interval` as JSON holds it; ``n`` trials."""
+    """An :class:`bench.stats.intervals.Interval` as JSON holds it; ``n`` trials.
+
+    With ``at_most``, the value is only an upper bound, because the outage was too short to detect.
+    """
 
     value: Number
     low: Number
     high: Number
     n: int
     method: str
+    at_most: bool = False
+
+    @classmethod
+    def stored(cls, found: summary.Estimate | None) -> Estimate:
+        """From an estimate of the summary; None stands for a metric that no trial measured."""
+        if found is None:
+            return cls(value=None, low=None, high=None, n=0, method="none")
+        value, low, high = map(written, (found.value, found.low, found.high))
+        method = "none" if low is None else "order"
+        return cls(value=value, low=low, high=high, n=len(found.readings), method=method, at_most=found.at_most)
 
     @classmethod
     def of(cls, found: Interval) -> Estimate:
@@ -106,12 +103,13 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
         objectives: the same on fresh seeds.
         constraints: name -> how it fared.
         violations, void, trials: counts on fresh seeds; violations are of safety.
-        feasible: whether it keeps every constraint, by the estimates.
+        feasible: whether it keeps every constraint, by the estimates, and is not set aside.
         front: whether it is feasible, not passed over, and no other such finalist is better.
         alike: names of feasible others that the trials cannot tell from it in any objective.
         harm, harmful: the sum of each harm that was measured on fresh seeds, and the trials that did any.
         passed_over: it is feasible, but an interval crosses a bound and another finalist is safer.
-        keys, shown: if it ran live, the keys of its fresh trials, and ``settings`` by name.
+        keys, shown: the keys of its fresh trials, and ``settings`` by name; empty for a function.
+        aside: the bad outcomes for which it was set aside.
     """
 
     name: str
@@ -133,6 +131,7 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
     passed_over: bool = False
     keys: tuple[str, ...] = ()
     shown: dict[str, Any] = {}
+    aside: tuple[str, ...] = ()
 
     @property
     def title(self) -> str:
@@ -141,7 +140,10 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Tried(msgspec.Struct, frozen=True, kw_only=True):
-    """A candidate of the search, as it is kept; see :class:`bench.tune.search.Candidate`."""
+    """A candidate of the search, as it is kept; see :class:`bench.tune.search.Candidate`.
+
+    ``at_most`` names the objectives whose values are only upper bounds.
+    """
 
     number: int
     point: dict[str, Any]
@@ -152,6 +154,8 @@ class Tried(msgspec.Struct, frozen=True, kw_only=True):
     default: str | None = None
     harm: dict[str, Harm] = {}
     harmful: int = 0
+    aside: tuple[str, ...] = ()
+    at_most: tuple[str, ...] = ()
 
 
 class Influence(msgspec.Struct, frozen=True, kw_only=True):
@@ -222,7 +226,8 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         version: of the code and the script. Trials of another version in its folder do not count.
         stated: sentences that the first screen and the published answer always show.
         command: the arguments that built a study without a script.
-        columns: those of a sweep's frame that its constraints bound.
+        columns: those of a sweep's frame that its constraints bound; ``ranked_by``: that its objectives name.
+        lead: how many lines of the answer the first screen shows; 0: its first two sentences.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -275,6 +280,8 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     stated: tuple[str, ...] = ()
     command: str = ""
     columns: tuple[str, ...] = ()
+    ranked_by: tuple[str, ...] = ()
+    lead: int = 0
 
     @property
     def ranked(self) -> list[Finalist]:
@@ -285,7 +292,8 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def interval(self) -> str:
         """What the bounds of an estimate are called."""
-        return interval_name(self.runtime, self.confirm)
+        means = any(found.method == "t" for each in self.finalists for found in each.objectives.values())
+        return "95% interval" if means else interval_name(self.confirm)
 
     def title_of(self, metric: str) -> str:
         """What readers see of an objective or a constraint with this name."""
@@ -297,6 +305,11 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
 
     def _repr_html_(self) -> str:
         return display.as_html(self)
+
+    def statistic(self, note: ObjectiveNote) -> str:
+        """What the finalists' estimates of an objective are. Earlier releases stored a mean of few trials."""
+        means = any(each.objectives[note.name].method == "t" for each in self.finalists)
+        return "mean" if means else note.statistic
 
     @classmethod
     def load(cls, folder: Path) -> StudyResult:
@@ -314,149 +327,14 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
             raise UsageError(f"{file} is not the result of a study: {error}") from None
 
 
-# --- measuring again ------------------------------------------------------------------------------------------------
-
-
-@dataclass(frozen=True)
-class Again:
-    """A candidate or default with its measurements on fresh seeds."""
-
-    name: str
-    candidate: Candidate | None
-    point: dict[str, Any]
-    found: tuple[Measurement, ...]
-    source: str = ""
-    default: bool = False
-
-    def values(self, objective: Objective) -> list[float]:
-        """Of an objective, over its complete trials."""
-        return sample(self.found, objective.name)
-
-
 def fresh_seeds(study: Study) -> range:
     """Seeds that no search uses."""
     return range(FRESH + 1, FRESH + study.confirm + 1)
 
 
-def again(
-    study: Study,
-    search: Search,
-    measure: Callable[[Sequence[Wanted]], list[Measurement]],
-    plan: Callable[[Sequence[Wanted]], None] = lambda _: None,
-    more: Sequence[Candidate] = (),
-) -> list[Again]:
-    """Measure the finalists, ``more`` and every default on fresh seeds, the same for all; ``plan`` is told what."""
-    rows: list[Again] = []
-    for default in study.defaults:
-        tried = next((each for each in search.candidates if same_point(each.point, default.point)), None)
-        rows.append(Again(default.name, tried, dict(default.point), (), default.source, True))
-    for candidate in [*finalists(search, study), *more]:
-        if not any(same_setting(candidate.point, row.point, study) for row in rows):
-            rows.append(Again(f"#{candidate.number}", candidate, candidate.point, ()))
-    seeds = fresh_seeds(study)
-    wanted = [(row.point, seed) for seed in seeds for row in rows]
-    plan(wanted)
-    found = iter(measure(wanted))
-    columns = [[next(found) for _ in rows] for _ in seeds]
-    return [
-        Again(row.name, row.candidate, row.point, tuple(column[i] for column in columns), row.source, row.default)
-        for i, row in enumerate(rows)
-    ]
-
-
-def kept(found: Sequence[Measurement], study: Study) -> dict[str, Kept]:
-    """How each constraint fared, violations of safety first, then of liveness."""
-    counts = {VIOLATIONS: ([each.unsafe for each in found], 0.0), STUCK: ([each.stuck for each in found], 0.0)}
-    for constraint in study.constraints:
-        counts[constraint.name] = (broken_flags(found, constraint), constraint.tolerated)
-    computed = {each.name for each in study.constraints if each.computed is not None}
-    return {name: _kept(flags, tolerated, name in computed) for name, (flags, tolerated) in counts.items()}
-
-
-def _kept(flags: Sequence[bool], tolerated: float, computed: bool) -> Kept:
-    found = share(list(flags))
-    broken, n = sum(flags), len(flags)
-    if n == 0:
-        word = "unknown"
-    elif tolerated == 0:
-        word = "broken" if broken else "holds"
-    elif found.high <= tolerated:
-        word = "holds"
-    elif found.low > tolerated:
-        word = "broken"
-    else:
-        word = "likely" if found.estimate <= tolerated else "unlikely"
-    return Kept(broken=broken, trials=n, share=Estimate.of(found), tolerated=tolerated, word=word, computed=computed)
-
-
-def estimate(row: Again, objective: Objective) -> Interval:
-    """An objective over fresh seeds."""
-    return interval(row.values(objective), objective.quantile)
-
-
-def interval_name(runtime: str, trials: int) -> str:
-    """What :func:`estimate` gives for so many trials."""
+def interval_name(trials: int) -> str:
+    """What the bounds of a median of so many trials are."""
     return "range" if interval(range(trials)).level < LEVEL else "95% interval"
-
-
-def apart(a: Again, b: Again, objective: Objective, comparisons: int) -> bool:
-    """Whether the trials show that two differ in an objective, as one of so many comparisons."""
-    one, other = a.values(objective), b.values(objective)
-    return any(below(*pair, comparisons, q=objective.quantile) for pair in ((one, other), (other, one)))
-
-
-def summarise(rows: Sequence[Again], study: Study) -> list[Finalist]:
-    """One finalist a row: intervals, constraints, the front of those that keep them, and who is like whom."""
-    fields: list[dict[str, Any]] = []
-    for row in rows:
-        constraints = kept(row.found, study)
-        found = {each.name: estimate(row, each) for each in study.objectives}
-        void = sum(each.trial != "complete" for each in row.found)
-        feasible = (
-            all(each.word in ("holds", "likely") for each in constraints.values())
-            and all(math.isfinite(each.estimate) for each in found.values())
-            and void <= MOST_VOID * len(row.found)
-        )
-        searched, harmed = None, harm_of(row.found)
-        if row.candidate is not None:
-            named = zip(study.objectives, row.candidate.values, strict=True)
-            searched = {objective.name: written(number) for objective, number in named}
-        fields.append(
-            {
-                "name": row.name,
-                "point": row.point,
-                "settings": study.described(row.point),
-                "default": row.default,
-                "source": row.source,
-                "searched": searched,
-                "objectives": {name: Estimate.of(each) for name, each in found.items()},
-                "constraints": constraints,
-                "violations": constraints[VIOLATIONS].broken,
-                "void": void,
-                "trials": len(row.found),
-                "feasible": feasible,
-                "harm": harmed.total,
-                "harmful": harmed.harmful,
-                "keys": tuple(each.key for each in row.found) if study.runtime == "ray" else (),
-                "shown": study.set_to(row.point) if study.runtime == "ray" else {},
-            }
-        )
-    good = [i for i, each in enumerate(fields) if each["feasible"]]
-    safe = [good[i] for i in safest([rows[i].found for i in good], study)]
-    values = [[fields[i]["objectives"][each.name].number for each in study.objectives] for i in safe]
-    best = {safe[i] for i in front(values, study)}
-    # Every pair of the feasible is compared in every objective: that many chances to see a difference by luck.
-    comparisons = max(1, len(good) * (len(good) - 1) // 2 * len(study.objectives))
-    for i, each in enumerate(fields):
-        each["front"] = i in best
-        each["passed_over"] = i in good and i not in safe
-        others = [j for j in safe if j != i] if i in safe else []
-        each["alike"] = tuple(
-            rows[j].name
-            for j in others
-            if not any(apart(rows[i], rows[j], objective, comparisons) for objective in study.objectives)
-        )
-    return [Finalist(**each) for each in fields]
 
 
 def tried(search: Search, study: Study) -> tuple[Tried, ...]:
@@ -473,6 +351,8 @@ def tried(search: Search, study: Study) -> tuple[Tried, ...]:
             default=each.default,
             harm=harm_of(each.found).total,
             harmful=harm_of(each.found).harmful,
+            aside=each.aside,
+            at_most=tuple(o.name for o in study.objectives if (e := metrics.estimate(each.found, o)) and e.at_most),
         )
         for each in search.candidates
     )

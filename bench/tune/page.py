@@ -16,6 +16,7 @@ from ..history.readers.text import json_text
 from ..report.basis import basis
 from ..report.first_screen import Opening
 from ..report.model import Cell, Column, Table
+from ..report.recommendation import outcome_noun
 from ..report.render import deciding, draw, write_page
 from ..report.templates import environment
 from ..results.answer import Choice, Comparison, Metric, Source, words
@@ -24,7 +25,7 @@ from ..results.harmed import Harmed, harm_in
 from ..trial import Result
 from ..units import plural
 from . import benchmark
-from .advice import EXTREME, UNSETTLED, spanned, text_of
+from .advice import EXTREME, UNSETTLED, ruled_out_by, spanned, text_of
 from .live import LiveResult
 from .log import read
 from .outcome import Estimate, Finalist, Kept, ObjectiveNote, StudyResult
@@ -94,7 +95,7 @@ def page(result: StudyResult, folder: Path) -> str:
 
 
 def opening(result: StudyResult, folder: Path | None = None) -> Opening:
-    """The first two sentences of the answer, and the finalists. With the folder, also what clients saw live."""
+    """The lead of the answer, and the finalists. With the folder, also what their clients saw."""
     measured = None if folder is None else benchmark.as_sweep(result, folder)
     harmed = measured is None and any(each.harm for each in result.finalists)
     ruled_out = not all(each.feasible for each in result.finalists)
@@ -104,8 +105,8 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
         texts = [spanned(each.objectives[note.name], note.unit) for note in result.objectives]
         cells = [Metric(text=text, source=source) for text in texts]
         cells += [words(_harm(each.harmful, each.trials, each.harm).text)] * harmed
-        broken = [name for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
-        cells += [words("" if each.feasible else ", ".join(broken) or "too little was observed")] * ruled_out
+        reasons = ", ".join(ruled_out_by(each)) or "too little was observed"
+        cells += [words("" if each.feasible else reasons)] * ruled_out
         label = each.settings if each.name == YOURS else each.title
         rows.append(Choice(label, tuple(cells), each.name == YOURS, each.name == result.recommended))
     columns = (*(note.title for note in result.objectives), *["harm"] * harmed, *["ruled out by"] * ruled_out)
@@ -119,6 +120,8 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     note = basis((("live" if result.real else "simulated", each.trials) for each in result.ranked), "finalist")
     found = Opening.of(said[:end], Comparison(columns, tuple(rows)), note, doubts)
     found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated)
+    if result.lead > 1:  # these lines qualify the first, so none of them is folded away
+        found = replace(found, lead="\n".join(said[: result.lead]), rest=tuple(said[result.lead :]))
     return found if measured is None else benchmark.with_scores(found, result, measured)
 
 
@@ -153,10 +156,10 @@ def _violations(folder: Path, result: StudyResult) -> list[tuple[str, str]]:
 # --- tables ---------------------------------------------------------------------------------------------------------
 
 
-def _estimate(found: Estimate, note: ObjectiveNote) -> Cell:
+def _estimate(found: Estimate, note: ObjectiveNote, statistic: str) -> Cell:
     value = found.number
     sortable: float | str = "" if math.isnan(value) else min(value, 1e300)
-    title = f"{note.statistic} of {plural(found.n, 'trial')} ({found.method})"
+    title = f"{statistic} of {plural(found.n, 'trial')}"
     text, _, span = spanned(found, note.unit).partition(" (")
     span = span if note.unit == "s" else span.replace(f" {note.unit})", ")")  # it stands behind the value
     return Cell(f"{text}\n({span}" if span else text, sortable, "number", title)
@@ -215,7 +218,7 @@ def finalist_table(result: StudyResult) -> Table:
             Column("candidate", numeric=False),
             Column("", numeric=False),
             Column("settings", numeric=False),
-            *(Column(note.title, f"{note.statistic} with its {result.interval}") for note in result.objectives),
+            *(Column(o.title, f"{result.statistic(o)} with its {result.interval}") for o in result.objectives),
             *[_HARM] * measured,
             *(Column(name, "trials that broke it") for name in constraints),
             Column("void", "trials whose metrics are meaningless"),
@@ -228,7 +231,7 @@ def finalist_table(result: StudyResult) -> Table:
                 Cell(each.name, each.name),
                 Cell(_remark(each, result), look=chosen if each.name == result.recommended else "remark"),
                 Cell(each.settings.replace(", ", "\n"), each.settings, "lines"),
-                *(_estimate(each.objectives[note.name], note) for note in result.objectives),
+                *(_estimate(each.objectives[note.name], note, result.statistic(note)) for note in result.objectives),
                 *[_harm(each.harmful, each.trials, each.harm)] * measured,
                 *(_constraint(each.constraints[name]) for name in constraints),
                 Cell(str(each.void), each.void, "number"),
@@ -241,7 +244,7 @@ def _remark(each: Finalist, result: StudyResult) -> str:
     if each.name == result.recommended:
         return "recommended, with harm" if each.harmful else "recommended"
     if not each.feasible:
-        return "breaks a constraint"
+        return "set aside" if each.aside else "breaks a constraint"
     if result.recommended in each.alike:
         return "not significantly different"
     return "on the front" if each.front else "another is better"
@@ -271,7 +274,7 @@ def tried_table(result: StudyResult) -> Table:
         ]
     )
     for each in result.tried[:MOST_TRIED]:
-        broken = [name for name, excess in each.excess.items() if excess > 0]
+        broken = [name for name, excess in each.excess.items() if excess > 0] + [*map(outcome_noun, each.aside)]
         remark = each.default or ""
         if not each.seeds:
             remark = "these values do not go together"
@@ -280,12 +283,13 @@ def tried_table(result: StudyResult) -> Table:
         elif each.fate == "beaten":
             remark = f"{remark}: beaten early".lstrip(": ")
         set_to = [(name, each.point[name]) for name in result.parameters]
-        found = [(note.unit, read(each.values[note.name])) for note in result.objectives]
+        found = [(note, read(each.values[note.name])) for note in result.objectives]
+        texts = [("less than " * (note.name in each.at_most) + text_of(one, note.unit), one) for note, one in found]
         table.rows.append(
             [
                 Cell(str(each.number), each.number, "number"),
                 *(Cell(_shown(name, value), _sortable(value), "number") for name, value in set_to),
-                *(Cell(text_of(value, unit), _finite(value), "number") for unit, value in found),
+                *(Cell(text, _finite(value), "number") for text, value in texts),
                 *[_harm(each.harmful, each.seeds, each.harm)] * measured,
                 Cell(str(each.seeds), each.seeds, "number"),
                 Cell(remark, look="remark"),

@@ -31,25 +31,28 @@ _HOLLOW: dict[str, Any] = {"marker": "o", "linestyle": "", "markerfacecolor": "n
 def panels(result: StudyResult) -> list[Panel]:
     """Every figure there is something to draw for."""
     listed = []
+    bounds = any(found.at_most for each in result.finalists for found in each.objectives.values())
+    undetected = " An outage too short to detect is drawn at its upper bound, with a line from 0." * bounds
     if len(result.objectives) == 1:
         only = result.objectives[0]
         listed.append(
             Panel(
                 f"{_capital(only.title)}, on fresh seeds",
-                f"The {only.statistic} over trials with its {result.interval}. Filled: meets every constraint. "
-                "Diamonds: defaults of systems. Ringed: recommended.",
+                f"The {result.statistic(only)} over trials with its {result.interval}. Filled: not ruled out. "
+                f"Diamonds: defaults of systems. Ringed: recommended.{undetected}",
                 lambda: _single(result),
             )
         )
     for x, y in itertools.combinations(range(len(result.objectives)), 2):
         first, second = result.objectives[x], result.objectives[y]
+        statistics = " and ".join(dict.fromkeys(map(result.statistic, (first, second))))
         listed.append(
             Panel(
                 f"{_capital(first.title)} against {second.title}",
-                f"{_capital(first.statistic)} and {second.statistic} over trials. Dots: what the search tried (hollow: "
-                f"breaks a constraint). Large, with {result.interval}s: measured again on fresh seeds, "
+                f"{_capital(statistics)} over trials. Dots: what the search tried (hollow: "
+                f"ruled out). Large, with {result.interval}s: measured again on fresh seeds, "
                 "joined where no other is better. Diamonds: defaults of systems. "
-                "Crossed: breaks a constraint. Ringed: recommended.",
+                f"Crossed: ruled out. Ringed: recommended.{undetected}",
                 lambda x=x, y=y: _front(result, x, y),  # type: ignore[misc]
             )
         )
@@ -144,7 +147,7 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
         axes.grid(axis="both")
         every: tuple[list[float], list[float]] = ([], [])
         for good, face, alpha in ((False, "none", 0.55), (True, palette[0], 0.35)):
-            rows = [each for each in result.tried if all(e <= 0 for e in each.excess.values()) is good]
+            rows = [each for each in result.tried if (max(each.excess.values()) <= 0 and not each.aside) is good]
             at = [tuple(read(each.values[name]) for name in names) for each in rows]
             at = [pair for pair in at if all(map(math.isfinite, pair))]
             edge = "none" if good else palette[0]
@@ -166,7 +169,7 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
         _label(axes.yaxis, notes[1], drawn)
         searched = [
             Line2D([], [], marker="o", linestyle="", markersize=4, color=palette[0], alpha=0.5, label="searched"),
-            Line2D([], [], **_HOLLOW, markersize=4, color=palette[0], label="searched, breaks a constraint"),
+            Line2D([], [], **_HOLLOW, markersize=4, color=palette[0], label="searched, ruled out"),
         ]
         _legend(figure, drawn, palette, searched)
         _name_defaults(axes, [each for each in drawn if each.default], names)  # last, as it needs the final layout

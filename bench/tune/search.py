@@ -10,18 +10,21 @@ from __future__ import annotations
 import math
 import time
 import warnings
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any, Literal
 
 import numpy as np
 
 from ..stats.intervals import share
-from .log import Measurement, same_point, sample
+from ..summary.outcomes import FATAL
+from . import metrics
+from .choice import pareto
+from .log import Measurement, same_point
 from .measuring import Wanted
 from .rates import beyond_doubt, over, rate_of
 from .starts import halfway, rounded, starts
-from .study import Choice, Constraint, Point, Study, Whole
+from .study import Choice, Constraint, Objective, Point, Study, Whole
 
 if TYPE_CHECKING:
     import optuna
@@ -55,6 +58,8 @@ class Candidate:
         fate: ``measured`` to the end; ``broken``: given up for a constraint; ``beaten``: given up because another
             candidate is better in every objective than the best single trial of this one.
         default: name of the default it is, if it is one.
+        outcomes: whether it has each bad outcome.
+        aside: the bad outcomes for which it is set aside, among the candidates so far.
     """
 
     number: int
@@ -64,11 +69,18 @@ class Candidate:
     excess: tuple[float, ...]
     fate: Fate
     default: str | None = None
+    outcomes: Mapping[str, bool] = field(default_factory=dict)
+    aside: tuple[str, ...] = ()
+
+    @property
+    def admitted(self) -> bool:
+        """Whether it keeps every constraint, as far as its seeds show, and has a value for every objective."""
+        return all(each <= 0 for each in self.excess) and metrics.comparable(self.values)
 
     @property
     def feasible(self) -> bool:
-        """Whether it keeps every constraint, as far as its seeds show, and has a value for every objective."""
-        return all(each <= 0 for each in self.excess) and all(map(math.isfinite, self.values))
+        """Whether it is admitted, and not set aside for a bad outcome."""
+        return self.admitted and not self.aside
 
 
 @dataclass
@@ -87,39 +99,50 @@ class Search:
 # --- judging a candidate --------------------------------------------------------------------------------------------
 
 
-def value(found: Sequence[Measurement], name: str, quantile: float) -> float:
-    """A quantile over trials (an observed value: infinities stay what they are); NaN without any."""
-    values = sorted(sample(found, name))
-    if not values:
-        return math.nan
-    return values[min(len(values) - 1, math.ceil(quantile * len(values)) - 1)]
+def value(found: Sequence[Measurement], objective: Objective) -> float:
+    """The estimate of an objective; NaN if no trial measured it."""
+    estimate = metrics.estimate(found, objective)
+    return math.nan if estimate is None else estimate.value
+
+
+def _sample(found: Sequence[Measurement], objective: Objective) -> list[float]:
+    return [each.value for each in metrics.readings(found, objective)]
 
 
 def broken_flags(found: Sequence[Measurement], constraint: Constraint) -> list[bool]:
-    """For each complete trial in which the figure was observed, whether it broke the constraint.
+    """For each trial that measured its metric, whether it broke the constraint.
 
     Of a rate over all trials it is the same for all of them.
     """
     if constraint.computed is not None or constraint.seen is not None:
         rate = rate_of(found, constraint)
         return [] if rate is None else [constraint.broken(rate)] * len(found)
-    return [constraint.broken(each) for each in sample(found, constraint.name)]
+    return metrics.breaches(found, constraint)
 
 
 def excesses(found: Sequence[Measurement], study: Study) -> tuple[float, ...]:
-    """Share of trials beyond what is tolerated: of :data:`ALWAYS`, then of each constraint."""
+    """Share of trials beyond what is tolerated: of :data:`ALWAYS`, then of each constraint.
+
+    A metric that no trial measured meets no bound.
+    """
     n = len(found)
     unsafe = sum(each.unsafe for each in found) / n if n else 0.0
     stuck = sum(each.stuck for each in found) / n if n else 0.0
-    void = sum(each.trial != "complete" for each in found) / n if n else 1.0
+    void = sum(not each.counts for each in found) / n if n else 1.0
     listed = [unsafe, stuck, void - MOST_VOID]
     for constraint in study.constraints:
         if (rate := rate_of(found, constraint)) is not None:
             listed.append(over(rate, constraint))
             continue
         flags = broken_flags(found, constraint)
-        listed.append(sum(flags) / len(flags) - constraint.tolerated if flags else 0.0)
+        listed.append(sum(flags) / len(flags) - constraint.tolerated if flags else 1.0)
     return tuple(listed)
+
+
+def with_aside(candidates: Sequence[Candidate]) -> list[Candidate]:
+    """The candidates, each set aside for the bad outcomes that are fatal or that another of them avoids."""
+    found = metrics.aside([each.outcomes for each in candidates], [each.admitted for each in candidates])
+    return [replace(each, aside=names) for each, names in zip(candidates, found, strict=True)]
 
 
 def hopeless(found: Sequence[Measurement], study: Study) -> bool:
@@ -138,10 +161,13 @@ def hopeless(found: Sequence[Measurement], study: Study) -> bool:
 
 
 def beaten(found: Sequence[Measurement], study: Study, rivals: Sequence[Candidate]) -> bool:
-    """Whether a rival measured to the end is better in every objective than the best single trial here."""
-    best = []
+    """Whether a rival measured to the end is better in every objective than the best single trial here.
+
+    It must have no bad outcome that this candidate avoids, because it would be set aside for it.
+    """
+    best, own = [], metrics.outcomes(found, study)
     for objective in study.objectives:
-        values = sample(found, objective.name)
+        values = _sample(found, objective)
         if not values:
             return False
         best.append(-max(values) if objective.maximise else min(values))
@@ -152,6 +178,7 @@ def beaten(found: Sequence[Measurement], study: Study, rivals: Sequence[Candidat
         )
         for rival in rivals
         if rival.fate == "measured" and rival.feasible
+        if all(own.get(name) for name, has in rival.outcomes.items() if has)
     )
 
 
@@ -159,16 +186,16 @@ def _to_beat(rival: Candidate, study: Study) -> Sequence[float]:
     """The rival's values; in a frugal study its worst trial, because a quantile of so few may be luck."""
     if not study.frugal:
         return rival.values
-    return [(min if each.maximise else max)(sample(rival.found, each.name)) for each in study.objectives]
+    return [(min if each.maximise else max)(_sample(rival.found, each)) for each in study.objectives]
 
 
 def noisy(found: Sequence[Measurement], study: Study) -> bool:
     """Whether the trials of a candidate disagree about an objective or a constraint, or are too few to agree."""
     for objective in study.objectives:
-        values = sample(found, objective.name)
+        values = _sample(found, objective)
         if len(values) < 2 or not math.isclose(min(values), max(values), rel_tol=NOISE):
             return True
-    return any(len({each.broken(one) for one in sample(found, each.name)}) > 1 for each in study.constraints)
+    return any(len(set(metrics.breaches(found, each))) > 1 for each in study.constraints)
 
 
 # --- Optuna ---------------------------------------------------------------------------------------------------------
@@ -251,11 +278,11 @@ def run(
         if study.frugal or study.command:
             proposed = [point if point in first else rounded(study, point) for point in proposed]
         measured = _looks(study, proposed, measure, search.candidates)
+        search.candidates = with_aside([*search.candidates, *measured])
         began = time.thread_time()
-        for trial, candidate in zip(asked, measured, strict=True):
+        for trial, candidate in zip(asked, search.candidates[-len(asked) :], strict=True):
             _tell(optimiser, trial, candidate, study)
         search.optuna_s += time.thread_time() - began
-        search.candidates += measured
         generation += 1
         told(search)
     return search
@@ -280,6 +307,7 @@ def _tell(optimiser: optuna.Study, trial: optuna.Trial, candidate: Candidate, st
     names = [*ALWAYS, *(each.name for each in study.constraints)]
     for name, excess in zip(names, candidate.excess, strict=True):
         trial.set_constraint(name, excess)
+    trial.set_constraint("bad outcomes", len(candidate.aside))
     values = []
     for found, objective in zip(candidate.values, study.objectives, strict=True):
         values.append(found if math.isfinite(found) else -WORST if objective.maximise else WORST)
@@ -317,10 +345,11 @@ def _looks(
             number=len(before) + i,
             point=point,
             found=tuple(found[i]),
-            values=tuple(value(found[i], each.name, each.quantile) for each in study.objectives),
+            values=tuple(value(found[i], each) for each in study.objectives),
             excess=excesses(found[i], study),
             fate=fates[i],
             default=next((each.name for each in study.defaults if same_point(each.point, point)), None),
+            outcomes=metrics.outcomes(found[i], study),
         )
         for i, point in enumerate(points)
     ]
@@ -329,17 +358,9 @@ def _looks(
 # --- the front ------------------------------------------------------------------------------------------------------
 
 
-def dominates(a: Sequence[float], b: Sequence[float], study: Study) -> bool:
-    """Whether values ``a`` are no worse in any objective and better in one."""
-    signed = [
-        (-x, -y) if objective.maximise else (x, y) for x, y, objective in zip(a, b, study.objectives, strict=True)
-    ]
-    return all(x <= y for x, y in signed) and any(x < y for x, y in signed)
-
-
-def front(values: Sequence[Sequence[float]], study: Study) -> list[int]:
-    """Indices of those that no other dominates."""
-    return [i for i, mine in enumerate(values) if not any(dominates(theirs, mine, study) for theirs in values)]
+def signed(values: Sequence[float], study: Study) -> list[float]:
+    """The values of the objectives, so that lower is better in each."""
+    return [-each if objective.maximise else each for each, objective in zip(values, study.objectives, strict=True)]
 
 
 def finalists(search: Search, study: Study) -> list[Candidate]:
@@ -349,9 +370,9 @@ def finalists(search: Search, study: Study) -> list[Candidate]:
     """
     pool = [each for each in search.candidates if each.feasible and (each.fate == "measured" or study.frugal)]
     if not pool:
-        ranked = sorted(search.candidates, key=lambda each: (sum(max(0.0, x) for x in each.excess), each.number))
+        ranked = sorted(search.candidates, key=_distance)
         return _distinct([each for each in ranked if study.valid(each.point)], study)[: min(3, study.finalists)]
-    best = _distinct([pool[i] for i in front([each.values for each in pool], study)], study)
+    best = _distinct([pool[i] for i in pareto([signed(each.values, study) for each in pool])], study)
     if len(study.objectives) == 1:
         # One value is best, by luck if by nothing else: those that come next may be better on other seeds.
         sign = -1 if study.objectives[0].maximise else 1
@@ -361,6 +382,22 @@ def finalists(search: Search, study: Study) -> list[Candidate]:
         return best
     places = np.linspace(0, len(best) - 1, study.finalists).round().astype(int)
     return [best[i] for i in dict.fromkeys(places.tolist())]
+
+
+def _distance(candidate: Candidate) -> tuple[float, int]:
+    """How far a candidate is from being feasible."""
+    return sum(max(0.0, each) for each in candidate.excess), len(candidate.aside)
+
+
+def faster(search: Search, study: Study) -> list[Candidate]:
+    """The candidate that is best in the first objective, if it was ruled out: the answer says what was the matter.
+
+    The constraints of a script are taken as known, and so is what a violation or overload means.
+    """
+    ranked = [each for each in search.candidates if metrics.comparable(each.values)]
+    ranked = [each for each in ranked if not any(each.outcomes.get(name) for name in FATAL)]
+    best = min(ranked, key=lambda each: (signed(each.values, study), not each.feasible), default=None)
+    return [best] if best and not best.feasible and (study.command or best.admitted) else []
 
 
 def same_setting(a: Point, b: Point, study: Study) -> bool:

@@ -11,11 +11,12 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from .advice import compromise
-from .outcome import Again, Finalist
+from . import metrics
+from .choice import chosen, costs_of
+from .confirming import Contest
+from .outcome import Finalist
 from .resampling import Stability
-from .search import excesses, front, value
-from .study import Study
+from .search import excesses
 from .tie_break import safest
 
 DRAWS = 200
@@ -23,37 +24,38 @@ FEWEST = 5
 """Fresh seeds that it takes: draws from fewer mostly repeat them, and so agree."""
 
 
-def stability(rows: Sequence[Again], best: Finalist | None, study: Study, draws: int = DRAWS) -> Stability:
+def stability(contest: Contest, best: Finalist | None, draws: int = DRAWS) -> Stability:
     """Make the recommendation again and again, each time from other seeds.
 
     A seed is drawn for all candidates at once, as they share it. Who is tried is not varied: that takes another search.
     """
-    rng = np.random.default_rng(study.seed)
-    trials = len(rows[0].found) if rows else 0
-    chosen = Counter(_recommended(rows, rng.integers(0, trials, trials).tolist(), study) for _ in range(draws))
+    rng = np.random.default_rng(contest.study.seed)
+    trials = len(contest.rows[0].found) if contest.rows else 0
+    ends = Counter(_recommended(contest, rng.integers(0, trials, trials).tolist()) for _ in range(draws))
     mine = "" if best is None else best.name
     alike = () if best is None else best.alike
     return Stability(
         draws=draws,
-        same=chosen[mine],
-        alike=sum(chosen[name] for name in alike),
-        others={name: times for name, times in chosen.most_common() if name != mine and name not in alike},
+        same=ends[mine],
+        alike=sum(ends[name] for name in alike),
+        others={name: times for name, times in ends.most_common() if name != mine and name not in alike},
     )
 
 
-def _recommended(rows: Sequence[Again], seeds: Sequence[int], study: Study) -> str:
-    names, values, drawn = [], [], []
-    for row in rows:
-        found = [row.found[seed] for seed in seeds]
-        mine = [value(found, each.name, each.quantile) for each in study.objectives]
-        if all(each <= 0 for each in excesses(found, study)) and all(map(math.isfinite, mine)):
-            names.append(row.name)
-            values.append(mine)
-            drawn.append(found)
-    safe = safest(drawn, study)
-    names, values = [names[i] for i in safe], [values[i] for i in safe]
-    best = front(values, study)
-    return names[best[compromise([values[i] for i in best], study)]] if best else ""
+def _recommended(contest: Contest, seeds: Sequence[int]) -> str:
+    """The winner on these seeds. A difference decides if the real trials showed it, and the drawn ones agree."""
+    study = contest.study
+    drawn = {at: [row.found[seed] for seed in seeds] for at, row in enumerate(contest.rows) if not contest.aside[at]}
+    drawn = {at: found for at, found in drawn.items() if max(excesses(found, study)) <= 0}
+    estimates = {at: [metrics.estimate(found, each) for each in study.objectives] for at, found in drawn.items()}
+    left = [at for at in drawn if metrics.comparable([each.value if each else math.nan for each in estimates[at]])]
+    left = [left[at] for at in safest([drawn[at] for at in left], study)]
+    costs = costs_of([estimates[at] for at in left], study)
+
+    def beats(one: int, other: int, at: int) -> bool:
+        return costs[one][at] < costs[other][at] and contest.beats(left[one], left[other], at)
+
+    return contest.rows[left[chosen(costs, beats, study)]].name if left else ""
 
 
 def told(found: Stability, finalists: Sequence[Finalist]) -> str:

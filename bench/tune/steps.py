@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from itertools import pairwise
 
-from .advice import compromise, text_of
+from .advice import value_text
+from .choice import knee
 from .outcome import Finalist
+from .search import signed
 from .study import Objective, Study
 
 
@@ -26,22 +29,24 @@ def told(found: Sequence[Finalist], study: Study) -> list[str]:
 
 
 def _change(before: Finalist, after: Finalist, objective: Objective) -> str:
-    old, new = (each.objectives[objective.name].number for each in (before, after))
-    share = f" ({new / old - 1:+.0%})" if old > 0 else ""
-    return f"{objective.title} {text_of(new, objective.unit)}{share}"
+    old, new = (each.objectives[objective.name] for each in (before, after))
+    exact = old.number > 0 and all(math.isfinite(each.number) and not each.at_most for each in (old, new))
+    share = f" ({new.number / old.number - 1:+.0%})" if exact else ""
+    return f"{objective.title} {value_text(new, objective.unit)}{share}"
 
 
 def _knee(front: Sequence[Finalist], study: Study) -> str:
     """Objectives are scaled to the front, so a far end that nobody wants can move the knee."""
 
     def of(part: Sequence[Finalist]) -> str:
-        values = [[each.objectives[objective.name].number for objective in study.objectives] for each in part]
-        return part[compromise(values, study)].title
+        found = [[each.objectives[objective.name] for objective in study.objectives] for each in part]
+        costs = [signed([0.0 if one.at_most else one.number for one in each], study) for each in found]
+        return part[knee(costs)].title
 
-    knee = of(front)
-    if moved := sorted({of(front[1:]), of(front[:-1])} - {knee}):
+    whole = of(front)
+    if moved := sorted({of(front[1:]), of(front[:-1])} - {whole}):
         return (
-            f"The knee is {knee}, but without one end of the front it is {', or '.join(moved)}: "
+            f"The knee is {whole}, but without one end of the front it is {', or '.join(moved)}: "
             "choose by the steps, or state your goal with --want."
         )
-    return f"The knee is {knee}, also without either end of the front."
+    return f"The knee is {whole}, also without either end of the front."

@@ -16,6 +16,7 @@ from ..results.figure import Figure
 from ..results.figure import figure_of as figure_of
 from ..results.grid import axis_title, show
 from ..trial import Result, Trial
+from ..units import nanoseconds
 
 if TYPE_CHECKING:
     from ..durations import FromFile
@@ -34,6 +35,10 @@ SEEN = ": seen"
 """Behind a constraint's name: how much of what its rate is counted by was observed."""
 FRESH = 1_000_000
 """Seeds above this one are for measuring again: the search never sees them."""
+LONG = 1_000 * FRESH
+"""Seeds above this one are for the longer trials that show whether a rate holds."""
+LONG_S, LONG_REQUESTS = (10, 30), 10_000
+"""Such a trial lasts until it has sent so many requests, within these bounds in seconds."""
 
 
 # --- what may vary --------------------------------------------------------------------------------------------------
@@ -207,7 +212,7 @@ class Study:
         measure: further figures of each trial, as of :class:`bench.sweep.Sweep`; objectives and constraints may name
             them.
         rates: what should be rare, by the name that ``--want`` takes.
-        want, bounds: what was wished, and the bounds in it; see :func:`.wish.wished`.
+        want, bounds: what was wished, and the bounds in it; see :func:`.goals.wished`.
         watched: constraints that the wish replaced: they are still observed.
         stalls: that were measured.
         cannot: a setting that users look for, such as ``network`` -> why the study has none, as a sentence.
@@ -222,6 +227,7 @@ class Study:
         stated: sentences that the first screen and the published answer always show.
         admits: called as ``trial``, returns whether these values go together. Other candidates get no trial.
         command: the arguments that built a study without a script. Its ``--want`` may name any column of a sweep.
+        bounded: the columns that the bounds of such a ``--want`` name.
     """
 
     name: str
@@ -263,6 +269,7 @@ class Study:
     stated: Sequence[str] = ()
     admits: Callable[..., bool] | None = None
     command: str = ""
+    bounded: Sequence[str] = ()
 
     @property
     def runs(self) -> str:
@@ -353,6 +360,11 @@ class Study:
                 raise UsageError(f"its trial {why}, so it cannot be simulated: use --runtime ray")
             runtime = "ray" if needs_live or self.runtime == "ray" else "sim"
             trial = msgspec.structs.replace(built, runtime=runtime, seed=seed)
+            if seed > LONG and trial.workload.rate:
+                length_s = min(max(LONG_S[0], round(LONG_REQUESTS / trial.workload.rate)), LONG_S[1])
+                duration = max(trial.duration, trial.warmup + nanoseconds(length_s))
+                # Between random faults, no period is long enough to show a growing backlog.
+                trial = msgspec.structs.replace(trial, duration=duration, nemesis=None)
             trial.validate()
         except UsageError as error:
             raise UsageError(f"candidate {self.described(point)}: {error}") from None

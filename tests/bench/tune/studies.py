@@ -14,7 +14,9 @@ from pathlib import Path
 from typing import Any
 
 from bench.trial import Trial
-from bench.tune import Choice, Constraint, Default, Objective, Real, Study, TuneOptions, Whole, tune
+from bench.tune import Choice, Constraint, Default, Objective, Real, Study, TuneOptions, Whole, advice, tune
+from bench.tune.confirming import Again, Contest
+from bench.tune.outcome import Finalist
 
 LOG = "QUORUMBENCH_TEST_LOG"
 SLOW = "QUORUMBENCH_TEST_SLOW"
@@ -97,6 +99,11 @@ def trials(**changes: Any) -> Study:
         "entry": "tests.bench.tune.fake:run_trial",
     }
     return Study(**(fields | changes))
+
+
+def answer(rows: list[Again], of: Study) -> tuple[tuple[str, ...], Finalist | None, bool]:
+    contest = Contest(rows, of)
+    return advice.answer(contest, contest.finalists())
 
 
 if __name__ == "__main__":

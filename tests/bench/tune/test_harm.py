@@ -1,4 +1,4 @@
-"""A study never recommends a harmful setting without saying so."""
+"""A study sets a harmful setting aside, or says that it recommends one."""
 
 from __future__ import annotations
 
@@ -33,8 +33,23 @@ def tuned(folder: Path, monkeypatch: pytest.MonkeyPatch, fresh_too: bool = True,
     return tune(study, TuneOptions(out=folder, jobs=1, plain=True))[0]
 
 
+OWN_BOUND = [Constraint("many lost", lambda result: result.harm["lost_writes"].count, at_most=5)]
+
+
+@pytest.mark.parametrize("fresh_too", [True, False])
+def test_a_harmful_setting_is_set_aside(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, fresh_too: bool) -> None:
+    found = tuned(tmp_path, monkeypatch, fresh_too)
+    assert found.answer[0].startswith("Choose speed 0.2")
+    assert found.answer[1].startswith("Speed 0.7 is better in outage") and "but had lost writes" in found.answer[1]
+
+
+def test_a_bound_on_a_harm_replaces_the_bad_outcome(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    found = tuned(tmp_path, monkeypatch, constraints=[Constraint("many lost", "lost_writes", at_most=5)])
+    assert found.answer[0].startswith("Choose speed 0.7")
+
+
 def test_the_first_line_of_the_answer_has_the_harm(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    found = tuned(tmp_path, monkeypatch)
+    found = tuned(tmp_path, monkeypatch, constraints=OWN_BOUND)
     assert found.answer[0].startswith("Choose speed 0.7")
     assert found.answer[0].endswith("This setting did harm in 5 of 5 trials: 10 of 50 updates lost.")
     remark = finalist_table(StudyResult.load(tmp_path)).rows[0][1]
@@ -43,7 +58,7 @@ def test_the_first_line_of_the_answer_has_the_harm(tmp_path: Path, monkeypatch: 
 
 
 def test_harm_that_only_the_search_saw_is_reported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert "This setting did harm" in tuned(tmp_path, monkeypatch, fresh_too=False).answer[0]
+    assert "This setting did harm" in tuned(tmp_path, monkeypatch, fresh_too=False, constraints=OWN_BOUND).answer[0]
 
 
 @pytest.mark.parametrize("metric", ["lost_writes", "harmful"])
@@ -55,5 +70,5 @@ def test_a_harm_is_a_constraint(tmp_path: Path, monkeypatch: pytest.MonkeyPatch,
 def test_candidates_that_are_alike_but_for_their_harm_will_not_all_do(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    found = tuned(tmp_path, monkeypatch, objectives=[Objective("p99", "p99_s")])
+    found = tuned(tmp_path, monkeypatch, objectives=[Objective("p99", "p99_s")], constraints=OWN_BOUND)
     assert found.undecided and "Compare their harm before you choose" in found.answer[0]

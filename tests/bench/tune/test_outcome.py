@@ -15,10 +15,11 @@ import pytest
 from bench.errors import UsageError
 from bench.trial import Trial
 from bench.tune import Choice, Constraint, Default, Objective, Real, Study, StudyResult, TuneOptions, advice, tune
-from bench.tune.advice import choose, spanned, text_of
+from bench.tune.advice import spanned, text_of
 from bench.tune.api import exit_code
+from bench.tune.confirming import Again, Contest, kept
 from bench.tune.log import Measurement
-from bench.tune.outcome import Again, Estimate, Finalist, kept, summarise
+from bench.tune.outcome import Estimate, Finalist
 from bench.tune.page import opening, render
 
 from . import studies
@@ -259,8 +260,7 @@ def test_the_best_of_several_is_compared_as_one_of_several(monkeypatch: pytest.M
     rng = np.random.default_rng(1)
     study = _study_of_outages()
     rows = [_measured_again(rng, name) for name in ("default", *(f"#{number}" for number in range(8)))]
-    found = summarise(rows, study)
-    best = choose(found, study)
+    found, best = Contest(rows, study).finalists(), studies.answer(rows, study)[1]
     assert best is not None and not best.default
     corrected: list[int] = []
     monkeypatch.setattr(advice, "apart", lambda a, b, objective, comparisons: corrected.append(comparisons))
@@ -271,15 +271,15 @@ def test_the_best_of_several_is_compared_as_one_of_several(monkeypatch: pytest.M
 def test_void_trials_of_the_recommended_are_told() -> None:
     rng = np.random.default_rng(1)
     study = _study_of_outages()
-    lines, best, _ = advice.answer(summarise([_measured_again(rng, "#1", void=15)], study), study)
+    lines, best, _ = studies.answer([_measured_again(rng, "#1", void=15)], study)
     assert best is not None and any("15 of its 40 fresh trials were void" in line for line in lines)
-    lines, _, _ = advice.answer(summarise([_measured_again(rng, "#1")], study), study)
+    lines, _, _ = studies.answer([_measured_again(rng, "#1")], study)
     assert not any("void" in line for line in lines)
 
 
 def test_readers_see_labels_and_settings_instead_of_stored_names(result: StudyResult) -> None:
     study = replace(_study_of_outages(), objectives=[Objective("outage", "outage", label="time without writes")])
-    lines, _, _ = advice.answer(summarise([_measured_again(np.random.default_rng(1), "#1")], study), study)
+    lines, _, _ = studies.answer([_measured_again(np.random.default_rng(1), "#1")], study)
     assert lines[0].startswith("Choose x 0.5: time without writes is ")
     top = opening(msgspec.structs.replace(result, computed=True))
     assert "#" not in top.text()
@@ -293,7 +293,7 @@ def test_an_unsettled_constraint_says_how_many_seeds_settle_it(tolerated: float,
     def told(seeds: int) -> str:
         figures: dict[str, Any] = {"outage": 1.0, "slow": 1.0}
         found = tuple(Measurement(key="", point={}, seed=seed, figures=figures) for seed in range(seeds))
-        return " ".join(advice.answer(summarise([Again("#1", None, {"x": 0.5}, found)], study), study)[0])
+        return " ".join(studies.answer([Again("#1", None, {"x": 0.5}, found)], study)[0])
 
     assert f"--confirm {enough} can settle it" in told(enough - 1)
     assert "Not settled" not in told(enough)

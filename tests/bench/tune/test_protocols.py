@@ -15,7 +15,6 @@ import bench
 from bench.cli import main
 from bench.cli.tune_target import chosen
 from bench.errors import UsageError
-from bench.results.figure import figure_of
 from bench.sweep.published import Published
 from bench.tune import Real, Study, TuneOptions, Whole
 from bench.tune.api import check, resolve
@@ -44,14 +43,6 @@ def test_a_quorum_that_also_takes_names_is_searched_as_a_number() -> None:
     assert study.build({"read_level": 2}, 1).params["read_level"] == "2"
 
 
-def test_a_load_too_thin_to_show_an_outage_does_not_meet_a_bound_on_it() -> None:
-    study = built("raft", "nodes=3,5", "outage <= 50ms, then p99")
-    result = bench.run_trial("raft", runtime="sim", seed=1, rate=8, duration=6, fault="crash leader at 3s").result
-    assert result.unavailable_s == 0
-    assert figure_of(result, study.constraints[0].figure) > 0.15
-    assert "undetected outage" in study.stated[-1]
-
-
 def test_a_parameter_does_not_distinguish_candidates_of_a_protocol_without_it() -> None:
     study = built("raft null", "max_entries=1..200")
     for protocol, same in (("raft", False), ("null", True)):
@@ -77,7 +68,7 @@ def test_want_takes_the_columns_of_a_sweep(bound: str, limits: Any, tolerated: f
     study = built("raft", "nodes=3,5", f"{bound}, then outage")
     (found,) = study.constraints
     assert ((found.at_least, found.at_most), found.tolerated, found.seen is not None) == (limits, tolerated, pooled)
-    assert [each.figure for each in study.objectives] == ["unavailable_s"]
+    assert [each.figure for each in study.objectives] == ["longest_outage_s"]
 
 
 @pytest.mark.parametrize(
@@ -90,6 +81,8 @@ def test_want_takes_the_columns_of_a_sweep(bound: str, limits: Any, tolerated: f
         ("raft", "nodes=3,5 heartbeat_s=1s..2s", None, "below the minimum election timeout"),
         ("raft", "nodes=3,0,5", None, "nodes 0"),
         ("raft", "nodes=3,5", "thruput", "did you mean 'throughput'"),
+        ("raft", "latency=1..2", None, "has no unit: 1s or 1ms"),
+        ("raft", "client_latency=1ms..2", None, "has no unit"),
         ("tune_quorums", "", None, "--rate does not apply to the study"),
     ],
 )

@@ -10,13 +10,15 @@ import pytest
 
 from bench.stats.rare import Lengths
 from bench.sweep.scripts import FOLDER
-from bench.tune import Choice, Constraint, Objective, Rate, Study, TuneOptions, advice, tune
+from bench.tune import Choice, Constraint, Objective, Rate, Study, TuneOptions, tune
+from bench.tune.confirming import Again, Contest
 from bench.tune.goals import wished
 from bench.tune.log import Measurement
-from bench.tune.outcome import Again, summarise
 from bench.tune.scripts import load
 from bench.tune.stability import stability
 from bench.tune.study import SEEN, YOURS, Point
+
+from .studies import answer
 
 
 def figures(margin: int, seed: int) -> dict[str, float]:
@@ -43,7 +45,7 @@ def row(name: str, point: Point, trials: int, of: Callable[[int], dict[str, floa
 
 
 def recommended(rows: list[Again], study: Study) -> str:
-    best = advice.answer(summarise(rows, study), study)[1]
+    best = answer(rows, study)[1]
     assert best is not None
     return best.name
 
@@ -80,8 +82,8 @@ def test_quorums_that_do_not_overlap_must_be_shown_to_be_within_the_bound(bound:
         )
     ]
     assert recommended(rows, study) == expected
-    best = next(each for each in summarise(rows, study) if each.name == expected)
-    assert stability(rows, best, study, draws=10).same == 10
+    best = next(each for each in Contest(rows, study).finalists() if each.name == expected)
+    assert stability(Contest(rows, study), best, draws=10).same == 10
 
 
 def test_an_extrapolated_rate_counts_with_its_interval() -> None:
@@ -89,5 +91,5 @@ def test_an_extrapolated_rate_counts_with_its_interval() -> None:
     rates = {"outages": Rate("outages", "month", rides_out=lambda margin: margin)}
     study = wished(replace(STUDY, constraints=[], rates=rates), "outages <= 1/month, cost", stalls)
     rows = [row(str(each), {"margin": each}, 5, lambda _, cost=each: {"cost": cost}) for each in (3.5, 30.0, 60.0)]
-    assert all(each.feasible for each in summarise(rows, study))
+    assert all(each.feasible for each in Contest(rows, study).finalists())
     assert recommended(rows, study) == "30.0"

@@ -1,0 +1,196 @@
+"""The finalists of a search, measured again on fresh seeds.
+
+The candidates that did best owe part of it to their seeds, and only seeds that the search has not seen show how much.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import cache
+
+from ..stats.intervals import share
+from ..summary import Group
+from ..summary import metrics as summary
+from . import metrics
+from .choice import Beats, better, chosen, costs_of, pareto
+from .log import Measurement, harm_of, same_point, written
+from .measuring import Wanted
+from .outcome import Estimate, Finalist, Kept, fresh_seeds
+from .search import MOST_VOID, STUCK, VIOLATIONS, Candidate, Search, broken_flags, finalists, same_setting
+from .study import Objective, Point, Study
+from .tie_break import safest
+
+Measure = Callable[[Sequence[Wanted]], list[Measurement]]
+
+NOT_HELD = "a longer trial"
+"""What rules out a finalist whose rate was not sustained."""
+
+
+@dataclass(frozen=True)
+class Again:
+    """A candidate or default with its measurements on fresh seeds.
+
+    ``held`` says whether its rate was sustained in longer trials, and is None if that was not tried.
+    """
+
+    name: str
+    candidate: Candidate | None
+    point: Point
+    found: tuple[Measurement, ...]
+    source: str = ""
+    default: bool = False
+    held: bool | None = None
+
+    @property
+    def every(self) -> list[Measurement]:
+        """With the trials of the search: a rare loss need not come up again on the fresh seeds."""
+        return [*self.found, *(self.candidate.found if self.candidate else ())]
+
+    @property
+    def group(self) -> Group:
+        """All its trials as a cell of a summary."""
+        return Group(self.point, "", tuple(metrics.results(self.every)))
+
+    def estimates(self, study: Study) -> list[summary.Estimate | None]:
+        """One for each objective."""
+        return [metrics.estimate(self.found, each) for each in study.objectives]
+
+
+def again(
+    study: Study,
+    search: Search,
+    measure: Measure,
+    plan: Callable[[Sequence[Wanted]], None] = lambda _: None,
+    more: Sequence[Candidate] = (),
+) -> list[Again]:
+    """Measure the finalists, ``more`` and every default on fresh seeds, the same for all; ``plan`` is told what."""
+    rows: list[Again] = []
+    for default in study.defaults:
+        tried = next((each for each in search.candidates if same_point(each.point, default.point)), None)
+        rows.append(Again(default.name, tried, dict(default.point), (), default.source, True))
+    for candidate in [*finalists(search, study), *more]:
+        if not any(same_setting(candidate.point, row.point, study) for row in rows):
+            rows.append(Again(f"#{candidate.number}", candidate, candidate.point, ()))
+    wanted = [(row.point, seed) for seed in fresh_seeds(study) for row in rows]
+    plan(wanted)
+    found = measure(wanted)
+    return [
+        Again(row.name, row.candidate, row.point, tuple(found[at :: len(rows)]), row.source, row.default)
+        for at, row in enumerate(rows)
+    ]
+
+
+def kept(found: Sequence[Measurement], study: Study) -> dict[str, Kept]:
+    """How each constraint fared, violations of safety first, then of liveness."""
+    counts = {VIOLATIONS: ([each.unsafe for each in found], 0.0), STUCK: ([each.stuck for each in found], 0.0)}
+    for constraint in study.constraints:
+        counts[constraint.name] = (broken_flags(found, constraint), constraint.tolerated)
+    computed = {each.name for each in study.constraints if each.computed is not None}
+    return {name: _kept(flags, tolerated, name in computed) for name, (flags, tolerated) in counts.items()}
+
+
+def _kept(flags: Sequence[bool], tolerated: float, computed: bool) -> Kept:
+    found = share(list(flags))
+    broken, n = sum(flags), len(flags)
+    if n == 0:
+        word = "unknown"
+    elif tolerated == 0:
+        word = "broken" if broken else "holds"
+    elif found.high <= tolerated:
+        word = "holds"
+    elif found.low > tolerated:
+        word = "broken"
+    else:
+        word = "likely" if found.estimate <= tolerated else "unlikely"
+    return Kept(broken=broken, trials=n, share=Estimate.of(found), tolerated=tolerated, word=word, computed=computed)
+
+
+def apart(a: Again, b: Again, objective: Objective, comparisons: int) -> bool:
+    """Whether the trials show that two differ in an objective, as one of so many comparisons."""
+    one, other = (metrics.estimate(row.found, objective) for row in (a, b))
+    return better(one, other, objective, comparisons) or better(other, one, objective, comparisons)
+
+
+class Contest:
+    """The finalists under the constraints of a study. All numbers in its attributes are indices of ``rows``.
+
+    Attributes:
+        estimates, constraints: of each row.
+        aside: of each row, the bad outcomes for which it is set aside.
+        feasible: those that keep the constraints and are not set aside.
+        safe: those of them that are not passed over for a safer one.
+        front: those of the safe ones that no other dominates.
+        winner: None if none is feasible.
+        beats: whether the trials show that one row is better than another in an objective.
+    """
+
+    def __init__(self, rows: Sequence[Again], study: Study) -> None:
+        self.rows, self.study = rows, study
+        self.estimates = [row.estimates(study) for row in rows]
+        self.constraints = [kept(row.found, study) for row in rows]
+        admitted = [self._admitted(at) for at in range(len(rows))]
+        bad = metrics.aside([metrics.outcomes(row.every, study) for row in rows], admitted)
+        self.aside = [names + (NOT_HELD,) * (row.held is False) for row, names in zip(rows, bad, strict=True)]
+        self.feasible = [at for at in range(len(rows)) if admitted[at] and not self.aside[at]]
+        self.safe = [self.feasible[at] for at in safest([rows[at].found for at in self.feasible], study)]
+        self.beats: Beats = cache(self._beats)
+        costs = costs_of([self.estimates[at] for at in self.safe], study)
+        self.front = [self.safe[at] for at in pareto(costs)]
+        self.winner = self.safe[chosen(costs, self._among_safe, study)] if self.safe else None
+
+    def _admitted(self, at: int) -> bool:
+        row = self.rows[at]
+        return (
+            row.held is not False
+            and all(each.word in ("holds", "likely") for each in self.constraints[at].values())
+            and metrics.comparable([math.nan if each is None else each.value for each in self.estimates[at]])
+            and sum(not each.counts for each in row.found) <= MOST_VOID * len(row.found)
+        )
+
+    def _beats(self, one: int, other: int, objective: int) -> bool:
+        # Every pair is compared in every objective, and each comparison is a chance to see a difference by luck.
+        comparisons = math.comb(len(self.feasible), 2) * len(self.study.objectives)
+        pair = self.estimates[one][objective], self.estimates[other][objective]
+        return better(*pair, self.study.objectives[objective], comparisons)
+
+    def _among_safe(self, one: int, other: int, objective: int) -> bool:
+        return self.beats(self.safe[one], self.safe[other], objective)
+
+    def _alike(self, one: int, other: int) -> bool:
+        objectives = range(len(self.study.objectives))
+        return not any(self.beats(one, other, at) or self.beats(other, one, at) for at in objectives)
+
+    def finalists(self) -> list[Finalist]:
+        """Each row as ``study.json`` stores it."""
+        return [self._finalist(at) for at in range(len(self.rows))]
+
+    def _finalist(self, at: int) -> Finalist:
+        row, study = self.rows[at], self.study
+        names = [each.name for each in study.objectives]
+        searched = row.candidate and dict(zip(names, map(written, row.candidate.values), strict=True))
+        others = [other for other in self.safe if other != at] if at in self.safe else []
+        harmed, of_trials = harm_of(row.found), study.trial is not None
+        return Finalist(
+            name=row.name,
+            point=row.point,
+            settings=study.described(row.point),
+            default=row.default,
+            source=row.source,
+            searched=searched,
+            objectives=dict(zip(names, map(Estimate.stored, self.estimates[at]), strict=True)),
+            constraints=self.constraints[at],
+            violations=self.constraints[at][VIOLATIONS].broken,
+            void=sum(not each.counts for each in row.found),
+            trials=len(row.found),
+            feasible=at in self.feasible,
+            front=at in self.front,
+            alike=tuple(self.rows[other].name for other in others if self._alike(at, other)),
+            harm=harmed.total,
+            harmful=harmed.harmful,
+            passed_over=at in self.feasible and at not in self.safe,
+            keys=tuple(each.key for each in row.found) if of_trials else (),
+            shown=study.set_to(row.point) if of_trials else {},
+            aside=self.aside[at],
+        )
