@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
 from itertools import pairwise
 
 import numpy as np
@@ -15,26 +16,46 @@ LEAST_GROWTH = 10
 """Requests. With fewer, chance decides."""
 SLOWER = 1.5
 """The last part's median response must be this multiple of the first part's."""
+SHORTEST_WINDOW = 2_000_000_000
+"""A collapse may begin late, so windows of this length, twice this length and so on are examined too."""
+WINDOW_LENGTHS = 4
 
 
 def backlog_grows(history: History, start: int, end: int) -> bool:
-    """Whether ever more requests waited, for ever longer, while the system served within a period.
+    """Whether ever more requests waited, for ever longer, and the system did not catch up within the period.
 
     Both must grow. Requests that were lost also pile up until they time out, but do not slow down the others.
     """
-    served = (history.outcome == OK) & (history.completed >= start) & (history.completed <= end)
-    if np.count_nonzero(served) < PARTS * PARTS:
+    served = np.flatnonzero((history.outcome == OK) & (history.completed >= start) & (history.completed <= end))
+    if len(served) < PARTS * PARTS:
         return False
-    answered, asked = history.completed[served], history.intended[served]
-    edges = np.linspace(answered.min(), answered.max() + 1, PARTS + 1)
-    parts = [(answered >= since) & (answered < until) for since, until in pairwise(edges)]
-    if not all(part.any() for part in parts):
-        return False
+    served = served[np.argsort(history.completed[served])]
+    answered = history.completed[served]
+    response = answered - history.intended[served]
     due, ended = np.sort(history.intended), np.sort(history.completed)
     waiting = np.searchsorted(due, answered, "right") - np.searchsorted(ended, answered, "right")
-    # The lowest backlog of a part is what the system did not work off, even if it answers in bursts.
-    lowest = [int(waiting[part].min()) for part in parts]
-    arrivals = int(np.diff(np.searchsorted(due, edges[[0, -1]]))[0])
-    grows = all(before < after for before, after in pairwise(lowest))
-    first, last = (float(np.median((answered - asked)[part])) for part in (parts[0], parts[-1]))
-    return grows and lowest[-1] - lowest[0] > max(LEAST_GROWTH, 2 * math.sqrt(arrivals)) and last > SLOWER * first
+
+    def grows(since: int, until: int) -> bool:
+        places = np.searchsorted(answered, np.linspace(since, until, PARTS + 1))
+        parts = [slice(*pair) for pair in pairwise(places)]
+        if not np.diff(places).all():
+            return False
+        # The lowest backlog of a part is what the system did not work off, even if it answers in bursts.
+        lowest = [int(waiting[part].min()) for part in parts]
+        arrivals = int(np.diff(np.searchsorted(due, [since, until]))[0])
+        remained = int(waiting[parts[-1].start :].min()) - lowest[0]
+        return (
+            all(before < after for before, after in pairwise(lowest))
+            and remained > max(LEAST_GROWTH, 2 * math.sqrt(arrivals))
+            and float(np.median(response[parts[-1]])) > SLOWER * float(np.median(response[parts[0]]))
+        )
+
+    return any(grows(*window) for window in _windows(int(answered[0]), int(answered[-1]) + 1))
+
+
+def _windows(start: int, end: int) -> Iterator[tuple[int, int]]:
+    """The whole period, then overlapping windows of up to half its length."""
+    yield start, end
+    doublings = ((end - start) // (2 * SHORTEST_WINDOW)).bit_length()
+    for length in [SHORTEST_WINDOW << each for each in range(doublings)][-WINDOW_LENGTHS:]:
+        yield from ((until - length, until) for until in range(end, start + length, -length // 2))

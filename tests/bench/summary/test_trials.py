@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from bench import make_trial, run_trial
 from bench.results.outages import longest_outage
 from bench.trial import Result
@@ -29,3 +31,11 @@ def test_keys_that_are_away_have_an_outage_while_the_others_are_served() -> None
     options = {"nodes": 5, "keys": 100, "rate": 50, "duration": 3, "fault": "crash n5 at 500ms for 2s"}
     result = simulated("ring", param="replicas=1", latency="1ms", **options)
     assert result.unavailable_s < 0.3 and 1.5 < longest_outage(result)[0] < 3
+
+
+@pytest.mark.long
+@pytest.mark.parametrize(("rate", "seed", "overloaded"), [(85, 3, False), (90, 1, True), (90, 3, True)])
+def test_a_collapse_that_begins_late_is_overload(rate: int, seed: int, overloaded: bool) -> None:
+    """Near its capacity, Raft with one entry per round trip serves well until the clients' retries tip it over."""
+    result = simulated("raft", rate=rate, duration=30, seed=seed, invariants=False, **NARROW)
+    assert result.overloaded == overloaded and result.verdict != "invalid"
