@@ -169,7 +169,7 @@ class Contest:
     def _finalist(self, at: int) -> Finalist:
         row, study = self.rows[at], self.study
         names = [each.name for each in study.objectives]
-        searched = row.candidate and dict(zip(names, map(written, row.candidate.values), strict=True))
+        searched = dict(zip(names, map(written, row.candidate.values), strict=True)) if row.candidate else None
         others = [other for other in self.safe if other != at] if at in self.safe else []
         harmed, of_trials = harm_of(row.found), study.trial is not None
         return Finalist(

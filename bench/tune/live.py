@@ -19,10 +19,11 @@ from ..history.readers.text import json_text
 from ..provenance import code_version, provenance
 from ..results.store import RunFolder
 from ..units import plural
+from . import metrics
 from .advice import text_of
-from .log import Log, Measurement, Number, harm_of, read, same_point, sample, written
+from .log import Log, Measurement, Number, harm_of, read, same_point, written
 from .measuring import Measuring
-from .outcome import Finalist, StudyResult
+from .outcome import Finalist, StudyResult, fresh_seeds
 from .progress import Progress
 from .search import broken_flags
 from .study import FRESH, Study
@@ -155,14 +156,12 @@ def compared(
 ) -> LiveResult:
     """Both worlds side by side, in figures and in words."""
     comparisons = len(chosen) * len(study.objectives)
-    rows = []
+    rows, seeds = [], fresh_seeds(study)
     for each in chosen:
-        fresh = {m.seed: m for m in simulated.kept.values() if m.seed > FRESH and same_point(m.point, each.point)}
+        fresh = {m.seed: m for m in simulated.kept.values() if m.seed in seeds and same_point(m.point, each.point)}
         for objective in study.objectives:
-            before = sample(list(fresh.values()), objective.name)
-            rows.append(
-                _beside(each.name, objective.name, before, sample(live[each.name], objective.name), comparisons)
-            )
+            before, after = (metrics.values(found, objective) for found in (list(fresh.values()), live[each.name]))
+            rows.append(_beside(each.name, objective.name, before, after, comparisons))
     every = [one for each in chosen for one in live[each.name]]
     orders = _orders(study, result, rows)
     observed = [each for each in (*study.constraints, *study.watched) if each.computed is None]

@@ -68,6 +68,11 @@ def readings(found: Sequence[Measurement], metric: Objective | Constraint) -> li
     return [reading for each in found if (reading := _reading(each, metric)) is not None]
 
 
+def values(found: Sequence[Measurement], objective: Objective) -> list[float]:
+    """The value of each reading."""
+    return [each.value for each in readings(found, objective)]
+
+
 def _reading(trial: Measurement, metric: Objective | Constraint) -> Reading | None:
     # To a script, the column of a harm is a count. The summary would read it as a share.
     if trial.result is not None and isinstance(metric.figure, str) and metric.figure not in HARMS:
@@ -94,9 +99,9 @@ def breaches(found: Sequence[Measurement], constraint: Constraint) -> list[bool]
     return [constraint.broken(each.best if detected else each.worst) for each in readings(found, constraint)]
 
 
-def comparable(values: Sequence[float]) -> bool:
+def comparable(objectives: Sequence[float]) -> bool:
     """Whether a candidate with these objectives can be ranked: all were measured, and not all are infinite."""
-    return not any(map(math.isnan, values)) and any(map(math.isfinite, values))
+    return not any(map(math.isnan, objectives)) and any(map(math.isfinite, objectives))
 
 
 # --- bad outcomes ---------------------------------------------------------------------------------------------------
@@ -109,10 +114,10 @@ def replaced(study: Study) -> list[str]:
     alone says what is acceptable, short of a violation or overload.
     """
     known = set(short_names().values())
-    every = [each.figure for each in (*study.objectives, *study.constraints)]
-    if not study.command and not all(isinstance(each, str) and each in known for each in every):
+    bounded, traded = [each.figure for each in study.constraints], [each.figure for each in study.objectives]
+    if not study.command and not all(isinstance(each, str) and each in known for each in bounded + traded):
         return [*HARMS, *IN_THE_MEDIAN]
-    named = [each.figure for each in (*study.constraints, *(() if study.want else study.objectives))]
+    named = bounded if study.want else bounded + traded
     return [*study.bounded, *(each for each in named if isinstance(each, str))]
 
 

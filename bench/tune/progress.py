@@ -9,8 +9,10 @@ from typing import Any, Protocol
 from ..literal import printable
 from ..trial import promises
 from ..units import plural
-from .advice import text_of
+from . import metrics
+from .advice import value_text
 from .log import Measurement, sample
+from .outcome import Estimate
 from .search import Search
 from .study import SEEN, Study
 
@@ -168,10 +170,11 @@ def standing(search: Search, study: Study) -> str:
     parts += [f"{fates.count(fate)} {fate}" for fate in ("broken", "beaten") if fate in fates]
     good = [each for each in search.candidates if each.feasible and each.fate == "measured"]
     for i, objective in enumerate(study.objectives):
-        values = [each.values[i] for each in good if math.isfinite(each.values[i])]
-        if values:
-            best = max(values) if objective.maximise else min(values)
-            parts.append(f"best {objective.title} {text_of(best, objective.unit)}")
+        known = [each for each in good if math.isfinite(each.values[i])]
+        if known:
+            best = (max if objective.maximise else min)(known, key=lambda each: each.values[i])
+            found = Estimate.stored(metrics.estimate(best.found, objective))
+            parts.append(f"best {objective.title} {value_text(found, objective.unit)}")
     return ", ".join(parts)
 
 

@@ -105,10 +105,6 @@ def value(found: Sequence[Measurement], objective: Objective) -> float:
     return math.nan if estimate is None else estimate.value
 
 
-def _sample(found: Sequence[Measurement], objective: Objective) -> list[float]:
-    return [each.value for each in metrics.readings(found, objective)]
-
-
 def broken_flags(found: Sequence[Measurement], constraint: Constraint) -> list[bool]:
     """For each trial that measured its metric, whether it broke the constraint.
 
@@ -167,7 +163,7 @@ def beaten(found: Sequence[Measurement], study: Study, rivals: Sequence[Candidat
     """
     best, own = [], metrics.outcomes(found, study)
     for objective in study.objectives:
-        values = _sample(found, objective)
+        values = metrics.values(found, objective)
         if not values:
             return False
         best.append(-max(values) if objective.maximise else min(values))
@@ -186,13 +182,13 @@ def _to_beat(rival: Candidate, study: Study) -> Sequence[float]:
     """The rival's values; in a frugal study its worst trial, because a quantile of so few may be luck."""
     if not study.frugal:
         return rival.values
-    return [(min if each.maximise else max)(_sample(rival.found, each)) for each in study.objectives]
+    return [(min if each.maximise else max)(metrics.values(rival.found, each)) for each in study.objectives]
 
 
 def noisy(found: Sequence[Measurement], study: Study) -> bool:
     """Whether the trials of a candidate disagree about an objective or a constraint, or are too few to agree."""
     for objective in study.objectives:
-        values = _sample(found, objective)
+        values = metrics.values(found, objective)
         if len(values) < 2 or not math.isclose(min(values), max(values), rel_tol=NOISE):
             return True
     return any(len(set(metrics.breaches(found, each))) > 1 for each in study.constraints)

@@ -21,6 +21,7 @@ from bench.tune.confirming import Again, Contest, kept
 from bench.tune.log import Measurement
 from bench.tune.outcome import Estimate, Finalist
 from bench.tune.page import opening, render
+from bench.workload import Workload
 
 from . import studies
 
@@ -163,7 +164,12 @@ def test_violations_of_liveness_only_rule_their_candidates_out(tmp_path: Path) -
 
 def test_p99_and_availability_are_constraints_by_their_columns(tmp_path: Path) -> None:
     """The stand-in's p99 is 10 ms, and its outage 1 - speed of a second: an availability of 50% asks for speed 0.5."""
+
+    def open_loop(nodes: int, speed: float) -> Trial:
+        return Trial(protocol="raft", nodes=nodes, params={"speed": speed}, workload=Workload(rate=100))
+
     study = studies.trials(
+        trial=open_loop,
         parameters={"speed": Real(0.2, 0.8)},
         objectives=[Objective("speed", lambda result: result.params["speed"], unit="")],
         constraints=[
@@ -176,7 +182,7 @@ def test_p99_and_availability_are_constraints_by_their_columns(tmp_path: Path) -
     found = done(study, tmp_path)
     assert found.recommended is not None
     assert 0.5 <= of(found, found.recommended).point["speed"] < 0.6, "the lowest that keeps it available"
-    strict = studies.trials(constraints=[Constraint("p99 above 5 ms", "p99_s", at_most=0.005)])
+    strict = studies.trials(trial=open_loop, constraints=[Constraint("p99 above 5 ms", "p99_s", at_most=0.005)])
     assert done(strict, tmp_path / "strict").recommended is None
 
 

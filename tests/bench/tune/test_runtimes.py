@@ -15,10 +15,10 @@ from bench.stats.assess import failed
 from bench.trial import Trial
 from bench.tune import Choice, Constraint, TuneOptions, advice, search, tune
 from bench.tune.api import check, exit_code, resolve
+from bench.tune.confirming import Again, Contest
 from bench.tune.frames import StudyRun
 from bench.tune.log import Measurement
 from bench.tune.measuring import Wanted
-from bench.tune.outcome import Again, summarise
 from bench.tune.page import opening
 from bench.tune.starts import starts
 
@@ -75,7 +75,7 @@ def test_eight_candidates_find_where_a_constraint_just_holds() -> None:
 def test_one_slow_live_trial_does_not_move_the_estimate() -> None:
     point = {"speed": 0.5}
     found = tuple(Measurement(key="", point=point, seed=1, figures={"outage": each}) for each in (1, 2, 3, 4, 90))
-    (finalist,) = summarise([Again("#1", None, point, found)], resolve(studies.trials(), ACTORS))
+    (finalist,) = Contest([Again("#1", None, point, found)], resolve(studies.trials(), ACTORS)).finalists()
     assert (finalist.objectives["outage"].number, finalist.objectives["outage"].bounds) == (3, (1, 90))
 
 
@@ -89,7 +89,7 @@ def test_five_clean_trials_do_not_settle_a_strict_bound() -> None:
     point = {"speed": 0.5}
     found = (Measurement(key="", point=point, seed=1, figures={"outage": 1, "haste": 0}),) * 5
     study = resolve(studies.trials(constraints=[Constraint("haste", "", at_most=0)]), ACTORS)
-    lines, _, _ = advice.answer(summarise([Again("#1", None, point, found)], study), study)
+    lines, _, _ = studies.answer([Again("#1", None, point, found)], study)
     assert lines[-1].startswith(advice.UNSETTLED) and "up to 43% of runs" in lines[-1]
 
 

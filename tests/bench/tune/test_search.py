@@ -12,9 +12,10 @@ import pytest
 
 from bench.errors import UsageError
 from bench.tune import Constraint, Objective, Real, Study
+from bench.tune.choice import pareto
 from bench.tune.log import Log, Measurement
 from bench.tune.measuring import Measuring, Wanted
-from bench.tune.search import Candidate, Search, beaten, dominates, finalists, front, hopeless, run, value
+from bench.tune.search import Candidate, Search, beaten, finalists, hopeless, run, signed, value
 from bench.tune.study import FRESH
 
 from . import studies
@@ -43,7 +44,7 @@ def test_the_front_is_found_better_than_by_chance(tmp_path: Path, sampler: Any) 
             study = studies.study(sampler=which, candidates=96, seed=seed, settings={"noise": 0.0}, looks=(2, 3))
             (tmp_path / f"{which}{seed}").mkdir()
             search, _ = searched(study, tmp_path / f"{which}{seed}")
-            best = [search.candidates[i] for i in front([each.values for each in search.candidates], study)]
+            best = [search.candidates[i] for i in pareto([each.values for each in search.candidates])]
             total += sum(each.point["y"] for each in best) / len(best)
         return total
 
@@ -106,20 +107,20 @@ def test_few_combinations_are_all_tried(tmp_path: Path) -> None:
     assert len({tuple(each.point.items()) for each in search.candidates}) == len(search.candidates) == 18
 
 
-def test_the_value_is_one_that_was_observed_or_infinite() -> None:
-    assert value(found(1.0, 2.0, 3.0, 4.0), "cost", 0.5) == 2.0
-    assert value(found(1.0, 2.0, 3.0, 4.0), "cost", 0.9) == 4.0
+def test_the_value_is_the_quantile_of_the_summary() -> None:
+    median, tail = (Objective("cost", "cost", quantile) for quantile in (0.5, 0.9))
+    assert value(found(1.0, 2.0, 3.0, 4.0), median) == 2.5
+    assert value(found(1.0, 2.0, 3.0, 4.0), tail) == pytest.approx(3.7)
     beyond = [*found(1.0, 2.0), Measurement(key="b", point={}, seed=9, figures={"cost": "beyond"})]
-    assert math.isinf(value(beyond, "cost", 0.9)) and value(beyond, "cost", 0.5) == 2.0
-    assert math.isnan(value(found(None, None), "cost", 0.5))
+    assert math.isinf(value(beyond, tail)) and value(beyond, median) == 2.0
+    assert math.isnan(value(found(None, None), median))
 
 
 def test_fronts() -> None:
-    study = studies.study()
-    assert front([(1, 5), (2, 2), (3, 3), (5, 1), (1, 5)], study) == [0, 1, 3, 4]
-    assert dominates((1, 1), (1, 2), study) and not dominates((1, 2), (1, 2), study)
+    assert pareto([(1, 5), (2, 2), (3, 3), (5, 1), (1, 5)]) == [0, 1, 3, 4]
+    assert pareto([(1, 1), (1, 2)]) == [0]
     upwards = studies.study(objectives=[Objective("a", "cost", maximise=True), Objective("b", "delay")])
-    assert front([(1, 1), (2, 1), (3, 2)], upwards) == [1, 2]
+    assert pareto([signed(each, upwards) for each in [(1, 1), (2, 1), (3, 2)]]) == [1, 2]
 
 
 def test_finalists_are_spread_over_the_front_and_never_broken(tmp_path: Path) -> None:

@@ -42,11 +42,11 @@ def _without_plots(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_a_command_a_script_and_a_study_agree_on_the_same_trials(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Reading one replica is fastest but stale, so all three must choose two."""
+    """Reading one replica is fastest but stale, so all three must choose three."""
     monkeypatch.setattr(outcome, "FRESH", 0)  # the study confirms on the seeds of the sweeps
-    options: dict[str, Any] = {"latency": "lognormal(5ms,1)", "rate": 200, "duration": 0.5, "keys": 1}
-    options |= {"param": {"write_level": "2", "read_repair": "blocking"}, "invariants": False}
-    levels = ["1", "2", "3"]
+    options: dict[str, Any] = {"latency": "lognormal(10ms,1)", "client_latency": "1ms", "rate": 200, "duration": 0.4}
+    options |= {"param": {"write_level": "1", "routing": "near"}, "keys": 1, "invariants": False}
+    levels = ["1", "3"]
 
     def trial(read_level: str, seed: int) -> Trial:
         given = options | {"param": options["param"] | {"read_level": read_level}}
@@ -60,7 +60,7 @@ def test_a_command_a_script_and_a_study_agree_on_the_same_trials(
     ]
     run = studied(tmp_path / "study", "leaderless", {"read_level": levels}, "p50", seeds=5, confirm=5, **options)
     of_study = {each.point["read_level"]: each.objectives["p50 latency"] for each in run.result.finalists}
-    assert run.best == {"read_level": "2"} and "1" in of_study
+    assert run.best == {"read_level": "3"} and "1" in of_study
     for summary in map(summarize, sweeps):
         assert summary.winner is not None and summary.winner.point == run.best
         for group in summary.groups:
