@@ -200,8 +200,13 @@ def ruled_out_by(each: Finalist) -> list[str]:
 
 def _faults(row: Again, each: Finalist, study: Study) -> list[str]:
     """What ruled a finalist out, each as a phrase that follows its name."""
+    unfit = {
+        bound.name: " (its latency omits an outage or an overload)"
+        for bound in study.constraints
+        if any(one.value < one.worst for one in metrics.readings(row.found, bound))
+    }
     said = [
-        f"had {name} {_how(kept)}" if kept.trials else f"may have {name}, which no trial measured"
+        f"had {name} {_how(kept)}{unfit.get(name, '')}" if kept.trials else f"may have {name}, which no trial measured"
         for name, kept in each.constraints.items()
         if kept.word in ("broken", "unlikely", "unknown")
     ]

@@ -135,7 +135,7 @@ class Tuning:
         progress.phase(f"searching among {', '.join(study.parameters)}{how}")
         found = search.run(study, measuring.measure, progress.told)
         text = f"measuring the best and the defaults again on {plural(study.confirm, 'fresh seed')}"
-        more = [*reserves(found, study), *feasibility.runners_up(found, study), *search.faster(found, study)]
+        more = [*reserves(found, study), *feasibility.runners_up(found, study), *search.best_ruled_out(found, study)]
         if study.frugal:
             chosen = [each.point for each in search.finalists(found, study)]
             more = [each for each in more if each.point not in chosen][:1]

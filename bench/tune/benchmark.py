@@ -51,7 +51,7 @@ def _cell(finalist: Finalist, axes: Iterable[str]) -> Point:
 def with_scores(top: Opening, result: StudyResult, measured: SweepResult) -> Opening:
     """The opening with the summary's table, the conditions of the trials, and what disturbed them."""
     groups = groups_of(measured)
-    fresh = f"After {plural(result.trials - len(measured.rows), 'other trial')}, these settings got fresh seeds."
+    fresh = f"The study ran {plural(result.trials, 'trial')}. The finalists were measured again on fresh seeds."
     best = [each for each in result.finalists if each.name == result.recommended]
     chosen = [group for group in groups for each in best if group.point == _cell(each, group.point)]
     served = any(row.result.operations.ok for row in measured.rows)  # a failure detector has no clients

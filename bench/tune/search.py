@@ -385,15 +385,14 @@ def _distance(candidate: Candidate) -> tuple[float, int]:
     return sum(max(0.0, each) for each in candidate.excess), len(candidate.aside)
 
 
-def faster(search: Search, study: Study) -> list[Candidate]:
-    """The candidate that is best in the first objective, if it was ruled out: the answer says what was the matter.
+def best_ruled_out(search: Search, study: Study) -> list[Candidate]:
+    """The best candidate that was ruled out, so that the answer can say what was the matter with it.
 
-    The constraints of a script are taken as known, and so is what a violation or overload means.
+    A violation or overload needs no such explanation, and neither do the constraints that a script declares.
     """
-    ranked = [each for each in search.candidates if metrics.comparable(each.values)]
-    ranked = [each for each in ranked if not any(each.outcomes.get(name) for name in FATAL)]
-    best = min(ranked, key=lambda each: (signed(each.values, study), not each.feasible), default=None)
-    return [best] if best and not best.feasible and (study.command or best.admitted) else []
+    out = [each for each in search.candidates if not each.feasible and metrics.comparable(each.values)]
+    out = [each for each in out if (study.command or each.admitted) and not any(map(each.outcomes.get, FATAL))]
+    return sorted(out, key=lambda each: signed(each.values, study))[:1]
 
 
 def same_setting(a: Point, b: Point, study: Study) -> bool:

@@ -14,6 +14,7 @@ from bench.sweep import Sweep
 from bench.trial import Latency, Result, Trial
 from bench.tune import Choice, Objective, Real, StudyRun, TuneOptions, outcome, tune
 from bench.tune.api import exit_code
+from bench.tune.page import opening
 from bench.tune.study import Study
 from bench.workload import Workload
 
@@ -66,13 +67,16 @@ def test_a_command_a_script_and_a_study_agree_on_the_same_trials(
         for group in summary.groups:
             found, same = group.estimate(measure("p50_s")), of_study[group.point["read_level"]]
             assert found is not None and (found.value, found.low, found.high) == (same.value, same.low, same.high)
-    assert "but had stale reads" in text(run) and "harm: stale reads" in text(run)
+    assert "but had stale reads" in text(run)
+    scores = opening(run.result, run.folder).scores
+    assert scores is not None and "harm: stale reads" in [column.name for column in scores.columns]
 
 
 def test_keys_that_are_away_are_an_outage(tmp_path: Path) -> None:
     load = {"nodes": 5, "keys": 100, "rate": 50, "duration": 3, "fault": "crash n5 at 500ms for 2s", "latency": "1ms"}
     run = studied(tmp_path, "ring", {"replicas": [1, 3]}, "outage <= 1500ms, then median", **load)
     assert run.best == {"replicas": 3}
+    assert [each.feasible for each in run.result.ranked] == [True, False]
     said = text(run)
     assert "was kept in 2 simulated trials" in said
     assert all(each in said for each in ("5 servers", "50 requests/s for 3 s", "Faults: crash n5", "longest outage"))
@@ -92,7 +96,7 @@ def test_a_closed_loop_with_an_outage_meets_no_bound_on_latency(tmp_path: Path) 
     load = {"clients": 2, "latency": "5ms", "duration": 1.5, "fault": CRASH}
     run = studied(tmp_path, "raft", {"nodes": [3, 5]}, "p50 <= 1s", **load)
     assert run.best is None and run.frame()["p50_s"].max() < 1
-    assert "closed loop sent nothing" in text(run)
+    assert "closed loop sent nothing" in text(run) and "its latency omits an outage" in text(run)
 
 
 def test_a_metric_that_no_trial_measured_meets_no_weaker_bound(tmp_path: Path) -> None:
@@ -154,6 +158,6 @@ def test_no_rate_is_recommended_if_none_holds(tmp_path: Path, monkeypatch: pytes
 @pytest.mark.long
 def test_a_rate_above_the_capacity_of_raft_is_not_recommended(tmp_path: Path) -> None:
     """One entry per round trip of 10 ms carries under 100 per second, which a trial of 2 s does not show."""
-    values = {"rate": [70, 102], "max_in_flight": 1, "max_entries": 1}
+    values = {"rate": [70, 94], "max_in_flight": 1, "max_entries": 1}
     run = studied(tmp_path, "raft", values, "p99 <= 500ms, then throughput", workload="cas-only", latency="5ms")
-    assert run.best == {"rate": 70} and "102 requests/s did not" in text(run)
+    assert run.best == {"rate": 70} and "94 requests/s did not" in text(run)
