@@ -21,7 +21,7 @@ TINY = 10 * MICROSECOND
 IN_A_ROW = 3
 """A computed delay, such as the rest of a deadline, may be tiny by chance, but not this often from the start."""
 SPINS = 2000
-"""A node that sets so many timers of less than a nanosecond, before any operation has ended is in a busy loop.
+"""A node that sets so many timers of less than a nanosecond before any operation has ended is in a busy loop.
 Its run would take minutes, and show only that nothing was served."""
 
 

@@ -227,8 +227,8 @@ class Simulation:
         self.world.request(machine, operation, request)
 
     def _reply(self, node: str, operation: int, outcome: Outcome, at: int) -> None:
-        self.checking.answered = True
         """A client answered; ``at`` may lie a little ahead of now, by the CPU time of its batch."""
+        self.checking.answered = True
         client = self._where.pop(operation, None)
         if client is None:
             return

@@ -24,10 +24,10 @@ class Keys:
     [
         ("VisibilityTimeout", "30", 30), ("tickTime", "2000", 2), ("PX", "500", 0.5), ("ex", "5", 5),
         ("ttl", "30", 30), ("bootstrap.dcs.loop_wait", "10", 10), ("poll.interval.ms", "500", 0.5),
-        ("tickTime", "2s", 2), ("tickTime", 2, 2),
+        ("tickTime", "2s", 2), ("tickTime", 2000, 2),
     ],
 )  # fmt: skip
-def test_a_bare_number_has_the_systems_unit_unless_python_gives_it(name: str, value: object, seconds: float) -> None:
+def test_a_bare_number_has_the_systems_unit_also_from_python(name: str, value: object, seconds: float) -> None:
     assert read(Keys, [("system", "patroni"), (name, value)])[0].timeout == seconds
 
 
