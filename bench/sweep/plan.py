@@ -40,6 +40,7 @@ class Fixed:
         self.runtime = runtime
         self._next = self._items()
         self._handed = 0
+        self._total = None if seeds is None else sum(cell.of(seeds) for cell in cells)
 
     def _items(self) -> Iterator[CellJob]:
         for seed in itertools.count(1) if self.seeds is None else range(1, self.seeds + 1):
@@ -61,7 +62,7 @@ class Fixed:
 
     def wanted(self) -> int | None:
         """See :class:`bench.execution.plan.Plan`."""
-        return None if self.seeds is None else sum(cell.of(self.seeds) for cell in self.cells) - self._handed
+        return None if self._total is None else self._total - self._handed
 
 
 @dataclass
