@@ -21,12 +21,10 @@ from .console import Console
 from .errors import EXIT_VALID, HarnessError, UsageError, unknown_name
 from .plugins import protocol_of
 from .python import Run, run_trial
-from .results.figure import figure_of
 from .results.store import extra
 from .run import real_system, session_alive
-from .summary.metrics import OUTAGE, short_names
+from .summary.metrics import short_names, stored_measure
 from .trial import Result, Trial
-from .tune.metrics import objective
 
 if TYPE_CHECKING:
     from pytest_benchmark.fixture import BenchmarkFixture
@@ -153,7 +151,7 @@ def _column(metric: str) -> str:
     if not isinstance(metric, str) or not (metric in names or metric in names.values() or "." in metric):
         raise unknown_name("metric", str(metric), names)
     column = names.get(metric, metric)
-    if objective(column).maximise:
+    if stored_measure(column).maximise:
         raise UsageError(
             f"metric {metric!r} is better when higher, but pytest-benchmark takes a rise for a regression: "
             "use one that is better when lower, such as 'time_per_operation', the inverse of the throughput"
@@ -162,25 +160,29 @@ def _column(metric: str) -> str:
 
 
 def _value(result: Result, column: str) -> float:
-    """What to record of a valid trial."""
+    """What to record of a valid trial. An undetected outage counts as the longest that the load could miss."""
     if column == TIME_PER_OPERATION:
         if not result.spec.workload.closed:
             raise UsageError("metric 'time_per_operation' would only repeat the given rate: leave rate out, or use p99")
-        value = 1 / result.throughput_ops_s if result.throughput_ops_s else math.inf
-    else:
-        value = figure_of(result, column)
-    if math.isnan(value):
+        if not result.throughput_ops_s:
+            raise UsageError(f"no operation was acknowledged in the trial with seed {result.seed}")
+        return 1 / result.throughput_ops_s
+    found = stored_measure(column).read(result)
+    if found is None:
         if "." in column and column not in extra(result):
             raise unknown_name("metric of this trial", column, extra(result))
         raise UsageError(f"metric {column!r} was not measured in the trial with seed {result.seed}")
-    if math.isinf(value):
+    if math.isinf(found.value):
         raise UsageError(
             f"metric {column!r} is beyond what was observed in the trial with seed {result.seed}: "
             "too many operations were not acknowledged, or the system had not recovered when the load ended"
         )
-    if column == OUTAGE:  # an undetected outage counts as the longest that the load could miss
-        value = value or result.unavailable_resolution_s or 0.0
-    return value or ZERO
+    if math.isinf(found.worst):
+        warnings.warn(
+            f"metric {column!r} omits an outage, in which a closed loop sends nothing: give a rate, or use 'outage'",
+            stacklevel=3,
+        )
+    return found.value or ZERO
 
 
 def _failure(run: Run) -> str:

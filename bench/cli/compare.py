@@ -16,8 +16,8 @@ if TYPE_CHECKING:
 
 HELP = """Compare RUN_B with RUN_A, its baseline: folders of sweeps or runs, parts of their names in runs/, or URIs.
 
-Verdicts come first. Then every cell and metric is tested between the trials of both sides (Mann-Whitney, with Cliff's
-delta), corrected for their number (Holm): equal runs are reported as different in at most 1% of comparisons.
+Verdicts come first. Then every cell and metric is tested between the trials of both sides (a t test on their
+logarithms), corrected for their number (Holm): equal runs are reported as different in about 1% of comparisons.
 
 \b
 Examples:
@@ -25,7 +25,7 @@ Examples:
   bench compare runs/before runs/after --metric p99_s --tolerate p99_s=5%
   bench sweep election_timeout --baseline runs/before
 
-Exit codes: 4 for a regression, 1 for new violations, 3 if there are too few trials to decide or cells are missing.
+Exit codes: 4 for a regression, 1 for new violations, 3 if the trials cannot decide or cells are missing.
 """
 
 

@@ -1,12 +1,12 @@
-"""The comparison itself. The unit is the trial: Mann-Whitney's test between the trials of both sides, for every cell
-and metric; Cliff's delta as the size of the effect; and Holm's correction over all of them, so that a comparison of
-equal runs raises a false alarm in at most a share ``alpha`` of the times, however many cells and metrics it has.
-Violations and failed trials stand outside of that: one that is on one side only is told, however rare it is.
+"""The comparison of two runs: the verdicts of each cell, and each of its metrics (see :mod:`.changes`).
+
+Holm's method corrects all tests together, so that equal runs raise a false alarm in at most a share ``alpha`` of the
+comparisons, however many cells and metrics they have. What only one side has at all, such as a violation, a failed
+trial or overload, is reported without a test.
 """
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Literal
 
@@ -16,64 +16,32 @@ import numpy as np
 from .. import display
 from ..checkers import harm as harms
 from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VIOLATION, UsageError, unknown_name, worst_exit
-from ..results.figure import figure_of
 from ..results.harmed import COLUMNS, Harmed
-from ..stats.intervals import difference
+from ..stats.significance import FEWEST
+from ..summary.metrics import LONGEST_OUTAGE, UNSERVED, overloaded
+from ..summary.outcomes import OVERLOAD, outcomes_of
 from ..trial import promises
 from ..units import plural
+from .changes import Change, Pair
 from .sides import Side
 
 ALPHA = 0.01
 """One false alarm in a hundred comparisons of equal runs: a guard that cries wolf is switched off."""
 METRICS = ("throughput_ops_s", "p50_s", "p99_s", "unavailable_s", "messages_per_operation")
-MORE_IS_BETTER = frozenset({"throughput_ops_s", "ok"})
 NUMERIC = (
     *METRICS, "p90_s", "p999_s", "max_s", "detect_s", "elect_s", "commit_s", "ok", "fail", "info", "leader_changes",
-    *COLUMNS,
+    LONGEST_OUTAGE, UNSERVED, *COLUMNS,
 )  # fmt: skip
-
-Word = Literal["worse", "better", "none", "untestable"]
-
-
-class Change(msgspec.Struct, frozen=True, kw_only=True):
-    """A metric of a cell on both sides.
-
-    Attributes:
-        cell, metric: which.
-        before, after: medians over trials; None if nothing was observed or it is beyond what was.
-        change: of the median, as a share of ``before``; None where it cannot be formed.
-        low, high: its interval (of the difference of medians, at level 1 - alpha), as shares too.
-        delta: Cliff's: 1 if every trial after is higher than every one before, 0 if there is nothing to choose; None
-            where there was nothing to test: all values are equal, or one side observed none.
-        p, holm: of Mann-Whitney's test (two-sided), and corrected.
-        trials: (before, after) in which it was observed.
-        word: ``worse`` or ``better`` where ``holm`` is at most alpha; ``untestable``: with so few trials and so many
-            comparisons, not even a complete separation would be significant.
-        regression: worse, and by more than is tolerated.
-    """
-
-    cell: str
-    metric: str
-    before: float | None
-    after: float | None
-    change: float | None
-    low: float | None
-    high: float | None
-    delta: float | None
-    p: float
-    holm: float
-    trials: tuple[int, int]
-    word: Word
-    regression: bool = False
 
 
 class Verdicts(msgspec.Struct, frozen=True, kw_only=True):
-    """What became of a cell's trials, before and after: violated, unknown, void, failed; of how many.
+    """What became of a cell's trials, before and after: violated, unknown, void, overloaded, failed; of how many.
 
     Attributes:
         before, after: counts; ``liveness``: those of the violated that violated liveness alone.
-        word: ``worse`` if there are violations or failures where there were none, or more trials void than luck
-            explains (Fisher's exact test, within the same correction); ``better`` for the reverse; else ``none``.
+        word: ``worse`` if there are violations, failures or overload of the median trial where there were none, or
+            more trials void or overloaded than luck explains (Fisher's exact test, within the same correction);
+            ``better`` for the reverse; else ``none``.
         harm: (before, after), summed over the trials. It does not enter ``word``; ``harmful`` and ``unchecked`` among
             the counts are the trials that did harm, and those that are valid without a check of safety.
     """
@@ -118,15 +86,34 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
         words = [each.word for each in self.changes] + [each.word for each in self.verdicts]
         return any(word in ("better", "worse") for word in words)
 
+    @property
+    def undecided(self) -> tuple[Change, ...]:
+        """The changes that keep it from passing although they are no regression; all, if none could be judged."""
+        if all(each.word == "untestable" and each.metric not in self.tolerated for each in self._varying):
+            return self._varying
+        return tuple(each for each in self.changes if each.undecided)
+
+    @property
+    def _varying(self) -> tuple[Change, ...]:
+        """A metric that is the same on both sides without a test, such as no outage, says nothing about the others."""
+        return tuple(
+            each
+            for each in self.changes
+            if each.word != "none" or (each.delta is not None and min(each.trials) >= FEWEST)
+        )
+
+    @property
+    def unmeasured(self) -> bool:
+        """Whether no trial measured any metric, or one that has a tolerance."""
+        return not self.changes or not self.tolerated.keys() <= {each.metric for each in self.changes}
+
     def exit_code(self) -> int:
-        """1: new violations. 4: a regression, or more void trials. 3: nothing could be tested, or a cell is missing."""
+        """1: new violations. 4: a regression, overload or more void trials. 3: undecided, or a cell is missing."""
         worse = [each for each in self.verdicts if each.word == "worse"]
         new = [each.after["violated"] > 0 and each.before["violated"] == 0 for each in worse]
         codes = [EXIT_VIOLATION if violated else EXIT_THRESHOLD for violated in new]
         codes += [EXIT_THRESHOLD] * bool(self.regressions)
-        unequal = [each for each in self.changes if each.delta is not None or 0 in each.trials]
-        judged = [each.word != "untestable" or each.metric in self.tolerated for each in unequal]
-        codes += [EXIT_UNKNOWN] * bool(self.missing or (unequal and not any(judged)))
+        codes += [EXIT_UNKNOWN] * bool(self.missing or (not codes and (self.unmeasured or self.undecided)))
         return worst_exit(codes)
 
     def __repr__(self) -> str:
@@ -135,32 +122,6 @@ class Comparison(msgspec.Struct, frozen=True, kw_only=True):
 
     def _repr_html_(self) -> str:
         return display.as_html(self)
-
-
-# --- statistics -----------------------------------------------------------------------------------------------------
-
-
-def mann_whitney(before: Sequence[float], after: Sequence[float]) -> tuple[float, float] | None:
-    """(Cliff's delta, two-sided p). Infinite values rank above all others and tie with each other.
-
-    None where all values of both sides are one: there is nothing to test, and nothing to correct for either.
-
-    Exact without ties up to 8 trials on a side, else the normal approximation with corrections for ties and continuity.
-    """
-    from scipy import stats
-
-    a, b = np.asarray(before, dtype=float), np.asarray(after, dtype=float)
-    if len(set(a.tolist()) | set(b.tolist())) == 1:
-        return None
-    found = stats.mannwhitneyu(b, a, alternative="two-sided")
-    # With many ties the approximation promises more than so few trials can show.
-    p = min(1.0, max(float(found.pvalue), least_p(len(a), len(b))))
-    return float(2 * found.statistic / (len(a) * len(b)) - 1), p
-
-
-def least_p(before: int, after: int) -> float:
-    """The smallest p that so many trials can have: that of a complete separation."""
-    return min(1.0, 2 / math.comb(before + after, before)) if before and after else 1.0
 
 
 def holm(ps: Sequence[float]) -> list[float]:
@@ -172,15 +133,6 @@ def holm(ps: Sequence[float]) -> list[float]:
         highest = max(highest, min(1.0, (len(ps) - rank) * ps[i]))
         adjusted[i] = highest
     return adjusted
-
-
-def size(delta: float) -> str:
-    """Cliff's delta in a word, by the usual thresholds (Romano et al. 2006)."""
-    value = abs(delta)
-    return "negligible" if value < 0.147 else "small" if value < 0.33 else "medium" if value < 0.474 else "large"
-
-
-# --- comparing ------------------------------------------------------------------------------------------------------
 
 
 def compare(
@@ -197,20 +149,21 @@ def compare(
     Args:
         before, after: the baseline, and what is judged by it.
         metrics: columns of :func:`bench.results.store.flat`.
-        tolerated: metric -> share by which its median may get worse. Where there are too few trials to test, a metric
-            named here is judged by the medians alone.
+        tolerated: metric -> share by which its median may get worse. With fewer than three trials on a side, a
+            metric named here is judged by the medians alone.
         alpha: share of comparisons of equal runs in which a difference may be reported.
         force: compare across machines too.
 
     Raises:
         UsageError: they ran on different machines, have no cell in common, or a metric does not exist.
     """
-    for metric in (*metrics, *(tolerated or {})):
+    tolerated = dict(tolerated or {})
+    for metric in (*metrics, *tolerated):
         if metric not in NUMERIC:
             raise unknown_name("metric", metric, NUMERIC)
     if not 0 < alpha < 1:
         raise UsageError(f"alpha {alpha:g} is out of range: a share in (0, 1)")
-    metrics = [*metrics, *(name for name in tolerated or {} if name in COLUMNS and name not in metrics)]
+    metrics = list(dict.fromkeys([*metrics, *tolerated]))
     notes = check_machines(before, after, force)
     common = [cell for cell in before.cells if cell in after.cells]
     if not common:
@@ -221,12 +174,14 @@ def compare(
     if before.code == after.code:
         notes.append(f"Both sides ran the same code ({before.code}).")
     notes += _identical(before, after, common)
-    raw = [found for cell in common for metric in metrics if (found := _raw(before, after, cell, metric)) is not None]
-    ps = {(each.cell, each.metric): each.p for each in raw if each.delta is not None}
+    pairs = [Pair.of(before, after, cell, metric) for cell in common for metric in metrics]
+    pairs = [each for each in pairs if any(each.trials)]
+    ps = {(each.cell, each.metric.name): each.p for each in pairs if each.testable}
     ps |= {(cell, ""): p for cell in common if (p := _void_p(before, after, cell)) is not None}
     corrected = dict(zip(ps, holm(list(ps.values())), strict=True))
     changes = [
-        _judged(each, corrected.get((each.cell, each.metric), 1.0), len(ps), alpha, tolerated or {}) for each in raw
+        each.judged(corrected.get((each.cell, each.metric.name), 1.0), alpha, len(ps), tolerated.get(each.metric.name))
+        for each in pairs
     ]
     verdicts = [_verdicts(before, after, cell, corrected.get((cell, ""), 1.0) <= alpha) for cell in common]
     missing = [f"{cell}: only in {before.name}" for cell in before.cells if cell not in after.cells]
@@ -236,7 +191,7 @@ def compare(
         after=after.name,
         codes=(before.code, after.code),
         alpha=alpha,
-        tolerated=dict(tolerated or {}),
+        tolerated=tolerated,
         verdicts=tuple(verdicts),
         changes=tuple(changes),
         missing=tuple(missing),
@@ -282,72 +237,13 @@ def _identical(before: Side, after: Side, cells: Sequence[str]) -> list[str]:
     return [f"{same} of {pairs} simulated trials with the same seed are identical, event for event."] if same else []
 
 
-def _raw(before: Side, after: Side, cell: str, metric: str) -> Change | None:
-    """The comparison of a metric before any correction; None where neither side observed it."""
-    a, b = (_values(side, cell, metric) for side in (before, after))
-    if not a and not b:
-        return None
-    test = mann_whitney(a, b) if a and b else None
-    middle = [float(np.quantile(values, 0.5, method="inverted_cdf")) if values else math.nan for values in (a, b)]
-    change = middle[1] / middle[0] - 1 if all(map(math.isfinite, middle)) and middle[0] > 0 else math.nan
-    return Change(
-        cell=cell,
-        metric=metric,
-        before=_finite(middle[0]),
-        after=_finite(middle[1]),
-        change=_finite(change),
-        low=None,
-        high=None,
-        delta=None if test is None else test[0],
-        p=1.0 if test is None else test[1],
-        holm=1.0,
-        trials=(len(a), len(b)),
-        word="none",
-    )
-
-
-def _values(side: Side, cell: str, metric: str) -> list[float]:
-    """As :func:`bench.results.result.observed`, without what was not observed."""
-    values = [figure_of(each, metric) for each in side.cells[cell] if each.trial == "complete"]
-    return [value for value in values if not math.isnan(value)]
-
-
-def _finite(value: float) -> float | None:
-    return value if math.isfinite(value) else None
-
-
-def _judged(each: Change, adjusted: float, tested: int, alpha: float, tolerated: Mapping[str, float]) -> Change:
-    word: Word = "none"
-    more = each.metric in MORE_IS_BETTER
-    if 0 in each.trials:
-        word = "untestable"
-    elif each.delta is not None and adjusted <= alpha:
-        word = "better" if (each.delta > 0) == more else "worse"
-    elif each.delta is not None and least_p(*each.trials) * tested > alpha:
-        word = "untestable"
-    # By how much it got worse: a change to what is beyond observation is worse than any tolerance.
-    worse_by = math.inf if each.change is None else -each.change if more else each.change
-    allowed = tolerated.get(each.metric, 0.0)
-    regression = word == "worse" and worse_by > allowed
-    if word == "untestable" and each.metric in tolerated and each.change is not None:
-        regression = worse_by > allowed
-    return msgspec.structs.replace(each, holm=adjusted, word=word, regression=regression)
-
-
 def with_intervals(found: Comparison, before: Side, after: Side) -> Comparison:
     """The same with an interval for each change: a bootstrap each, so only where they are shown."""
-    return msgspec.structs.replace(
-        found, changes=tuple(_interval(each, before, after, found.alpha) for each in found.changes)
-    )
-
-
-def _interval(each: Change, before: Side, after: Side, alpha: float) -> Change:
-    if each.before is None or each.before <= 0:
-        return each
-    a, b = (_values(side, each.cell, each.metric) for side in (before, after))
-    spread = difference(b, a, level=1 - alpha)
-    low, high = (_finite(bound / each.before) for bound in (spread.low, spread.high))
-    return msgspec.structs.replace(each, low=low, high=high)
+    changes = []
+    for each in found.changes:
+        low, high = Pair.of(before, after, each.cell, each.metric).interval(1 - found.alpha)
+        changes.append(msgspec.structs.replace(each, low=low, high=high))
+    return msgspec.structs.replace(found, changes=tuple(changes))
 
 
 # --- verdicts -------------------------------------------------------------------------------------------------------
@@ -361,6 +257,7 @@ def _counts(side: Side, cell: str) -> dict[str, int]:
         "liveness": promises.counts(results)[1],
         "unknown": sum(each.verdict == "unknown" and each.trial == "complete" for each in results),
         "void": sum(each.trial != "complete" and each.error is None for each in results),
+        "overloaded": sum(map(overloaded, results)),
         "failed": sum(each.error is not None for each in results),
         "trials": len(results),
         "harmful": harmed.harmful,
@@ -368,29 +265,32 @@ def _counts(side: Side, cell: str) -> dict[str, int]:
     }
 
 
+def _unusable(side: Side, cell: str) -> tuple[int, int]:
+    """How many trials were void, failed, undecided or overloaded, and how many were not."""
+    trials = side.cells[cell]
+    bad = sum(each.trial != "complete" or each.verdict == "unknown" or overloaded(each) for each in trials)
+    return bad, len(trials) - bad
+
+
 def _void_p(before: Side, after: Side, cell: str) -> float | None:
-    """Fisher's exact test of the shares of trials of which no figure counts; None where all count."""
+    """Fisher's exact test of the shares of unusable trials; None if there are none."""
+    table = np.array([_unusable(side, cell) for side in (before, after)])
+    if not table[:, 0].any():
+        return None
     from scipy import stats
 
-    table = []
-    for side in (before, after):
-        counts = _counts(side, cell)
-        bad = counts["void"] + counts["failed"] + counts["unknown"]
-        table.append([bad, counts["trials"] - bad])
-    if table[0][0] == table[1][0] == 0:
-        return None
-    return float(stats.fisher_exact(np.asarray(table)).pvalue)
+    return float(stats.fisher_exact(table).pvalue)
 
 
 def _verdicts(before: Side, after: Side, cell: str, more_void: bool) -> Verdicts:
-    a, b = _counts(before, cell), _counts(after, cell)
-
-    def worse(x: dict[str, int], y: dict[str, int]) -> bool:
-        """From x to y."""
+    def worse(first: Side, second: Side) -> bool:
+        x, y = _counts(first, cell), _counts(second, cell)
         appeared = any(y[name] and not x[name] for name in ("violated", "failed"))
-        bad = [(each["void"] + each["failed"] + each["unknown"]) / max(1, each["trials"]) for each in (x, y)]
-        return appeared or (more_void and bad[1] > bad[0])
+        collapsed = not x["overloaded"] and outcomes_of(second.cells[cell])[OVERLOAD]
+        bad = [_unusable(side, cell)[0] / max(1, len(side.cells[cell])) for side in (first, second)]
+        return appeared or collapsed or (more_void and bad[1] > bad[0])
 
-    word: Literal["worse", "better", "none"] = "worse" if worse(a, b) else "better" if worse(b, a) else "none"
+    word: Literal["worse", "better", "none"]
+    word = "worse" if worse(before, after) else "better" if worse(after, before) else "none"
     harm = Harmed.of(before.cells[cell]).total, Harmed.of(after.cells[cell]).total
-    return Verdicts(cell=cell, before=a, after=b, word=word, harm=harm)
+    return Verdicts(cell=cell, before=_counts(before, cell), after=_counts(after, cell), word=word, harm=harm)

@@ -1,18 +1,23 @@
-"""What a comparison would see, and how often it is wrong: ``python -m bench.compare.power``.
+"""What a comparison would see, and how often it is wrong: ``python -m bench.compare.power [RUN]``.
 
 Two sides are drawn from one assumed noise, or with one metric of one cell made worse, compared, and counted. The noise
-is lognormal: a ``noise`` of 0.05 is a standard deviation of 5% between trials of the same cell.
+is lognormal: a ``noise`` of 0.05 is a standard deviation of 5% between trials of the same cell. Given a stored run, the
+sides are drawn from its trials instead.
 """
 
 from __future__ import annotations
 
+import sys
+from collections import Counter
 from collections.abc import Callable, Sequence
 
+import msgspec
 import numpy as np
 
+from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, UsageError
 from ..trial import Latency, Messages, Operations, Recovery, Result, Trial
 from .comparing import ALPHA, METRICS, Comparison, compare
-from .sides import Side
+from .sides import Side, load
 
 CELLS = ("a (simulated)", "b (simulated)", "c (simulated)", "d (simulated)")
 """As many cells, each with five metrics, are compared at once: what is corrected for."""
@@ -95,16 +100,56 @@ def power(repetitions: int, trials: int, noise: float, slower: float, alpha: flo
     return share(repetitions, seen, sides, alpha)
 
 
+def redrawn(stored: Side, repetitions: int, trials: int, slower: float = 0.0) -> Counter[int]:
+    """The exit codes of comparisons between disjoint draws of stored trials, with p99 made longer by ``slower``."""
+    rng, codes = np.random.default_rng(trials), Counter[int]()
+    for _ in range(repetitions):
+        before, after = {}, {}
+        for cell, results in stored.cells.items():
+            order = [results[at] for at in rng.permutation(len(results))]
+            before[cell] = tuple(order[:trials])
+            after[cell] = tuple(_slowed(each, 1 + slower) for each in order[trials : 2 * trials])
+        codes[compare(Side("before", before), Side("after", after)).exit_code()] += 1
+    return codes
+
+
+def _slowed(result: Result, factor: float) -> Result:
+    latency = msgspec.structs.replace(result.latency_s, p99=result.latency_s.p99 and result.latency_s.p99 * factor)
+    return msgspec.structs.replace(result, latency_s=latency)
+
+
+def print_redrawn(stored: Side, repetitions: int = 200) -> None:
+    """Print how often draws of these trials fail a comparison, as they are and with a doubled p99."""
+    fewest = min(map(len, stored.cells.values()), default=0)
+    if fewest < 20:
+        raise UsageError(f"{stored.name} has {fewest} trials in a cell: at least 20 are needed to draw from")
+    print(f"{repetitions} draws from {stored.name}, alpha {ALPHA:g}")
+    print(f"{'trials':>6} {'equal: exit 4':>16} {'exit 3':>7} {'doubled: exit 4':>16} {'exit 3':>7}")
+    for trials in (3, 5, 10):
+        both = (redrawn(stored, repetitions, trials, slower) for slower in (0.0, 1.0))
+        shares = (
+            f"{each[EXIT_THRESHOLD] / repetitions:16.1%} {each[EXIT_UNKNOWN] / repetitions:7.1%}" for each in both
+        )
+        print(f"{trials:6}", *shares, flush=True)
+
+
 def main(repetitions: int = 100) -> None:
     """Print how often a comparison finds each difference."""
     print(f"{repetitions} repetitions, {len(CELLS)} cells of {len(METRICS)} metrics, alpha {ALPHA:g}")
-    print(f"{'noise':>6} {'trials':>7} {'false alarms':>13} {'+10% seen':>10} {'+20% seen':>10}")
-    for noise in (0.05, 0.08, 0.12):
-        for trials in (10, 30):
+    print(f"{'noise':>6} {'trials':>7} {'false alarms':>13} {'+10% seen':>10} {'+100% seen':>10}")
+    for noise in (0.05, 0.12):
+        for trials in (3, 5, 30):
             alarms = false_alarms(repetitions, trials, noise)
-            found = [power(repetitions, trials, noise, slower) for slower in (0.1, 0.2)]
+            found = [power(repetitions, trials, noise, slower) for slower in (0.1, 1.0)]
             print(f"{noise:6.0%} {trials:7} {alarms:13.0%} {found[0]:10.0%} {found[1]:10.0%}", flush=True)
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        if sys.argv[1:]:
+            print_redrawn(load(sys.argv[1]))
+        else:
+            main()
+    except UsageError as error:
+        print(error, file=sys.stderr)
+        sys.exit(2)

@@ -2,38 +2,39 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import math
+from collections.abc import Iterable, Iterator
 
-from ..report.model import number_text, seconds_text
+from ..report.numbers import value_text
 from ..results import answer
-from ..results.grid import axis_title
 from ..results.harmed import UNCHECKED, harm_in
+from ..stats.effects import size_of
+from ..stats.significance import FEWEST, MOST
+from ..summary.metrics import stored_measure
 from ..units import plural
-from .comparing import Change, Comparison, Verdicts, size
+from .changes import Change
+from .comparing import Comparison, Verdicts
 
-NAMES = {
-    "throughput_ops_s": "throughput",
-    "p50_s": "p50",
-    "p90_s": "p90",
-    "p99_s": "p99",
-    "p999_s": "p99.9",
-    "max_s": "maximum",
-    "unavailable_s": "outage",
-    "messages_per_operation": "messages per operation",
-}
+UNDERSTATED = (
+    "A latency with * was measured under overload, or omits an outage during which a closed loop sent nothing."
+)
 
 
 def name_of(metric: str) -> str:
     """A metric in words."""
-    return NAMES.get(metric, axis_title(metric))
+    return stored_measure(metric).title
 
 
-def _figure(metric: str, value: float | None) -> str:
-    if value is None:
-        return "beyond what was observed"
-    if metric.endswith("_ops_s"):
-        return f"{number_text(value)} ops/s"
-    return seconds_text(value) if metric.endswith("_s") else number_text(value)
+def _medians(each: Change) -> Iterator[str]:
+    """Before and after."""
+    metric = stored_measure(each.metric)
+    for at, value in enumerate((each.before, each.after)):
+        if not each.trials[at]:
+            yield "not measured"
+        elif (bound := each.less_than[at]) is not None:
+            yield f"less than {value_text(metric, bound)}"
+        else:
+            yield value_text(metric, math.inf if value is None else value) + " *" * each.understated[at]
 
 
 def _share(value: float) -> str:
@@ -42,29 +43,27 @@ def _share(value: float) -> str:
 
 def change_text(each: Change) -> str:
     """``nodes 3 (simulated): p99 10.2 ms -> 11.3 ms, +10.8% (+8.1% to +13.0%); Cliff's delta 0.83, large; p 2e-06``."""
-    figures = f"{_figure(each.metric, each.before)} -> {_figure(each.metric, each.after)}"
-    text = f"{each.cell}: {name_of(each.metric)} {figures}"
+    text = f"{each.cell}: {name_of(each.metric)} {' -> '.join(_medians(each))}"
     if each.change is not None:
         text += f", {_share(each.change)}"
         if each.low is not None and each.high is not None:
             text += f" ({_share(each.low)} to {_share(each.high)})"
     if each.word == "untestable":
-        return f"{text}; by the medians of {each.trials[0]} and {plural(each.trials[1], 'trial')} alone"
-    delta = each.delta or 0.0
-    return f"{text}; Cliff's delta {delta:.2f}, {size(delta)}; p {each.holm:.2g} after correction"
+        alone = f"; by the medians of {each.trials[0]} and {plural(each.trials[1], 'trial')} alone"
+        return text + alone * each.regression
+    if each.change is None or each.delta is None or each.understated[0] != each.understated[1]:
+        return text
+    return f"{text}; Cliff's delta {each.delta:.2f}, {size_of(each.delta)}; p {each.holm:.2g} after correction"
 
 
 def change_table(found: Comparison) -> answer.Comparison:
     """A row per cell and metric that either side observed: regressions first, then the other differences."""
-    said = {"none": "no difference", "untestable": "too few trials"}
-    observed = [each for each in found.changes if any(each.trials)]
+    said = {"none": "no difference", "untestable": "undecided"}
     rows = []
-    for each in sorted(observed, key=lambda each: (not each.regression, each.word in said)):
-        sides = zip((each.before, each.after), each.trials, strict=True)
-        medians = [_figure(each.metric, value) if trials else "not measured" for value, trials in sides]
+    for each in sorted(found.changes, key=lambda each: (not each.regression, each.word in said)):
         change = "-" if each.change is None else _share(each.change)
         finding = "regression" if each.regression else said.get(each.word, each.word)
-        texts = (name_of(each.metric), *medians, change, finding)
+        texts = (name_of(each.metric), *_medians(each), change, finding)
         rows.append(answer.Choice(each.cell, tuple(map(answer.words, texts))))
     return answer.Comparison(("metric", "before", "after", "change", "finding"), tuple(rows), "cell")
 
@@ -74,8 +73,8 @@ def verdict_text(each: Verdicts) -> str:
     parts = [
         f"{name}{' liveness' if name == 'violated' and _only_liveness(each) else ''} "
         f"{each.before[name]} of {each.before['trials']} -> {each.after[name]} of {each.after['trials']}"
-        for name in ("violated", "failed", "void", "unknown")
-        if each.before[name] or each.after[name]
+        for name in ("violated", "failed", "void", "overloaded", "unknown")
+        if each.before.get(name) or each.after.get(name)
     ]
     return f"{each.cell}: {', '.join(parts)}"
 
@@ -142,13 +141,19 @@ def _unseen(found: Comparison) -> Iterator[tuple[str, str]]:
         if widths:
             seen = [f"{name_of(metric)} {_width(values)}" for metric, values in widths.items()]
             yield "plain", f"  half-width of the interval of the change, about what would be missed: {', '.join(seen)}"
-    if few:
-        trials = min(min(each.trials) for each in few)
-        yield (
-            "note",
-            f"{plural(len(few), 'comparison')} cannot be tested: with {plural(trials, 'trial')} on a side, of "
-            f"{plural(len(found.changes), 'comparison')} not even a complete separation shows (alpha {found.alpha:g})",
-        )
+    for each in few:
+        if each.undecided or not (each.needed or each.regression):
+            yield "note", f"undecided: {change_text(each)}"
+    if any(any(each.understated) for each in found.changes):
+        yield "note", f"{UNDERSTATED} Compare it at a --rate that the system sustains."
+    if short := [each for each in few if each.needed]:
+        names = ", ".join(dict.fromkeys(name_of(each.metric) for each in short))
+        yield "note", f"too few trials to rule out a large change in {names}: {_more_trials(short)}"
+
+
+def _more_trials(changes: Iterable[Change]) -> str:
+    needed = max(each.needed or 0 for each in changes)
+    return f"run {'at least' if needed in (FEWEST, MOST) else 'about'} {needed} trials per side"
 
 
 def _width(values: list[float]) -> str:
@@ -164,7 +169,12 @@ def conclusion(found: Comparison) -> tuple[str, str]:
     if code == 3:
         if found.missing:
             return "bad", "UNKNOWN: not every cell is on both sides"
-        return "bad", "UNKNOWN: too few trials to decide"
+        if found.unmeasured:
+            return "bad", "UNKNOWN: a metric that was asked for was measured on neither side"
+        if all(each.needed for each in found.undecided):
+            return "bad", f"UNKNOWN: too few trials to decide; {_more_trials(found.undecided)}"
+        names = dict.fromkeys(name_of(each.metric) for each in found.undecided if not each.needed)
+        return "bad", f"UNKNOWN: these trials give no reliable {' or '.join(names)}"
     if code == 4:
         return "bad", "REGRESSION"
     kind = "note" if caveat(found) else "good"

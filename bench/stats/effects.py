@@ -37,7 +37,7 @@ class Effect:
         """``delta`` in a word; ``unknown`` with too few trials to say."""
         if math.isnan(self.delta) or self.n < FEW:
             return "unknown"
-        return next((word for bound, word in BOUNDS if abs(self.delta) < bound), "large")
+        return size_of(self.delta)
 
     def __str__(self) -> str:
         """``1.42 times (1.31 to 1.55), a large effect (delta 0.81)``."""
@@ -46,6 +46,11 @@ class Effect:
         size = "too few trials to estimate the effect" if self.size == "unknown" else f"a {self.size} effect"
         delta = "" if math.isnan(self.delta) else f" (delta {self.delta:.2f})"
         return f"{shown}{bounds}, {size}{delta}"
+
+
+def size_of(delta: float) -> Size:
+    """Cliff's delta in a word."""
+    return next((word for bound, word in BOUNDS if abs(delta) < bound), "large")
 
 
 def cliffs_delta(a: ArrayLike, b: ArrayLike) -> float:

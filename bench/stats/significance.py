@@ -1,6 +1,6 @@
 """The one test of whether two cells differ. Sweeps, scripts, studies and comparisons all decide by it.
 
-It is Welch's t test on the logarithms of the trials. A rank test cannot reach 5% with three trials on a side, however
+It is a t test on the logarithms of the trials. A rank test cannot reach 5% with three trials on a side, however
 far apart they are, and latencies vary by a factor, not by an amount.
 """
 
@@ -17,6 +17,8 @@ ALPHA = 0.05
 """The share of sweeps of equal cells in which a difference may be claimed."""
 FEWEST = 3
 """Trials that each cell needs. Fewer cannot show how much a metric varies."""
+MOST, POWER = 200, 0.8
+"""The most trials that :func:`trials_needed` asks for, and the chance with which they are to show a change."""
 MARGIN = 0.02
 """A smaller relative difference decides nothing, however exactly a simulation repeats it."""
 TRIM = 0.1
@@ -68,9 +70,29 @@ def p_value(a: ArrayLike, b: ArrayLike) -> float:
         return 1.0
     if not error_a + error_b:
         return 0.0
-    share = error_a / (error_a + error_b)
+    # Equal cells vary equally. Welch's estimate of this share would let one slow trial halve the degrees of freedom.
+    share = size_b / (size_a + size_b)
     freedom = 1 / (share**2 / (size_a - 1) + (1 - share) ** 2 / (size_b - 1))
     return float(2 * stdtr(freedom, -abs(mean_a - mean_b) / math.sqrt(error_a + error_b)))
+
+
+def trials_needed(a: ArrayLike, b: ArrayLike, factor: float, alpha: float) -> int:
+    """About how many trials per cell show a change by this factor four times in five, if they vary as these do."""
+    from scipy.special import stdtrit
+
+    left, right = known_values(a), known_values(b)
+    if min(len(left), len(right)) < FEWEST:
+        return FEWEST
+    scaled, least_variance = _scaled(left, right)
+    moments = [_moments(each, least_variance) for each in scaled]
+    variance = sum(error * len(each) for (_, error, _), each in zip(moments, scaled, strict=True))
+    if not least_variance and min(left.min(), right.min()) > 0:  # the scale is logarithmic
+        shift = math.log(factor)
+    else:
+        shift = (factor - 1) * max(abs(mean) for mean, _, _ in moments)
+    sizes = np.arange(FEWEST, MOST)
+    margins = stdtrit(2 * sizes - 2, 1 - alpha / 2) + stdtrit(2 * sizes - 2, POWER)
+    return FEWEST + int(np.count_nonzero(margins * np.sqrt(variance / sizes) > shift))
 
 
 def _scaled(left: FloatArray, right: FloatArray) -> tuple[list[FloatArray], float]:

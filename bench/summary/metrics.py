@@ -197,7 +197,12 @@ def measure(column: str) -> Measure:
 
 def script_measure(column: str, trials: Iterable[Result]) -> Measure:
     """As :func:`measure`, unless these trials have a script's own metric of that name, which takes precedence."""
-    if column in harms.WORDS and any(column in each.figures for each in trials):
+    return stored_measure(column) if any(column in each.figures for each in trials) else measure(column)
+
+
+def stored_measure(column: str) -> Measure:
+    """As :func:`measure`, but a harm is the count that its column holds, not a share."""
+    if column in harms.WORDS:
         return Measure(column, axis_title(column), "", False, functools.partial(_column, column))
     return measure(column)
 

@@ -47,6 +47,10 @@ def test_zero(quorumbench):
 
 def test_outage(quorumbench):
     quorumbench("raft", metric="outage", rounds=1, **SMALL)
+
+def test_stall(quorumbench):
+    with pytest.warns(UserWarning, match="omits an outage"):
+        quorumbench("raft", rounds=1, duration=1, clients=1, latency="5ms", fault="crash leader at 300ms")
 """
 LIVE = """
 import os

@@ -7,6 +7,7 @@ import pytest
 from bench.cli import store
 from bench.sweep import SweepResult
 from bench.trial import Latency, Trial
+from bench.workload.spec import Workload
 from tests.bench.cli.conftest import history, outcome_of
 
 STUDY = '''"""A study of a formula."""
@@ -100,7 +101,7 @@ class TestTune:
 
 
 def keep(seed, p99=0.01, **changes):
-    outcome = outcome_of(Trial(protocol="raft", seed=seed), **changes)
+    outcome = outcome_of(Trial(protocol="raft", seed=seed, workload=Workload(rate=100.0)), **changes)
     latency = Latency(p50=p99 / 5, p90=p99 / 2, p99=p99, p999=p99 * 2, max=p99 * 3)
     return store.keep(msgspec.structs.replace(outcome, latency_s=latency), history())[1]
 
@@ -200,7 +201,8 @@ class TestBaseline:
         script.write_text(
             "from bench.sweep import Sweep, Threshold\n"
             "from bench.trial import Trial\n"
-            "def trial(nodes):\n    return Trial(protocol='raft', nodes=nodes)\n"
+            "from bench.workload.spec import Workload\n"
+            "def trial(nodes):\n    return Trial(protocol='raft', nodes=nodes, workload=Workload(rate=100.0))\n"
             "sweep = Sweep(name='speed', question='?', grid={'nodes': [3]}, trial=trial, seeds=12,\n"
             "    thresholds=[Threshold('p99_s', worse_by=0.5)], entry='tests.bench.sweep.fake:run_trial')\n"
         )

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import math
 from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
@@ -12,15 +11,15 @@ import msgspec
 import numpy as np
 import pytest
 
-from bench.compare import Side, compare, load
-from bench.compare.comparing import holm, least_p, mann_whitney, size, with_intervals
-from bench.compare.power import drawn, false_alarms, power
+from bench.compare import Comparison, Side, compare, load
+from bench.compare.comparing import holm, with_intervals
+from bench.compare.power import drawn, false_alarms, power, redrawn
 from bench.compare.sides import of_results
 from bench.compare.words import conclusion, lines
 from bench.errors import UsageError
 from bench.network import Lognormal, Network
 from bench.run import run_trial
-from bench.trial import Latency, Result, Trial
+from bench.trial import Latency, Recovery, Result, Trial
 from bench.units import nanoseconds
 from bench.workload.spec import Workload
 from tests.bench.sweep import fake
@@ -28,30 +27,10 @@ from tests.bench.sweep import fake
 # --- statistics -----------------------------------------------------------------------------------------------------
 
 
-def test_cliffs_delta_counts_pairs() -> None:
-    rng = np.random.default_rng(1)
-    for _ in range(20):
-        a, b = rng.integers(0, 6, 7).tolist(), rng.integers(0, 6, 9).tolist()
-        pairs = sum((y > x) - (y < x) for x in a for y in b)
-        found = mann_whitney(a, b)
-        assert found is not None and found[0] == pytest.approx(pairs / 63)
-    assert mann_whitney([1.0] * 5, [2.0] * 5) == (1.0, pytest.approx(least_p(5, 5)))
-    assert mann_whitney([1.0, 1.0], [1.0]) is None
-
-
-def test_infinite_values_rank_last_and_tie() -> None:
-    found = mann_whitney([1.0, 2.0, math.inf], [3.0, math.inf, math.inf])
-    assert found is not None and found[0] == pytest.approx((4 + 2 + 0 - 1) / 9)
-
-
 def test_holm_steps_down() -> None:
     """The example of Holm's paper in small: 0.01, 0.04, 0.03, 0.005 of four."""
     assert holm([0.01, 0.04, 0.03, 0.005]) == pytest.approx([0.03, 0.06, 0.06, 0.02])
     assert holm([]) == [] and holm([0.9, 0.8]) == [1.0, 1.0]
-
-
-def test_sizes() -> None:
-    assert [size(value) for value in (0.0, 0.2, -0.4, 0.9)] == ["negligible", "small", "medium", "large"]
 
 
 # --- the bars -------------------------------------------------------------------------------------------------------
@@ -114,6 +93,12 @@ def test_a_network_slower_by_a_tenth_is_found_in_simulated_runs() -> None:
     assert found.exit_code() == 4
 
 
+def test_five_simulated_trials_show_a_doubled_p99_and_three_equal_ones_pass() -> None:
+    stored = side(pool(60))
+    assert redrawn(stored, 20, trials=5, slower=1.0)[4] >= 18
+    assert redrawn(stored, 40, trials=3)[0] >= 38
+
+
 def test_the_same_seeds_on_the_same_code_are_identical() -> None:
     found = compare(side(pool(60)[:30]), side(pool(60)[:30]))
     assert not found.different and found.exit_code() == 0
@@ -159,7 +144,7 @@ def test_an_outage_that_did_not_end_is_worse_than_all_that_did() -> None:
     found = compare(side(results(30, unavailable=1.0)), side(silent), metrics=["unavailable_s"])
     change = found.changes[0]
     assert change.word == "worse" and change.after is None and change.regression
-    assert "beyond what was observed" in "\n".join(text for _, text in lines(found))
+    assert "outage 1.00 s -> no recovery" in "\n".join(text for _, text in lines(found))
 
 
 def test_what_is_tolerated_is_no_regression() -> None:
@@ -180,15 +165,90 @@ def test_an_improvement_is_said_and_passes() -> None:
     assert "NO REGRESSION, but a difference" in conclusion(found)[1]
 
 
-def test_too_few_trials_say_so() -> None:
-    rng = np.random.default_rng(3)
-    before, after = drawn(rng, 3, 0.03), drawn(rng, 3, 0.03, slower=3.0)
+def said(found: Comparison) -> str:
+    return "\n".join([*(text for _, text in lines(found)), conclusion(found)[1]])
+
+
+def with_p99(*values: float | None, rate: float | None = 100.0, **changes: Any) -> Side:
+    """A trial per value, by default without an outage. None is a p99 among the unanswered requests."""
+    return side([
+        fake.result(
+            Trial(protocol="raft", seed=seed, workload=Workload(rate=rate)),
+            **{"unavailable": 0.0, "latency_s": Latency(p50=0.002, p99=p99, censored=0.2 * (p99 is None)), **changes},
+        )
+        for seed, p99 in enumerate(values, 1)
+    ])  # fmt: skip
+
+
+NOISY = (0.20, 0.23, 0.31)
+GATE: dict[str, Any] = {"metrics": ["p99_s"], "tolerated": {"p99_s": 0.05}}
+
+
+def test_two_trials_are_judged_only_by_a_tolerance() -> None:
+    before, after = with_p99(0.2, 0.21), with_p99(0.8, 0.81)
     found = compare(before, after)
-    assert found.exit_code() == 3 and conclusion(found)[1] == "UNKNOWN: too few trials to decide"
-    assert any("not even a complete separation" in text for _, text in lines(found))
+    assert found.exit_code() == 3 and said(found).endswith("too few trials to decide; run at least 3 trials per side")
     told = compare(before, after, tolerated={"p99_s": 0.5})
-    assert told.exit_code() == 4, "by the medians alone, as it was asked for"
-    assert any("by the medians of 3 and 3 trials alone" in text for _, text in lines(told))
+    assert told.exit_code() == 4 and "by the medians of 2 and 2 trials alone" in said(told)
+
+
+def test_a_large_change_that_the_trials_cannot_confirm_says_how_many_would() -> None:
+    doubled = [2 * each for each in NOISY]
+    found = compare(with_p99(*NOISY), with_p99(*doubled), **GATE)
+    (needed,) = (each.needed for each in found.undecided)
+    assert found.exit_code() == 3 and said(found).endswith(f"run about {needed} trials per side")
+    assert needed is not None and needed < 15
+    assert compare(with_p99(*(NOISY * 5)[:needed]), with_p99(*(doubled * 5)[:needed]), **GATE).exit_code() == 4
+
+
+def test_noise_beyond_a_tolerance_is_no_regression() -> None:
+    found = compare(with_p99(*NOISY), with_p99(0.21, 0.27, 0.30), **GATE)
+    assert found.exit_code() == 0 and "too few trials to rule out a large change in p99" in said(found)
+
+
+@pytest.mark.parametrize("options", [{}, {"metrics": ["p99_s"], "tolerated": {"p99_s": 50.0}}])
+@pytest.mark.parametrize("after", [(None, None, None), (0.2, None, None)])
+def test_a_p99_that_became_unanswered_exceeds_every_tolerance(after: tuple[None, ...], options: dict[str, Any]) -> None:
+    found = compare(with_p99(*NOISY), with_p99(*after), **options)
+    assert found.exit_code() == 4 and "p99 230 ms -> unanswered" in said(found)
+    assert compare(with_p99(*after), with_p99(*NOISY), **options).exit_code() == 0
+
+
+def test_an_outage_that_grew_from_none_exceeds_every_tolerance() -> None:
+    after = side([fake.result(Trial(protocol="raft"), unavailable=each) for each in (0.1, 0.3, 1.0)])
+    found = compare(with_p99(*NOISY), after, metrics=["unavailable_s"], tolerated={"unavailable_s": 50.0})
+    assert found.exit_code() == 4 and "outage less than 20.0 ms -> 300 ms" in said(found)
+    assert (found.changes[0].before, found.changes[0].less_than) == (0.0, (0.02, None))
+
+
+def test_an_outage_that_the_other_side_could_have_missed_is_no_change() -> None:
+    coarse, short = with_p99(*NOISY, unavailable_resolution_s=0.5), with_p99(*NOISY, unavailable=0.1)
+    assert not compare(coarse, short).different and not compare(short, coarse).different
+    assert not compare(with_p99(*NOISY), coarse).different
+
+
+def test_a_change_to_overload_is_a_regression_whatever_is_compared() -> None:
+    found = compare(with_p99(*NOISY), with_p99(*NOISY, overloaded=True), metrics=["messages_per_operation"])
+    assert found.exit_code() == 4 and "overloaded 0 of 3 -> 3 of 3" in said(found)
+
+
+def test_latencies_that_omit_a_stall_never_pass_as_good() -> None:
+    def stalled(*values: float) -> Side:
+        return with_p99(*values, rate=None, unavailable=1.0)
+
+    fast, slow = (0.0101, 0.0102, 0.0103), (0.0201, 0.0202, 0.0203)
+    assert compare(with_p99(*slow, rate=None), stalled(*fast), **GATE).exit_code() == 4
+    faster = compare(stalled(*slow), stalled(*fast), **GATE)
+    assert faster.exit_code() == 3 and not faster.different and "omits an outage" in said(faster)
+    assert compare(stalled(*fast), stalled(*slow)).exit_code() == 4
+
+
+def test_a_tolerance_is_checked_or_the_result_is_unknown() -> None:
+    measured, unmeasured = with_p99(*NOISY), with_p99(*NOISY, recovery_s=Recovery())
+    for before in (measured, unmeasured):
+        assert compare(before, unmeasured, tolerated={"elect_s": 0.1}).exit_code() == 3
+    slower = with_p99(*NOISY, recovery_s=Recovery(elect=0.5))
+    assert compare(measured, slower, tolerated={"elect_s": 0.1}).exit_code() == 4, "although it is no default metric"
 
 
 def test_intervals_hold_the_change() -> None:

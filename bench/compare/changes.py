@@ -1,0 +1,217 @@
+"""One metric of one cell on both sides. The summary estimates it, and the test that sweeps use decides."""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Literal
+
+import msgspec
+
+from ..stats.effects import cliffs_delta, ratio
+from ..stats.significance import FEWEST, exceeds, p_value, trials_needed
+from ..summary import Estimate, Measure
+from ..summary.metrics import stored_measure
+from .sides import Side
+
+Word = Literal["worse", "better", "none", "untestable"]
+
+DOUBLED = 2.0
+"""Trials that would miss a change by this factor are too few to say that there is no difference."""
+SUSPICIOUS = 1.5
+"""A median that is worse by this factor does not pass merely because the trials are too few to confirm it."""
+
+
+class Change(msgspec.Struct, frozen=True, kw_only=True):
+    """A metric of a cell on both sides.
+
+    Attributes:
+        cell, metric: which.
+        before, after: medians over trials; None if nothing was observed or it is beyond what was.
+        change: of the median, as a share of ``before``; None where it cannot be formed.
+        low, high: its interval at level 1 - alpha, as shares too.
+        delta: Cliff's: 1 if every trial after is higher than every one before, 0 if there is nothing to choose; None
+            where there was nothing to test: all values are equal, or one side observed none.
+        p, holm: of the test (two-sided), and corrected.
+        trials: (before, after) in which it was observed.
+        word: ``worse`` or ``better`` where ``holm`` is at most alpha, or where the median trial of one side has what
+            no trial of the other has, such as an outage. ``untestable``: no difference was found, but the trials are
+            too few, or the later side has no value that holds.
+        regression: worse, and by more than is tolerated.
+        less_than: (before, after): where a median is 0 because the outage was too short to detect, its upper bound.
+        understated: (before, after): the latency omits a closed loop's outage, or was measured under overload.
+        needed: about how many trials per side it takes, if there were too few.
+        undecided: it is untestable and cannot pass: its median is much worse, or its tolerance cannot be checked.
+    """
+
+    cell: str
+    metric: str
+    before: float | None
+    after: float | None
+    change: float | None
+    low: float | None
+    high: float | None
+    delta: float | None
+    p: float
+    holm: float
+    trials: tuple[int, int]
+    word: Word
+    regression: bool = False
+    less_than: tuple[float | None, float | None] = (None, None)
+    understated: tuple[bool, bool] = (False, False)
+    needed: int | None = None
+    undecided: bool = False
+
+
+UNMEASURED = Estimate(math.nan, math.nan, math.nan, (), False, math.nan)
+
+
+@dataclass(frozen=True)
+class Pair:
+    """The estimates of a metric of a cell, before and after."""
+
+    cell: str
+    metric: Measure
+    before: Estimate
+    after: Estimate
+
+    @classmethod
+    def of(cls, before: Side, after: Side, cell: str, column: str) -> Pair:
+        """The pair of a cell that both sides have."""
+        metric = stored_measure(column)
+        return cls(cell, metric, *(metric.of(side.cells[cell]) or UNMEASURED for side in (before, after)))
+
+    @property
+    def trials(self) -> tuple[int, int]:
+        """How many trials of each side measured it."""
+        return len(self.before.readings), len(self.after.readings)
+
+    @cached_property
+    def delta(self) -> float | None:
+        """Cliff's delta; None if a side has no value, or all trials have the same."""
+        before, after = _detected(self.before), _detected(self.after)
+        return cliffs_delta(after, before) if before and after and len({*before, *after}) > 1 else None
+
+    @property
+    def testable(self) -> bool:
+        """Whether the test applies, so that the others must be corrected for it."""
+        return self.delta is not None and min(self.trials) >= FEWEST
+
+    @cached_property
+    def p(self) -> float:
+        """The p-value before correction. An undetected outage counts as the longest that it may have been."""
+        if not self.testable or (self.before.at_most and self.after.at_most):
+            return 1.0
+        return p_value(_values(self.before), _values(self.after))
+
+    @property
+    def worse_by(self) -> float:
+        """The share by which the median got worse. From nothing, or to what was not observed, it is infinite."""
+        before, after = _median(self.before), _median(self.after)
+        if self._lost:
+            return math.inf
+        if before == after or not all(self.trials):
+            return 0.0
+        rise = after / before - 1 if before else math.inf
+        return -rise if self.metric.maximise else rise
+
+    def interval(self, level: float) -> tuple[float | None, float | None]:
+        """The interval of the change, as shares."""
+        found = ratio(_detected(self.after), _detected(self.before), level=level)
+        return _finite(found.low - 1), _finite(found.high - 1)
+
+    def judged(self, holm: float, alpha: float, tests: int, tolerated: float | None) -> Change:
+        """The change, given its corrected p-value, the number of all tests, and its tolerance if it has one."""
+        word, needed = self._difference(holm <= alpha, tolerated), None
+        unreliable = not all(self.trials) or math.isinf(self.after.worst)
+        if word == "none" and not unreliable:
+            needed = self._needed(alpha / max(1, tests))
+        if word == "none" and (unreliable or needed):
+            word = "untestable"
+        beyond = self.worse_by > (tolerated or 0.0)
+        few = min(self.trials) < FEWEST
+        regression = beyond and (word == "worse" or (few and tolerated is not None))
+        doubtful = (unreliable and tolerated is not None) or (beyond and self._suspicious and not few)
+        before, after = _median(self.before), _median(self.after)
+        return Change(
+            cell=self.cell,
+            metric=self.metric.name,
+            before=_finite(before),
+            after=_finite(after),
+            change=_finite(after / before - 1) if 0 < before < math.inf and not self.after.at_most else None,
+            low=None,
+            high=None,
+            delta=self.delta,
+            p=self.p,
+            holm=holm,
+            trials=self.trials,
+            word=word,
+            regression=regression,
+            less_than=(_bound(self.before), _bound(self.after)),
+            understated=(_understated(self.before), _understated(self.after)),
+            needed=needed,
+            undecided=word == "untestable" and doubtful and not regression,
+        )
+
+    def _difference(self, significant: bool, tolerated: float | None) -> Word:
+        if min(self.trials) < FEWEST:
+            return "none"
+        rose = self._lost or _median(self.after) > _median(self.before)
+        low, high = (self.before, self.after) if rose else (self.after, self.before)
+        # An outage is not longer merely because the load could have missed a longer one.
+        large = _median(high) > low.value if tolerated is not None else exceeds(_median(high), low.value)
+        if not (_appeared(low, high) or (significant and large)):
+            return "none"
+        if rose != self.metric.maximise:
+            return "worse"
+        return "none" if math.isinf(self.after.worst) else "better"
+
+    @property
+    def _lost(self) -> bool:
+        """Whether only the earlier side has a value that holds."""
+        return math.isinf(self.after.worst) and math.isfinite(self.before.worst)
+
+    @property
+    def _suspicious(self) -> bool:
+        return self.worse_by >= (1 - 1 / SUSPICIOUS if self.metric.maximise else SUSPICIOUS - 1)
+
+    def _needed(self, alpha: float) -> int | None:
+        """The trials per side that could show a large change; None if there are as many, or both sides are the same."""
+        if self.delta is None or sorted(self.before.readings) == sorted(self.after.readings):
+            return None
+        factor = SUSPICIOUS if self._suspicious else DOUBLED
+        needed = trials_needed(_values(self.before), _values(self.after), factor, alpha)
+        return needed if needed > min(self.trials) else None
+
+
+def _appeared(without: Estimate, within: Estimate) -> bool:
+    """Whether the median trial of one side has what no trial of the other has: no usable value, or one above 0."""
+    most = max(each.worst for each in without.readings)
+    if math.isinf(within.worst):
+        return math.isfinite(most)
+    return not any(_detected(without)) and _median(within) > most
+
+
+def _values(found: Estimate) -> list[float]:
+    return [each.value for each in found.readings]
+
+
+def _detected(found: Estimate) -> list[float]:
+    return [each.best for each in found.readings]
+
+
+def _median(found: Estimate) -> float:
+    return 0.0 if found.at_most else found.value
+
+
+def _bound(found: Estimate) -> float | None:
+    return _finite(found.value) if found.at_most else None
+
+
+def _understated(found: Estimate) -> bool:
+    return math.isinf(found.worst) and math.isfinite(found.value)
+
+
+def _finite(value: float) -> float | None:
+    return value if math.isfinite(value) else None
