@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from typing import Any
 
-from rich.table import Table
 from rich.text import Text
 
 from ..errors import UsageError, worst_exit
 from ..results.outages import outages_text
+from ..results.table import Cell, Column, Table
 from ..run import run_trial
 from ..trial import Result, Trial
 from ..trial.outages import writes_back
@@ -23,6 +24,8 @@ from .summary import closing_line, console, duration, number
 from .systems import DURATION, for_system, is_system, random_faults
 
 COLUMNS = ("", "operations/s", "p50", "p99", "unavailable", "writes again", "verdict")
+UNLIMITED = 1000
+"""A width at which each row stays on one line, with its whole verdict."""
 
 
 def trials(names: Sequence[str], given: dict[str, Any]) -> list[Trial]:
@@ -72,9 +75,11 @@ def run_beside(
         if output.store:
             result, _ = keep(result, record.history, None, record)
         results.append((result, writes_back(record.history, result.faults, trial.duration)))
-    out, table = console(), _table(results)
-    out.width = max(out.width, out.measure(table, options=out.options.update_width(1000)).maximum)  # cut no verdict off
-    out.print(table)
+    out, table = console(), Text(_table(results).text(UNLIMITED))
+    for result, _ in results:
+        verdict = closing_line(result, short=True)
+        table.highlight_regex(rf"(?m)(?<= ){re.escape(verdict.plain)}$", verdict.style)
+    out.print(table, soft_wrap=True)
     if any(map(is_program, names)):
         out.print(programs.ALIKE)
     if any(result.latency_s.p99 is None for result, _ in results):
@@ -91,18 +96,17 @@ def run_beside(
 
 def _table(results: Sequence[tuple[Result, float | None]]) -> Table:
     """A row each; ``writes again``: from the first fault to the end of the outage of writes that followed it."""
-    table = Table(box=None, pad_edge=False)
-    for name in COLUMNS:
-        table.add_column(name, justify="left" if name in ("", "verdict") else "right", no_wrap=True)
+    table = Table([Column(name) for name in COLUMNS])
     for result, back in results:
         outage = duration(result.unavailable_s) + (" or more" if result.unavailable_censored else "")
-        table.add_row(
-            Text(subject(result.spec)),
+        texts = (
+            subject(result.spec),
             number(result.throughput_ops_s),
             duration(result.latency_s.p50),
             duration(result.latency_s.p99),
             outage,
             duration(back) if result.faults else "",
-            closing_line(result, short=True),
+            closing_line(result, short=True).plain,
         )
+        table.rows.append([Cell(text) for text in texts])
     return table

@@ -11,7 +11,7 @@ import msgspec
 from ..literal import one_line
 from ..results.answer import Comparison, sentences
 from ..results.result import SweepResult
-from ..results.terminal import GAP, table_text, terminal_width, wrapped_text
+from ..results.terminal import terminal_width, wrapped_text
 from ..summary import summarize
 from ..summary.sweeps import measures_of
 from ..units import plural
@@ -22,7 +22,7 @@ from .benchmark.table import scores_of
 from .conclusions import alike_by, knee_lines
 from .digest import MOST_ROWS, trial_digest
 from .recommendation import recommendation
-from .table import Table
+from ..results.table import GAP, Table
 
 MOST_CHARACTERS = 480
 """Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""
@@ -75,7 +75,7 @@ class Opening:
         if table := self.whole or self.table:
             note = self.note.partition(SHORTENED)[0].strip()  # a terminal shows all rows
             lines = textwrap.wrap(one_line(note), terminal_width(), initial_indent=GAP, subsequent_indent=GAP)
-            parts.append("\n".join([table_text(table), *lines]))
+            parts.append("\n".join([table.as_table().text(terminal_width()), *lines]))
         below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *self.cautions]
         if self.scores is not None:
             parts[1] = "\n".join(map(wrapped_text, self.lead.splitlines()))

@@ -9,13 +9,12 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from ..errors import UsageError
-from ..literal import printable
-from ..results.answer import Comparison
+from ..literal import markdown_row, printable
 from ..results.result import SweepResult
 from . import flagged, harm, live, model, setup, single_trial, violations
 from .benchmark import plots as benchmark
 from .first_screen import Opening, opening
-from .model import Cell, Table
+from .model import Table
 from .plots import on_white
 from .render import OWN, Kept, draw_png, kept_in, provenance_of
 
@@ -67,7 +66,7 @@ def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]
     if (lost := harm.total_table(result)) is not None:
         parts += ["### Harm", table(lost)] if result.harmful else [folded("Harm", [table(lost)])]
     details = "\n".join(f"- {plain(line)}" for line in (*top.rest, *kept.details))
-    parts.append(folded("Details", [comparison(top.whole) if top.whole else "", details]))
+    parts.append(folded("Details", [table(top.whole.as_table(), most=None) if top.whole else "", details]))
     parts.append(folded("More plots", plots(figures[1:])))
     parts.append(folded("Results", _results(result)))
     if result.rows:
@@ -85,9 +84,9 @@ def first_screen(top: Opening) -> list[str]:
     """The paragraphs of the answer, its table and its conditions."""
     parts = [plain(top.lead)]
     if top.table is not None:
-        parts += [comparison(top.table), f"*{plain(top.note)}*" * bool(top.note)]
+        parts += [table(top.table.as_table()), f"*{plain(top.note)}*" * bool(top.note)]
     if top.scores is not None:
-        parts += [comparison(top.scores.comparison()), f"*{plain(top.scores.note)}*" * bool(top.scores.note)]
+        parts += [table(top.scores), f"*{plain(top.scores.note)}*" * bool(top.scores.note)]
     parts += [plain(" ".join(top.facts)), *(f"⚠️ {plain(line)}" for line in top.cautions)]
     return parts
 
@@ -120,16 +119,6 @@ def _results(result: SweepResult) -> list[str]:
     return [*parts, f"▲ {plain(bound)}" * bool(bound)]
 
 
-def comparison(made: Comparison) -> str:
-    """The table of a conclusion, with the recommended row in bold."""
-    heads = [name + f" ({source})" * bool(source) for name, source in zip(made.columns, made.sources(), strict=True)]
-    lines = [_row([plain(each) for each in (made.heading, *heads)]), _row(["---"] * (len(heads) + 1))]
-    for row in made.rows:
-        label = f"**{plain(row.label)}** (recommended)" if row.recommended else plain(row.label)
-        lines.append(_row([label, *map(plain, made.cells(row))]))
-    return "\n".join(lines)
-
-
 def _violation(each: violations.Shown) -> str:
     lines = [f"- **{plain(each.title)}**"]
     lines += [f"  - {plain(one.name)}{f': {plain(one.reason)}' if one.reason else ''}" for one in each.broken]
@@ -156,24 +145,25 @@ def plain(words: str) -> str:
     return _SPECIAL.sub(r"\\\1", printable(" ".join(words.split())))
 
 
-def table(made: Table) -> str:
-    """A table, figures to the right."""
-    heads = [plain(column.name) for column in made.columns]
-    rules = ["---:" if column.numeric and not column.upright else "---" for column in made.columns]
-    lines = [_row(heads), _row(rules)]
-    lines += [_row([_cell(cell) for cell in row]) for row in made.rows[:MOST_ROWS]]
-    if len(made.rows) > MOST_ROWS:
-        lines.append(_row([f"{len(made.rows) - MOST_ROWS} more", *[""] * (len(heads) - 1)]))
-    return "\n".join(lines)
+def table(made: Table, *, most: int | None = MOST_ROWS, published: bool = False) -> str:
+    """A table of at most so many rows, with the recommended ones in bold.
 
+    A report escapes all markup, puts numbers to the right, and says in words and signs what a page says in colours. A
+    ``published`` table has none of these, because manuals quote it and people read it as text.
+    """
 
-def _row(texts: Sequence[str]) -> str:
-    return f"| {' | '.join(texts)} |"
+    def written(text: str, below: str = "", look: str = "") -> str:
+        both = f"{text} {below}".strip()
+        return both if published else "⚠️ " * ("amber" in look.split()) + plain(both)
 
-
-def _cell(cell: Cell) -> str:
-    """Markdown has no colours, so what is amber on the page carries a sign."""
-    return "⚠️ " * ("amber" in cell.look.split()) + plain(cell.text)
+    right = [column.numeric and not column.upright and not published for column in made.columns]
+    rows = [[written(column.name, column.below) for column in made.columns], ["---" + ":" * each for each in right]]
+    for at, cells in enumerate(made.rows[:most]):
+        label, *others = (written(cell.text, cell.below, cell.look) for cell in cells)
+        rows.append([f"**{label}**" + " (recommended)" * (not published) if at in made.recommended else label, *others])
+    if most is not None and len(made.rows) > most:
+        rows.append([f"{len(made.rows) - most} more", *[""] * (len(made.columns) - 1)])
+    return "\n".join(markdown_row(row) if published else f"| {' | '.join(row)} |" for row in rows)
 
 
 def _figures(result: SweepResult, kept: Kept, folder: Path) -> list[tuple[str, str, str]]:

@@ -16,9 +16,9 @@ from ..results.store import Row, metrics
 from ..summary.metrics import Measure, script_measure
 from ..trial import Result, promises
 from ..units import plural
-from .table import Cell as Cell
-from .table import Column as Column
-from .table import Table as Table
+from ..results.table import Cell as Cell
+from ..results.table import Column as Column
+from ..results.table import Table as Table
 
 BOUND = ("throughput_ops_s",)
 """What a floor bounds: marked where it did."""

@@ -8,10 +8,11 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from ..errors import UsageError
-from ..literal import markdown_row, to_csv
+from ..literal import to_csv
 from ..results.answer import Comparison
 from ..results.result import Conclusion, Panel, SweepResult
-from . import advice
+from ..results.table import Table
+from . import advice, markdown
 from .benchmark import plots as benchmark
 from .downloads import cells_frame
 from .first_screen import Opening, opening
@@ -36,12 +37,13 @@ def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> No
     counted = advice.violated(result, by_cell=False)
     cells = [each for each in advice.violated(result) if each not in counted]
     answer = [*conclusion.answer.splitlines(), *counted, *advice.harmed(result)]
-    top, table = opening(result, conclusion.answer, conclusion.table), conclusion.table
+    top = opening(result, conclusion.answer, conclusion.table)
+    table: Comparison | Table | None = conclusion.table
     about = [" ".join(top.facts), *top.cautions]
     if top.scores is None:
         answer += about
     elif table is None:
-        table = top.scores.comparison()
+        table = top.scores
         answer += [*about, top.scores.note]
     else:
         answer += [" ".join(result.description.stated), *top.cautions]
@@ -55,14 +57,16 @@ def write_benchmark(top: Opening, folder: Path) -> None:
     """Write the table of a benchmark and its conditions, if there is one, for an answer with a table of its own."""
     if top.scores is not None:
         about = _prose([top.scores.note, " ".join(top.facts), *top.cautions])
-        _write(folder / "benchmark.md", "\n\n".join([table_markdown(top.scores.comparison()), *about]))
+        _write(folder / "benchmark.md", "\n\n".join([markdown.table(top.scores, most=None, published=True), *about]))
 
 
-def write_texts(answer: Iterable[str], table: Comparison | None, details: Iterable[str], folder: Path) -> None:
+def write_texts(answer: Iterable[str], table: Comparison | Table | None, details: Iterable[str], folder: Path) -> None:
     """Write the paragraphs of an answer, its table and its details as Markdown."""
     _write(folder / "answer.md", "\n\n".join(_prose(answer)))
     _write(folder / "details.md", "\n".join(f"- {each}" for each in _prose(details)))
-    _write(folder / "table.md", "" if table is None else table_markdown(table))
+    if table is not None:
+        drawn = table.as_table() if isinstance(table, Comparison) else table
+        _write(folder / "table.md", markdown.table(drawn, most=None, published=True))
 
 
 def _write(file: Path, text: str) -> None:
@@ -89,15 +93,6 @@ def write_plots(panels: Iterable[Panel], folder: Path) -> None:
 
 def _prose(sentences: Iterable[str]) -> list[str]:
     return [re.sub(r"([*<\[])", r"\\\1", each) for each in sentences if each]
-
-
-def table_markdown(table: Comparison) -> str:
-    """The table with the recommended setting in bold, and the source of each column's numbers in its heading."""
-    heads = [
-        f"{name} ({source})" if source else name for name, source in zip(table.columns, table.sources(), strict=True)
-    ]
-    rows = [[f"**{row.label}**" if row.recommended else row.label, *table.cells(row)] for row in table.rows]
-    return "\n".join(map(markdown_row, [[table.heading, *heads], ["---"] * (1 + len(heads)), *rows]))
 
 
 def _cells(result: SweepResult) -> str:

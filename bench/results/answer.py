@@ -11,6 +11,7 @@ import msgspec
 
 from .. import display
 from ..durations.measured import length_text
+from .table import Cell, Column, Table
 from .terminal import as_text
 
 Source = Literal["simulated", "extrapolated", "computed", "measured"]
@@ -201,6 +202,15 @@ class Comparison(msgspec.Struct, frozen=True):
         """The texts of a row's metrics, with their source where the column does not name it."""
         pairs = zip(row.metrics, self.sources(), strict=True)
         return [f"{each.text}, {each.source}" if each.source and not same else each.text for each, same in pairs]
+
+    def as_table(self) -> Table:
+        """The same as it is drawn in a terminal, in Markdown and on a page."""
+        headings = zip((self.heading, *self.columns), ("", *self.sources()), strict=True)
+        return Table(
+            [Column(name, numeric=False, source=source) for name, source in headings],
+            [[Cell(text) for text in (row.label, *self.cells(row))] for row in self.rows],
+            recommended=tuple(at for at, row in enumerate(self.rows) if row.recommended),
+        )
 
 
 class Configuration(msgspec.Struct, frozen=True):

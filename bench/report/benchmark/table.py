@@ -17,7 +17,7 @@ from ...trial import Result
 from ...units import plural
 from .. import model
 from ..numbers import UNANSWERED, estimate_text, interval_text, value_text
-from ..table import Cell, Column, Table
+from ...results.table import Cell, Column, Table
 from .conditions import disturbances
 
 MOST_ROWS, HANDFUL = 40, 12

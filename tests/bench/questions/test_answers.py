@@ -14,7 +14,6 @@ from bench.errors import HarnessError
 from bench.questions import Choice, Comparison, Trials, averaged, counted, number, rate
 from bench.report.answer import load
 from bench.results.answer import sentences
-from bench.results.terminal import table_text
 
 SCRIPT = str(Path(__file__).with_name("majority.py"))
 
@@ -56,8 +55,9 @@ def test_each_number_names_its_source_and_a_narrow_terminal_loses_nothing() -> N
     )
     table = Comparison(("jobs", "outage"), rows)
     assert table.sources() == ["", "computed"] and table.cells(rows[1]) == ["50%, extrapolated", "3 s"]
-    narrow = table_text(table, 60)
-    assert max(map(len, narrow.splitlines())) <= 60 and sorted(narrow.split()) == sorted(table_text(table, 200).split())
+    narrow = table.as_table().text(60)
+    assert max(map(len, narrow.splitlines())) <= 60
+    assert sorted(narrow.split()) == sorted(table.as_table().text(200).split())
 
 
 def test_sentences_do_not_end_inside_a_number() -> None:
