@@ -11,6 +11,7 @@ import msgspec
 from ..literal import one_line
 from ..results.answer import Comparison, sentences
 from ..results.result import SweepResult
+from ..results.table import GAP, Table
 from ..results.terminal import terminal_width, wrapped_text
 from ..summary import summarize
 from ..summary.sweeps import measures_of
@@ -22,7 +23,6 @@ from .benchmark.table import scores_of
 from .conclusions import alike_by, knee_lines
 from .digest import MOST_ROWS, trial_digest
 from .recommendation import recommendation
-from ..results.table import GAP, Table
 
 MOST_CHARACTERS = 480
 """Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""

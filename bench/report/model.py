@@ -13,12 +13,12 @@ from ..results.grid import axis_title, in_seconds, show
 from ..results.harmed import COLUMNS, UNCHECKED, Harmed
 from ..results.result import UNRECOVERED, SweepResult
 from ..results.store import Row, metrics
-from ..summary.metrics import Measure, script_measure
-from ..trial import Result, promises
-from ..units import plural
 from ..results.table import Cell as Cell
 from ..results.table import Column as Column
 from ..results.table import Table as Table
+from ..summary.metrics import Measure, script_measure
+from ..trial import Result, promises
+from ..units import plural
 
 BOUND = ("throughput_ops_s",)
 """What a floor bounds: marked where it did."""

@@ -10,6 +10,7 @@ from statistics import median
 from ...results.figure import LATENCIES
 from ...results.grid import axis_title, listed
 from ...results.harmed import unchecked
+from ...results.table import Cell, Column, Table
 from ...stats.intervals import LEVEL, interval
 from ...summary import Group, Measure
 from ...summary.metrics import LONGEST_OUTAGE, UNSERVED, overloaded, stalled
@@ -17,7 +18,6 @@ from ...trial import Result
 from ...units import plural
 from .. import model
 from ..numbers import UNANSWERED, estimate_text, interval_text, value_text
-from ...results.table import Cell, Column, Table
 from .conditions import disturbances
 
 MOST_ROWS, HANDFUL = 40, 12

@@ -134,7 +134,7 @@ def test_a_wide_table_fits_80_columns_without_breaking_a_number(monkeypatch: pyt
     figures = {"needless_elections": 4.0, "served_while_down": 0.425, "wait_s": 0.25, "moved_ops_s": 1200.0}
     text = opening(swept(trials(0.5, 1.5, figures=figures), shown=tuple(figures)), "", None).text()
     assert max(map(len, text.splitlines())) <= 80
-    assert all(each in text.partition("---")[2] for each in ("42.5%", "250 ms", "1,200/s", "(0.5-1.5)"))
+    assert all(each in text.partition("\n\n")[2] for each in ("42.5%", "250 ms", "1,200/s", "(0.5-1.5)"))
 
 
 def test_the_plots_show_the_median_trial_its_fault_and_the_load_curve() -> None:
