@@ -83,7 +83,7 @@ def test_a_new_leader_says_so_at_once() -> None:
     """5.2: it sends heartbeats to all to prevent new elections."""
     rig = candidate(1)
     out = rig.receive("n2", Vote(2, True, False))
-    assert sorted(to for to, message in of(AppendEntries, out) if message.term == 2) == ["n2", "n3"]
+    assert {to for to, message in of(AppendEntries, out) if message.term == 2} == {"n2", "n3"}
     assert "election" not in rig.timers
 
 
