@@ -1,6 +1,6 @@
 """paxos [successor-without-promises] fails chosen_stays: n3 voted for another value for slot 2 than was chosen, in ballot 2 of n3
 
-28 faults, 98 operations, 2452 steps shrunk to 2 faults, 2 operations, 37 steps.
+2 faults, 2 operations, 41 steps shrunk to 2 faults, 2 operations, 41 steps.
 
 See it with: python successor-without-promises.py, or bench run successor-without-promises.py
 """
@@ -38,21 +38,25 @@ scenario = Scenario(
         20  timer c1 retry
         21  timer c1 retry
         22  timer c1 retry
-        23  deliver c1>n2 Submit #6
+        23  deliver c1>n2 Submit #20
         24  end n2
-        25  deliver c1>n2 Submit #22
-        26  end n2
-        27  deliver n2>n1 Accept #24
-        28  sync n3 #16
-        29  deliver n2>n3 Accept #26
-        30  deliver n2>n3 Succeed #17
-        31  sync n1 #27
-        32  deliver n1>n2 Accepted #31
-        33  deliver n3>n2 Accepted #28
-        34  sync n2 #24
-        35  deliver n2>n2 Accepted #34
-        36  sync n3 #30
-        37  deliver n3>n3 Promise #36
+        25  timer c1 retry
+        26  timer c1 retry
+        27  timer c1 retry
+        28  timer c1 retry
+        29  deliver c1>n2 Submit #28
+        30  end n2
+        31  deliver n2>n1 Accept #24
+        32  sync n3 #16
+        33  deliver n2>n3 Accept #30
+        34  deliver n2>n3 Succeed #17
+        35  sync n1 #31
+        36  deliver n1>n2 Accepted #35
+        37  deliver n3>n2 Accepted #32
+        38  sync n2 #24
+        39  deliver n2>n2 Accepted #38
+        40  sync n3 #34
+        41  deliver n3>n3 Promise #40
     """,
 )
 

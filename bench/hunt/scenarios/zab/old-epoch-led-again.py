@@ -1,6 +1,6 @@
 """zab [old-epoch-led-again] fails primary_order: n5 delivered (4, 1) after (4, 1)
 
-16 faults, 101 operations, 4 clients, 5 nodes, 0.955 s shrunk to 0 faults, 2 operations, 90 steps.
+0 faults, 2 operations, 91 steps shrunk to 0 faults, 2 operations, 91 steps.
 
 See it with: python old-epoch-led-again.py, or bench run old-epoch-led-again.py
 """
@@ -80,7 +80,7 @@ scenario = Scenario(
         62  timer c1 retry clock 0s
         63  request c1 read k1 clock 865.803164ms
         64  timer c1 retry clock 0s
-        65  deliver c1>n5 Submit #63 clock 867.241332ms
+        65  deliver c1>n5 Submit #64 clock 867.241332ms
         66  end n5 clock 867.241332ms
         67  deliver n5>n2 Propose #66 clock 867.842078ms
         68  deliver n5>n3 Propose #66 clock 874.114495ms
@@ -97,15 +97,16 @@ scenario = Scenario(
         79  timer c1 retry clock 0s
         80  timer c1 retry clock 0s
         81  timer c1 retry clock 0s
-        82  deliver c1>n5 Submit #81 clock 950.439008ms
-        83  end n5 clock 950.439008ms
-        84  sync n5 #82 clock 950.55108ms
-        85  deliver n5>n3 Propose #83 clock 950.991569ms
-        86  deliver n5>n2 Propose #83 clock 951.22156ms
-        87  sync n3 #85 clock 0s
-        88  deliver n3>n5 Ack #87.2 clock 951.632922ms
-        89  sync n2 #86 clock 0s
-        90  deliver n2>n5 Ack #89.2 clock 952.262994ms
+        82  timer c1 retry clock 950.438008ms
+        83  deliver c1>n5 Submit #82 clock 950.439008ms
+        84  end n5 clock 950.439008ms
+        85  sync n5 #83 clock 950.55108ms
+        86  deliver n5>n3 Propose #84 clock 950.991569ms
+        87  deliver n5>n2 Propose #84 clock 951.22156ms
+        88  sync n3 #86 clock 0s
+        89  deliver n3>n5 Ack #88.2 clock 951.632922ms
+        90  sync n2 #87 clock 0s
+        91  deliver n2>n5 Ack #90.2 clock 952.262994ms
     """,
 )
 
