@@ -58,6 +58,8 @@ def spanned(found: Estimate, unit: str) -> str:
 
 UNSETTLED = "Not settled:"
 """How a sentence begins that doubts whether the recommended setting keeps a constraint."""
+ALIKE = "These trials cannot distinguish it from"
+"""How a sentence begins that says that the lead of the recommended setting may be chance."""
 EXTREME = "Where "
 """How a sentence begins that names the best setting for one objective alone."""
 NO_MARGIN = 0.1
@@ -102,7 +104,7 @@ def answer(contest: Contest, found: Sequence[Finalist]) -> tuple[tuple[str, ...]
         lines = [f"Choose {chosen}: {_figures(best, study)}."]
         if best.alike:
             alike = [_named(each) for each in found if each.name in best.alike]
-            lines.append(f"These trials cannot distinguish it from {', or from '.join(alike)}.")
+            lines.append(f"{ALIKE} {', or from '.join(alike)}.")
     if len(study.objectives) > 1 and not undecided:
         lines += _extremes(found, best, study)
     best = mine or best
@@ -244,6 +246,7 @@ def caveats(contest: Contest, found: Sequence[Finalist], best: Finalist) -> list
     said = []
     # The sentence on the longer trials already names the rate that did not hold.
     out = [at for at, each in enumerate(found) if rows[at].held is not False and ruled_out_by(each)]
+    out = [at for at in out if study.command or found[at].aside]  # the table shows what a script's constraints cost
     for column, objective in enumerate(study.objectives):
         costs = [cost(each[column], objective.maximise) for each in contest.estimates]
         if ahead := [at for at in out if exceeds(costs[own], costs[at])]:

@@ -153,6 +153,8 @@ class Tuning:
             lead, rest = [*lead, *rest], []
         else:
             lead += [*longer.told(best.point), *advice.caveats(contest, finalists, best)]
+            lead += [line for line in rest if line.startswith(advice.ALIKE)]
+            rest = [line for line in rest if line not in lead]
         again_and_again = stability.stability(contest, best)
         rest += [*feasibility.told(study, rows, finalists, best), stability.told(again_and_again, finalists)]
         if void := advice.all_void(rows):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import importlib
 from pathlib import Path
 from typing import Any
 
@@ -37,7 +38,8 @@ def text(run: StudyRun) -> str:
 @pytest.fixture(autouse=True)
 def _without_plots(monkeypatch: pytest.MonkeyPatch) -> None:
     """Drawing takes longer than these trials."""
-    monkeypatch.setattr("bench.tune.page.draw", lambda *_: [])
+    for module in ("bench.tune.page", "bench.report.render"):
+        monkeypatch.setattr(importlib.import_module(module), "draw", lambda *_: [])
 
 
 def test_a_command_a_script_and_a_study_agree_on_the_same_trials(
