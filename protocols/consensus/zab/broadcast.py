@@ -36,16 +36,21 @@ class Broadcast(Core):
         for client, operation in self.waiting.values():
             ctx.send(client, Redirect(operation, ""))
         self.waiting.clear()
+        self.under_way.clear()
 
     @on(Submit)
     def submit(self, ctx: Context, source: str, message: Submit) -> None:
-        """The leader gives the command the next zxid, unless it was executed before; others name the leader."""
+        """The leader gives the command the next zxid, unless it was executed before; others name the leader.
+
+        A retry of a command that is under way is dropped. As transactions, retries would lengthen the backlog.
+        """
         command = message.command
         if self.status != LEADING or self.phase != BROADCAST:
             ctx.send(source, Redirect(message.operation, self.leader if self.status == FOLLOWING else ""))
         elif self.machine.executed(command.session, command.sequence):
             ctx.send(source, Done(message.operation, self.machine.apply(command)))
-        else:
+        elif (command.session, command.sequence) not in self.under_way:
+            self.under_way.add((command.session, command.sequence))
             self.counter += 1
             self.history.append(ctx, (Transaction(self.current, self.counter, command),))
             self.waiting[self.history.last] = (source, message.operation)

@@ -96,6 +96,7 @@ class Core(Node):
         self.proposed = self.announced = 0  # lengths of the history that were proposed, and committed, to all
         self.pinged = self.pinged_before = 0  # how long it was at the last ping, and at the one before
         self.waiting: dict[int, tuple[str, int]] = {}  # place in the history -> (client, operation)
+        self.under_way: set[tuple[str, int]] = set()  # (session, sequence) of the commands in ``waiting``
         if durable.lost or durable.corrupt or durable.get("amnesiac", False):
             # The paper's servers have stable storage. One that has forgotten a promise or a transaction may not vote:
             # it stays silent, like a crashed one, until it is replaced.
@@ -131,10 +132,12 @@ class Core(Node):
         history, apply, waiting = self.history, self.machine.apply, self.waiting
         entries, first = history.entries, history.base + 1
         for place in range(self.delivered + 1, min(length, history.last) + 1):
-            result = apply(entries[place - first].command)
+            command = entries[place - first].command
+            result = apply(command)
             self.delivered = place
             if place in waiting:
                 client, operation = waiting.pop(place)
+                self.under_way.discard((command.session, command.sequence))
                 ctx.send(client, Done(operation, result))
         if history.grown(self.delivered, self.config.snapshot_entries):
             ctx.set_timer("snapshot", 0)  # in a turn of its own, so that nobody's answer waits for it

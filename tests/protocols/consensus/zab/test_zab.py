@@ -43,6 +43,15 @@ def test_a_transaction_costs_three_messages_a_follower(size: int) -> None:
     assert kinds == [Propose] * (size - 1) + [Ack] * (size - 1) + [Commit] * (size - 1)
 
 
+def test_a_retry_of_a_command_under_way_makes_no_second_transaction() -> None:
+    ensemble = Ensemble(3)
+    leader = ensemble.elect()
+    for _ in range(3):
+        ensemble.submit(leader, 1)
+    assert [message for _, _, message in ensemble.settle()] == [Done(1, None)]
+    assert ensemble.delivered(leader) == ["s1"]
+
+
 @pytest.mark.parametrize("lost", [False, True], ids=["who hears of it", "who does not hear of it at first"])
 def test_whom_a_quorum_has_chosen_leads(lost: bool) -> None:
     """Phase 0: whether or not the votes have reached it. Else who chose it leaves it again, and chooses another."""
