@@ -106,6 +106,12 @@ class Frontier:
         return first < len(self.deps) and self.deps[first] < below
 
 
+def _key_of(decision: Decision) -> str | None:
+    """The key of the decided command; None for a no-op."""
+    command = decision[0]
+    return None if command is None or command.request is None else command.request.key
+
+
 class Visibility:
     """Of two interfering commands that are committed, one at least depends on the other (in the proof of lemma 1)."""
 
@@ -148,13 +154,13 @@ class Visibility:
                     continue
                 for each in others[bisect_right(others, number) :]:
                     theirs = self.decisions.found.get((place, each))
-                    if (place, each) == instance or theirs is None or theirs[0][0] is None:
-                        continue  # itself; forgotten; or since decided to be a no-op
+                    if (place, each) == instance or theirs is None or _key_of(theirs[0]) != key:
+                        continue  # itself; forgotten; or decided otherwise, after a crash undid the first decision
                     # Both are of this key. The rule is stated again, so that a mistake in the replicas' own shows.
                     writes = any(type(one.request) is not Read for one in (command, theirs[0][0]))
                     if writes and theirs[0][1][instance[0]] < instance[1]:
                         return f"neither of the interfering instances {instance} and {(place, each)} knows the other"
-            if before is None or before[0] is None:
+            if before is None or _key_of(before) != key:
                 insort(self.numbers[key, instance[0]], instance[1])
             self._note(key, is_write, instance, deps)
         return None
