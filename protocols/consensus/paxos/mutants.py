@@ -30,7 +30,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("chosen_stays", "one_value_chosen", "linearizable"),
-        seed=65,
+        seed=144,
         extremes=(),
     ),
     Mutant(

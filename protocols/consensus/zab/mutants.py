@@ -71,7 +71,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="broadcast",
         edits=((_ACK, _ACK.replace("self.history.last", "message.after + len(message.transactions)")),),
         caught_by=_LOST,
-        seed=80,
+        seed=22,
         extremes=(),
     ),
     Mutant(

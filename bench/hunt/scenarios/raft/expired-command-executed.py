@@ -13,7 +13,7 @@ scenario = Scenario(
     mutant="expired-command-executed",
     nodes=3,
     clients=2,
-    params={"pre_vote": "false", "election_timeout_s": "0.05..0.06", "max_sessions": "2"},
+    params={"pre_vote": "false", "election_timeout_s": "0.05..0.06", "max_sessions": "1"},
     seed=24,
     steps="""
          1  boot n1
