@@ -11,19 +11,21 @@ from typing import TYPE_CHECKING, Any
 if TYPE_CHECKING:
     from .effects import Effect, cliffs_delta, effect, ratio
     from .groups import Ranking, rank
-    from .intervals import Interval, difference, distinguishable, interval, share
+    from .intervals import Interval, difference, interval, share
     from .knee import Knee, KneeSearch, Load, Saturation, judge
     from .looks import Look, Precision, look
     from .order import Order, order_effect
+    from .significance import distinguishable
     from .steady import Steady, mser, steady_from
 
 _WHERE = {
     "effects": ("Effect", "cliffs_delta", "effect", "ratio"),
     "groups": ("Ranking", "rank"),
-    "intervals": ("Interval", "difference", "distinguishable", "interval", "share"),
+    "intervals": ("Interval", "difference", "interval", "share"),
     "knee": ("Knee", "KneeSearch", "Load", "Saturation", "judge"),
     "looks": ("Look", "Precision", "look"),
     "order": ("Order", "order_effect"),
+    "significance": ("distinguishable",),
     "steady": ("Steady", "mser", "steady_from"),
 }
 

@@ -4,6 +4,7 @@ share its elections, its machine and its luck, and intervals over them would be 
 
 from __future__ import annotations
 
+import importlib
 import math
 import warnings
 from collections.abc import Sequence
@@ -190,16 +191,6 @@ def _welch(a: FloatArray, b: FloatArray, q: float, level: float) -> Interval:
     return Interval(float(a.mean() - b.mean()), float(bounds.low), float(bounds.high), level, n, "t")
 
 
-def distinguishable(a: ArrayLike, b: ArrayLike, q: float = 0.5, *, level: float = LEVEL, seed: int = 1) -> bool:
-    """Whether the trials show that two cells differ, by :func:`bench.stats.significance.below`.
-
-    For several comparisons at once pass a corrected level (Bonferroni: 1 - (1 - level) / comparisons).
-    """
-    from .significance import below
-
-    return below(a, b, alpha=1 - level, q=q) or below(b, a, alpha=1 - level, q=q)
-
-
 def share(flags: ArrayLike, *, level: float = LEVEL) -> Interval:
     """The share of trials in which something happened, with Wilson's interval (sound near 0 and 1)."""
     from scipy import stats
@@ -210,3 +201,10 @@ def share(flags: ArrayLike, *, level: float = LEVEL) -> Interval:
         return Interval(math.nan, math.nan, math.nan, level, 0, "none")
     bounds = stats.binomtest(k, n).proportion_ci(level, method="wilson")
     return Interval(k / n, float(bounds.low), float(bounds.high), level, n, "wilson")
+
+
+def __getattr__(name: str) -> Any:
+    """``distinguishable`` was released under this module's path, and now lies beside the test that it uses."""
+    if name == "distinguishable":
+        return importlib.import_module("bench.stats.significance").distinguishable
+    raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

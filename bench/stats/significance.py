@@ -11,7 +11,7 @@ import math
 import numpy as np
 from numpy.typing import ArrayLike
 
-from .intervals import FloatArray, difference, known_values, quantile
+from .intervals import LEVEL, FloatArray, difference, known_values, quantile
 
 ALPHA = 0.05
 """The share of sweeps of equal cells in which a difference may be claimed."""
@@ -47,6 +47,15 @@ def below(
     if q != 0.5:
         return difference(high, low, q, level=1 - each).low > 0
     return p_value(low, high) < each
+
+
+def distinguishable(a: ArrayLike, b: ArrayLike, q: float = 0.5, *, level: float = LEVEL, seed: int = 1) -> bool:
+    """Whether the trials show that two cells differ, by :func:`below`.
+
+    For several comparisons at once pass a corrected level (Bonferroni: 1 - (1 - level) / comparisons). ``seed`` has no
+    effect.
+    """
+    return below(a, b, alpha=1 - level, q=q) or below(b, a, alpha=1 - level, q=q)
 
 
 def exceeds(high: float, low: float) -> bool:
