@@ -37,8 +37,8 @@ def differences(trials: Sequence[Trial]) -> list[str]:
             said.append(f"{start}: {'; '.join(f'{value} for {names}' for value, names in sets.items())}.")
     clients = _agreeing({protocol: _client(own[0]) for protocol, own in by_protocol.items()})
     if len(clients) > 1:
-        each = "; ".join(f"one for {names}" for names in clients.values())
-        said.append(f"The clients differ in how they find a server and retry: {each}.")
+        rules = "; ".join(f"one rule for {names}" for names in clients.values())
+        said.append(f"The clients retry differently, which shapes the p99. There is {rules}.")
     return said
 
 

@@ -45,4 +45,6 @@ def interval_text(measure: Measure, found: Estimate) -> str:
 
 
 def _number(value: float) -> str:
+    if 0.99 < value < 1:  # the nines of an availability matter
+        return f"{value:.6g}"
     return f"{value:,.0f}" if abs(value) >= 100 else shown(value)

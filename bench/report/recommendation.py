@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from itertools import islice
 
 from ..results.figure import LATENCIES
 from ..results.grid import axis_title, listed, show
@@ -12,8 +13,8 @@ from ..results.store import CENSORED
 from ..stats.significance import FEWEST
 from ..summary import Decision, Group, Measure, Summary, measure
 from ..summary.cells import point_text
-from ..summary.metrics import THROUGHPUT, UNSERVED
-from ..summary.outcomes import OVERLOAD, VIOLATION
+from ..summary.metrics import THROUGHPUT, UNSERVED, overloaded
+from ..summary.outcomes import OVERLOAD, UNPROVEN, UNRECOVERED, VIOLATION, VOID, outcomes_of
 from ..summary.trends import Change, Trend, onsets, trends_of
 from ..units import plural
 from .numbers import estimate_text
@@ -23,6 +24,9 @@ NAMED = 3
 OUTCOMES = {
     VIOLATION: ("a violation", "violated a property"),
     OVERLOAD: ("overload", "was overloaded"),
+    VOID: ("void trials", "had no usable trial"),
+    UNPROVEN: ("unproven safety", "was not shown to be safe"),
+    UNRECOVERED: ("a failure to recover", "had not recovered when the load ended"),
     UNSERVED: ("unserved requests", "left {} of the requests unserved"),
     "needless_elections": ("a needless election", "deposed a leader that was still alive"),
     "falsely_refused": ("a false refusal", "refused requests after a false suspicion"),
@@ -51,8 +55,13 @@ def recommendation(summary: Summary) -> str:
     if not decisions:
         return _trends(summary)
     if len(decisions) == 1:
-        return " ".join(_decided(decisions[0], summary))
-    return _by_condition(summary)
+        text = " ".join(_decided(decisions[0], summary))
+    else:
+        text = _by_condition(summary) if any(len(each.groups) > 1 for each in decisions) else _where_met(summary)
+    if summary.unjudged:
+        names = listed([_noun(each) for each in summary.unjudged])
+        return f"These trials cannot judge {names}: no cell has a usable value, so other metrics decide. {text}"
+    return text
 
 
 # --- parts of sentences ---------------------------------------------------------------------------------------------
@@ -103,14 +112,15 @@ def outcome_text(name: str, group: Group) -> str:
 
 def _did(group: Group, names: Sequence[str], summary: Summary) -> str:
     """What was the matter with a cell: its bad outcomes, or the bounds that it missed."""
-    bounds = {each.text: measure(summary.goal.columns[each.key]) for each in summary.goal.bounds}
+    goal = summary.goal
+    bounds = {each.text: goal.measure(goal.columns[each.key], group.trials) for each in goal.bounds}
 
     def told(name: str) -> str:
         if name in bounds:
             found = group.estimate(bounds[name])
             unfit = found is not None and math.isinf(found.worst) and math.isfinite(found.value)
-            why = ", which omits an outage or an overload" * unfit
-            return f"missed {name} ({_value(group, bounds[name])}{why})"
+            why = " under overload" if any(map(overloaded, group.counted)) else ", which omits an outage"
+            return f"missed {name} ({_value(group, bounds[name])}{why * unfit})"
         return outcome_text(name, group)
 
     return listed([told(name) for name in names[:2]])
@@ -130,21 +140,20 @@ def _decided(decision: Decision, summary: Summary) -> list[str]:
 
 def _reason(decision: Decision, winner: Group, summary: Summary) -> str:
     avoided = [name for names in decision.aside.values() for name in names[:1]]
-    avoided = [name for name in dict.fromkeys(avoided) if name not in {each.text for each in summary.goal.bounds}]
+    not_avoided = {*decision.unmeasured, *(each.text for each in summary.goal.bounds)}
+    avoided = [name for name in dict.fromkeys(avoided) if name not in not_avoided]
     limits = [f"that meets {listed([each.text for each in summary.goal.bounds])}"] * bool(summary.goal.bounds)
     limits += [f"without {' or '.join(map(outcome_noun, avoided))}"] * bool(avoided)
     if len(decision.aside) == len(decision.groups) - 1:
-        return f"it is the only setting {' '.join(limits)}"
+        return f"it is the only setting {' '.join(limits) or 'that was not set aside'}"
     if not decision.merits:
         return " ".join(["no other setting", *limits, "did better"])
     *earlier, metric = decision.merits
-    own = metric.cost(winner.estimate(metric))
-    alone = all(own <= metric.cost(group.estimate(metric)) for group in decision.tied)
     merit = f"{_best(metric)} ({_value(winner, metric)})"
-    if metric.name in (THROUGHPUT, *LATENCIES) and not _had_faults(summary) and alone:
+    if metric.name in (THROUGHPUT, *LATENCIES) and not _had_faults(summary) and decision.best:
         reason = f"is the fastest, with {merit}" + "," * bool(earlier or limits)
     else:
-        reason = f"has {merit}" if alone else f"is among those with {merit}"
+        reason = f"has {merit}" if decision.best else f"is among those with {merit}"
     among = [f"of those with {listed([_best(each) for each in earlier])}"] * bool(earlier)
     return " ".join(["it", reason, *among, *["of any setting"] * bool(summary.goal.bounds and not among), *limits])
 
@@ -163,15 +172,18 @@ def _faster(decision: Decision, summary: Summary) -> list[str]:
 
 
 def _caveats(decisions: Sequence[Decision], summary: Summary) -> list[str]:
-    """The winner's own bad outcomes, whether its lead may be chance, and whether any fault was tried."""
-    said = []
-    if worst := next((each for each in decisions if each.winner and each.unavoidable), None):
-        assert worst.winner is not None
-        said.append(f"It {_did(worst.winner, worst.unavoidable, summary)}, which no other setting avoided.")
-    if tied := [*dict.fromkeys(_setting(group, each) for each in decisions for group in each.tied)]:
-        ahead = any(each.merits for each in decisions)
-        said += [f"Its lead over {_some(tied)} may be chance: {_more_trials(summary)}."] * ahead
-    return said + ["No fault was tried."] * (not _had_faults(summary))
+    return [*_doubts(decisions, summary), *["No fault was tried."] * (not _had_faults(summary))]
+
+
+def _doubts(decisions: Sequence[Decision], summary: Summary) -> list[str]:
+    """The winner's own bad outcomes, what was not measured for it, and whether its lead may be chance."""
+    harmed = (_did(each.winner, each.unavoidable, summary) for each in decisions if each.winner and each.unavoidable)
+    said = [f"The chosen setting {did}." for did in islice(harmed, 1)]
+    if unmeasured := [*dict.fromkeys(axis_title(name) for each in decisions for name in each.unmeasured)]:
+        said.append(f"For the chosen setting, {listed(unmeasured)} were not measured.")
+    if tied := [*dict.fromkeys(_setting(group, each) for each in decisions if each.merits for group in each.tied)]:
+        said.append(f"Its lead over {_some(tied)} may be chance: {_more_trials(summary)}.")
+    return said
 
 
 def _more_trials(summary: Summary) -> str:
@@ -196,15 +208,23 @@ def _by_condition(summary: Summary) -> str:
     first = decisions[0]
     if len(set(names)) == 1 and first.winner is not None:
         reason = f"At {point_text(first.conditions)}, {_reason(first, first.winner, summary)}."
-        said = [f"Choose {names[0]} at every {axes}.", reason, *_faster(first, summary)]
+        said = [f"Choose {names[0]} for every value of {axes}.", reason, *_faster(first, summary)]
         return " ".join([*said, *_caveats(decisions, summary)])
-    lines = []
-    for each in decisions[: NAMED + 1]:
-        alike = [f"Its lead may be chance: {_more_trials(summary)}."] * bool(each.tied and each.merits)
-        lines.append(" ".join([_decided(each, summary)[0], *alike]))
+    lines = [" ".join([_decided(each, summary)[0], *_doubts([each], summary)]) for each in decisions[: NAMED + 1]]
     if more := len(decisions) - len(lines):
-        lines.append(f"The table marks the choice under {plural(more, 'more condition')}.")
-    return "\n".join([f"The choice depends on {axes}." + " No fault was tried." * (not _had_faults(summary)), *lines])
+        lines.append(f"The table marks the choice, if there is one, under {plural(more, 'more condition')}.")
+    return "\n".join([*lines, *_caveats([], summary)])
+
+
+def _where_met(summary: Summary) -> str:
+    """With only conditions there is nothing to choose, but a bound holds under some of them."""
+    met = [point_text(each.conditions) for each in summary.decisions if each.winner]
+    goal = listed([each.text for each in summary.goal.bounds])
+    said = [f"Your goal ({goal}) is " + (f"met at {_some(met)}." if met else "met in no cell.")]
+    for each in [each for each in summary.decisions if not each.winner][:1]:
+        ((group, names),) = each.aside.items()
+        said.append(f"At {point_text(each.conditions)}, the system {_did(group, names, summary)}.")
+    return " ".join(said)
 
 
 # --- conditions -----------------------------------------------------------------------------------------------------
@@ -213,8 +233,10 @@ def _by_condition(summary: Summary) -> str:
 def _alone(group: Group, measures: Sequence[Measure]) -> str:
     found = [(each, estimate) for each in measures if (estimate := group.estimate(each)) and estimate.value]
     parts = [f"{each.title} {_value(group, each)}" for each, estimate in found if math.isfinite(estimate.value)]
-    stuck = " It had not always recovered when the load ended." * any(t.unavailable_censored for t in group.counted)
-    return f"The result{f' for {group.name}' * bool(group.name)} is: {listed(parts) or 'nothing served'}.{stuck}"
+    did = [outcome_text(name, group) for name, has in outcomes_of(group.trials).items() if has and name in OUTCOMES]
+    did = did or ["had not always recovered when the load ended"] * any(t.unavailable_censored for t in group.counted)
+    result = f"The result{f' for {group.name}' * bool(group.name)} is: {listed(parts) or 'nothing served'}."
+    return result + f" It {listed(did)}." * bool(did)
 
 
 def _trends(summary: Summary) -> str:

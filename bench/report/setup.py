@@ -49,7 +49,8 @@ def asked(trial: Trial) -> Mix:
     return trial.workload.mix if kind.name == REGISTER else mix_of(trial.workload, kind, served(kind, family))
 
 
-def _operations(trial: Trial) -> str:
+def operations_text(trial: Trial) -> str:
+    """What clients ask for, and of which keys."""
     load = trial.workload
     mix = ", ".join(f"{share:.0%} {name}" for name, share in asked(trial))
     skew = f" ({load.skew:g})" if load.distribution in ("zipfian", "latest") else ""
@@ -113,7 +114,7 @@ FIELDS: tuple[tuple[str, Callable[[Trial], str]], ...] = (
     ("servers", lambda trial: str(trial.nodes)),
     ("parameters", _params),
     ("load", _load),
-    ("operations", _operations),
+    ("operations", operations_text),
     ("network", network_text),
     ("faults", faults_text),
     ("duration", _duration),

@@ -13,7 +13,7 @@ from .metrics import Estimate, Measure, counts
 
 LOADS = ("rate", "clients")
 """Axes that are a load: of an open loop, and of a closed one."""
-CONDITIONS = (*LOADS, "load", "keys", "latency", "rtt", "network", "loss", "fault", "faults", PART)
+CONDITIONS = (*LOADS, "load", "workload", "keys", "latency", "rtt", "network", "loss", "fault", "faults", PART)
 """Axes that are conditions even where a script derives a parameter from them, such as a timeout from the latency."""
 
 
@@ -93,10 +93,10 @@ def _is_condition(axis: str, groups: Sequence[Group]) -> bool:
     specs = [group.trials[0].spec for group in groups]
     if any(axis in spec.params for spec in specs):
         return False
-    if axis.removesuffix("_s").removesuffix("_ms") in CONDITIONS:
+    # Where a function computes the cells, nothing shows that the user can choose an axis.
+    if axis.removesuffix("_s").removesuffix("_ms") in CONDITIONS or not any(g.trials[0].protocol for g in groups):
         return True
-    # Where a function computes the cells, there is no trial that could show what the axis changes.
-    lines = [line for line in lines_along(axis, groups) if len(line) > 1 and line[0].trials[0].protocol]
+    lines = [line for line in lines_along(axis, groups) if len(line) > 1]
     settings = [[_setting(group.trials[0].spec) for group in line] for line in lines]
     return bool(settings) and all(each == line[0] for line in settings for each in line)
 

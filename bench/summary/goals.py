@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Protocol
 
 from ..checkers.harm import WORDS as HARMS
@@ -18,9 +18,10 @@ from ..errors import UsageError, unknown_name
 from ..stats.rare import MONTH_S
 from ..trial import Result
 from ..units import parse_duration, seconds
-from .metrics import EVENTS, LONGEST_OUTAGE, column_of, measure, script_measure
+from .metrics import EVENTS, LONGEST_OUTAGE, Measure, column_of, script_measure
 
 MONTH, SHARE, NONE = "month", "share", "no "
+MORE = (">=", ">", "≥")
 PERIODS = {"hour": 1 / 720, "day": 1 / 30, "week": 7 / 30, MONTH: 1.0, "year": 365 / 30}
 """In months of 30 days."""
 _BETWEEN = re.compile(r",(?!\d{3}\b)|\bthen\b")
@@ -62,11 +63,18 @@ class Goal:
         bounds: what must hold.
         order: the keys of the objectives, the most important one first.
         columns: key -> the column that it stands for; empty where a study's script declares the keys.
+        higher: the columns of a script of which, by the wording of the goal, more is better.
     """
 
     bounds: tuple[Bound, ...] = ()
     order: tuple[str, ...] = ()
     columns: Mapping[str, str] = field(default_factory=dict)
+    higher: tuple[str, ...] = ()
+
+    def measure(self, column: str, trials: Sequence[Result] = ()) -> Measure:
+        """The metric of a column in these trials, with the direction that this goal gives it."""
+        found = script_measure(column, trials)
+        return replace(found, maximise=True) if column in self.higher else found
 
     def missed_by(self, trials: Sequence[Result]) -> list[str]:
         """The text of each bound that a cell does not meet. A metric that no trial measured meets none."""
@@ -122,7 +130,7 @@ def goal_of(text: str, own: Collection[str] = ()) -> Goal:
     if not text:
         return Goal()
     keys: dict[str, str] = {}
-    rates, terms = {}, []
+    rates, terms, higher = {}, [], []
     for term in filter(None, (_written(each.strip()) for each in _BETWEEN.split(text))):
         bound = _BOUND.fullmatch(f"{term.removeprefix(NONE)} <= 0" if term.startswith(NONE) else term)
         name = re.sub(r"[\s-]+", "_", (bound["name"] if bound else _BEST.sub("", term)).lower())
@@ -130,10 +138,13 @@ def goal_of(text: str, own: Collection[str] = ()) -> Goal:
         column = known[0] if known else column_of(name, "metric in --want")
         key = keys.setdefault(column, key_from(name))
         terms.append(f"{key} {bound['sign']} {bound['value']}" if bound else key)
+        if column in own and (bound["sign"] in MORE if bound else "highest " in term.lower()):
+            higher.append(column)
         if bound and column not in own and (column in HARMS or (column in EVENTS and "/" in bound["value"])):
             rates[key] = SHARE if column in HARMS else MONTH
-    found = parse(", ".join(terms), {key: measure(column) for column, key in keys.items()}, rates)
-    return Goal(found.bounds, found.order, {key: column for column, key in keys.items()})
+    goal = Goal(columns={key: column for column, key in keys.items()}, higher=tuple(higher))
+    found = parse(", ".join(terms), {key: goal.measure(column) for key, column in goal.columns.items()}, rates)
+    return replace(goal, bounds=found.bounds, order=found.order)
 
 
 def parse(text: str, objectives: Mapping[str, Quantity], rates: Mapping[str, str]) -> Goal:
@@ -223,7 +234,7 @@ def _rare(key: str, sign: str, value: str, per: str) -> Bound:
 
 def _within(key: str, sign: str, value: str, objective: Quantity) -> Bound:
     """A bound on an objective, with its unit where it has one."""
-    wanted = (">=", ">", "≥") if objective.maximise else ("<=", "<", "≤")
+    wanted = MORE if objective.maximise else ("<=", "<", "≤")
     said = f"--want {key} {sign} {value}"
     if sign not in wanted and not (objective.always and (sign, value) == ("=", "0")):
         better = "more" if objective.maximise else "less"
@@ -233,14 +244,16 @@ def _within(key: str, sign: str, value: str, objective: Quantity) -> Bound:
         return Bound(key, limit, f"{key} {wanted[0]} {value.strip()}", "s", objective.maximise)
     unit = "" if objective.unit == SHARE else objective.unit
     try:
-        limit = float(value.replace(",", "").removesuffix("%" * (unit == ""))) / (100 if "%" in value else 1)
+        number = value.replace(",", "").removesuffix("/s" if unit.endswith("/s") else "%" * (unit == ""))
+        limit = float(number) / (100 if "%" in value else 1)
     except ValueError:
         limit = math.nan
     if not math.isfinite(limit):
         raise UsageError(f"{said}: write a number of {unit or 'them'}")
     if objective.always and sign == "<":  # of whole numbers, "fewer than 1" is not "at most 1"
         limit = math.ceil(limit) - 1
-    return Bound(key, limit, f"{key} {wanted[0]} {_plain(limit)}", unit, objective.maximise)
+    text = value.strip() if "%" in value else _plain(limit)
+    return Bound(key, limit, f"{key} {wanted[0]} {text}", unit, objective.maximise)
 
 
 def _plain(value: float) -> str:

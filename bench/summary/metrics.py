@@ -28,13 +28,22 @@ OUTAGE, LONGEST_OUTAGE, UNSERVED, THROUGHPUT = (
     "latency_censored",
     "throughput_ops_s",
 )
-ALIASES = {"outage": OUTAGE, "median": "p50_s", "harm": "harmful", "harms": "harmful", "unserved": UNSERVED}
+ALIASES = {
+    "outage": OUTAGE,
+    "median": "p50_s",
+    "p99.9": "p999_s",
+    "harm": "harmful",
+    "harms": "harmful",
+    "unserved": UNSERVED,
+    "unserved_requests": UNSERVED,
+}
 TITLES = {
     OUTAGE: "outage",
     UNSERVED: "unserved requests",
     "write_outage_s": "one client's write outage",
     "read_outage_s": "one client's read outage",
-    "harmful": "harm",
+    "harmful": "any harm",
+    "p999_s": "p99.9",
 }
 EVENTS = (
     "needless_elections", "leader_changes", "mistakes", "undetected", "false_suspicions", "waited_for_dead",
@@ -55,10 +64,12 @@ def column_of(name: str, what: str = "metric") -> str:
         UsageError: there is none; the nearest is named.
     """
     short = short_names()
-    if name in short.values() or "." in name:  # checks add columns of their own, such as convergence.after_s
+    if name in short.values():
         return name
     if found := short.get(name) or short.get(f"{name}s"):
         return found
+    if "." in name:  # checks add columns of their own, such as convergence.after_s
+        return name
     raise unknown_name(what, name, short)
 
 

@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import TypeVar
 
 from ..checkers import harm as harms
+from ..results.harmed import unchecked
 from ..trial import Result
 from .metrics import UNSERVED, counts, measure, overloaded
 
 Key = TypeVar("Key")
 
-VIOLATION, OVERLOAD = "violation", "overload"
+VIOLATION, OVERLOAD, UNPROVEN, UNRECOVERED, VOID = "violation", "overload", "unproven", "unrecovered", "void"
 IN_THE_MEDIAN = (UNSERVED, "needless_elections", "falsely_refused")
 """Columns that are a bad outcome if the median trial has any."""
 FATAL = (VIOLATION, OVERLOAD)
@@ -24,9 +25,15 @@ def outcomes_of(trials: Sequence[Result]) -> dict[str, bool]:
     A violation or harm counts in any trial, and the others in the median trial.
     """
     counted = [each for each in trials if counts(each)]
+
+    def in_the_median(has: Callable[[Result], bool]) -> bool:
+        return 2 * sum(map(has, counted)) >= max(1, len(counted))
+
     found = {
         VIOLATION: any(each.verdict == "invalid" for each in trials),
-        OVERLOAD: 2 * sum(map(overloaded, counted)) >= max(1, len(counted)),
+        OVERLOAD: in_the_median(overloaded),
+        UNPROVEN: in_the_median(_unproven),
+        UNRECOVERED: in_the_median(lambda trial: trial.unavailable_censored),
     }
     total = harms.total(each.harm for each in trials)
     found |= {name: bool(total[name].count) for name in harms.WORDS if name in total and total[name].of}
@@ -34,6 +41,11 @@ def outcomes_of(trials: Sequence[Result]) -> dict[str, bool]:
         estimate = measure(name).of(trials)
         found[name] = estimate is not None and estimate.value > 0
     return found
+
+
+def _unproven(trial: Result) -> bool:
+    """An overloaded trial is often undecided too, but that is not a second outcome."""
+    return bool(trial.protocol) and not overloaded(trial) and (trial.verdict == "unknown" or unchecked(trial))
 
 
 def set_aside(outcomes: Mapping[Key, Mapping[str, bool]], bounded: Sequence[str] = ()) -> dict[Key, list[str]]:

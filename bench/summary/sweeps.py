@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -31,12 +32,14 @@ class Summary:
         measures: the metrics that matter in these trials.
         ranking: those by which settings are ranked, the first one first.
         goal: what the user asked for with ``--want``.
+        unjudged: its objectives that no cell has a usable value of, which are left out of the ranking.
     """
 
     groups: tuple[Group, ...]
     measures: tuple[Measure, ...]
     ranking: tuple[Measure, ...]
     goal: Goal
+    unjudged: tuple[Measure, ...] = ()
 
     @cached_property
     def leading(self) -> list[Group]:
@@ -46,8 +49,12 @@ class Summary:
     @cached_property
     def decisions(self) -> tuple[Decision, ...]:
         """One for each combination of conditions under which there are settings to choose from, or a bound to meet."""
-        conditions = conditions_of(self.leading)
-        parts = [part for part in split_by(conditions, self.leading) if len(part) > 1 or self.goal.bounds]
+        # Void cells take part, so that a setting that failed under one condition is not recommended under all.
+        cells = [group for group in self.groups if self.leading and group.runtime == self.leading[0].runtime]
+        conditions = conditions_of(cells)
+        if self.goal.order and cells and len(conditions) == len(cells[0].point):
+            conditions = ()  # objectives ask to search the conditions, such as for the highest rate
+        parts = [part for part in split_by(conditions, cells) if len(part) > 1 or self.goal.bounds]
         return tuple(
             decide({name: part[0].point[name] for name in conditions}, part, self.ranking, self.goal, len(parts))
             for part in parts
@@ -71,9 +78,12 @@ def summarize(result: SweepResult) -> Summary:
     own = [described.metric] * (not described.command and described.metric != OUTAGE)
     goal = goal_of(described.want, {name for each in trials for name in each.figures} if described.want else ())
     measures = measures_of(groups, [*own, *goal.columns.values(), *described.shown])
-    ranking = [goal.columns[key] for key in goal.order] or [*own, *_ranking(trials, measures)]
-    ranked_by = tuple(script_measure(name, trials) for name in dict.fromkeys(ranking))
-    return Summary(tuple(groups), measures, ranked_by, goal)
+    measures = tuple(goal.measure(each.name, trials) for each in measures)
+    wanted = [goal.measure(goal.columns[key], trials) for key in goal.order]
+    unjudged = [each for each in wanted if all(each.cost(group.estimate(each)) == math.inf for group in groups)]
+    default = [goal.measure(name, trials) for name in dict.fromkeys([*own, *_ranking(trials, measures)])]
+    ranking = [each for each in wanted if each not in unjudged] or default
+    return Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged))
 
 
 def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Measure, ...]:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from .cells import Group, lines_along
-from .metrics import Measure
+from .metrics import Estimate, Measure
 from .outcomes import outcomes_of
 
 
@@ -47,7 +47,7 @@ def trends_of(groups: Sequence[Group], measures: Sequence[Measure]) -> list[Tren
 
 
 def _change(measure: Measure, line: Sequence[Group], comparisons: int) -> Change | None:
-    known = {group: found for group in line if (found := group.estimate(measure)) is not None}
+    known = {group: _as_seen(found) for group in line if (found := group.estimate(measure)) is not None}
     if len(known) < 2:
         return None
     ordered = sorted(known, key=lambda group: known[group].value, reverse=measure.maximise)
@@ -61,6 +61,11 @@ def _change(measure: Measure, line: Sequence[Group], comparisons: int) -> Change
     if not measure.beats(known[better], known[worse], comparisons):
         return None
     return Change(measure, *sorted((better, worse), key=line.index))
+
+
+def _as_seen(found: Estimate) -> Estimate:
+    """A latency under overload or beside a stall meets no bound, but it can still be seen to rise."""
+    return replace(found, readings=tuple(each._replace(worst=each.value) for each in found.readings))
 
 
 def onsets(groups: Sequence[Group]) -> dict[str, Group | None]:

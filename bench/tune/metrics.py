@@ -11,7 +11,7 @@ from ..results.figure import LATENCIES, figure_of
 from ..results.grid import axis_title
 from ..stats.rare import MONTH_S
 from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, Estimate, Reading, measure, short_names
-from ..summary.outcomes import IN_THE_MEDIAN, VIOLATION, outcomes_of, set_aside
+from ..summary.outcomes import IN_THE_MEDIAN, UNPROVEN, UNRECOVERED, VIOLATION, outcomes_of, set_aside
 from ..trial import Result
 from .log import Measurement
 from .study import Constraint, Objective, Rate, Study
@@ -116,7 +116,7 @@ def replaced(study: Study) -> list[str]:
     known = set(short_names().values())
     bounded, traded = [each.figure for each in study.constraints], [each.figure for each in study.objectives]
     if not study.command and not all(isinstance(each, str) and each in known for each in bounded + traded):
-        return [*HARMS, *IN_THE_MEDIAN]
+        return [*HARMS, *IN_THE_MEDIAN, UNPROVEN, UNRECOVERED]
     named = bounded if study.want else bounded + traded
     return [*study.bounded, *(each for each in named if isinstance(each, str))]
 

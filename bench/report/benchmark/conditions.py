@@ -17,7 +17,7 @@ from ...trial.programs import is_program
 from ...units import plural
 from .. import live, model, single_trial
 from ..differences import differences
-from ..setup import faults_text, network_text
+from ..setup import faults_text, network_text, operations_text
 
 NAMED_HOSTS = 6
 CAUSES = {
@@ -120,6 +120,8 @@ def _common(trials: Sequence[Trial]) -> list[str]:
     parts += [networks.pop()] if len(networks) == 1 else []
     same = {name: value for name, value in trials[0].params.items() if all(t.params.get(name) == value for t in trials)}
     said = [f"Every trial had {listed(parts)}."] * bool(parts)
+    if len(mutants := {each.mutant for each in trials}) == 1 and (mutant := mutants.pop()):
+        said.append(f"The protocol was the mutant {mutant}.")
     return said + [f"Parameters: {describe(same)}."] * bool(same and not is_program(trials[0].protocol))
 
 
@@ -168,9 +170,10 @@ def _load(trials: Sequence[Trial]) -> list[str]:
         plural(load.clients, "closed-loop client") if load.rate is None else f"{load.rate:,g} requests/s"
         for load in (each.workload for each in trials)
     }
-    if len(loads) != 1 or any(each.workload.script for each in trials):
+    if any(each.workload.script for each in trials):
         return []
-    lengths = {each.duration for each in trials}
-    return [
-        f"The load was {loads.pop()}" + (f" for {round(lengths.pop() / 1e9, 2):g} s." if len(lengths) == 1 else ".")
-    ]
+    lengths, mixes = {each.duration for each in trials}, {operations_text(each) for each in trials}
+    parts = [f"was {loads.pop()}" if len(loads) == 1 else "ran"]
+    parts += [f"for {round(lengths.pop() / 1e9, 2):g} s"] if len(lengths) == 1 else []
+    parts += [f"({mixes.pop()})"] if len(mixes) == 1 else []
+    return [f"The load {' '.join(parts)}."] * (parts != ["ran"])

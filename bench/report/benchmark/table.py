@@ -120,6 +120,8 @@ def _note(groups: Sequence[Group], measures: Sequence[Measure], rows: Sequence[S
         said.append("A request that was refused or never answered counts as slower than every served one.")
     if any(cell.text.endswith("*") for cell in cells):
         said.append("A latency with * omits an outage.")
+    if any(cell.text == "none seen" for cell in cells):
+        said.append('"None seen" means that this load can hide a harm.')
     if LONGEST_OUTAGE in names:
         said.append("The longest outage is that of all requests, or of the reads or writes of one client or key.")
     if measured := _harms(groups):

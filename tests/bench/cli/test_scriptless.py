@@ -141,7 +141,7 @@ def test_a_parameter_that_only_some_protocols_have_says_which(tmp_path: Path) ->
     result = run_sweep(["raft", "abd"], param="pre_vote=false", **options)
     said = facts(result, groups_of(result))
     assert "pre_vote reaches only raft. It is no parameter of abd." in said
-    assert "The clients differ in how they find a server and retry: one for raft; one for abd." in said
+    assert "There is one rule for raft; one rule for abd." in " ".join(said)
 
 
 def test_one_call_gives_a_frame(tmp_path):

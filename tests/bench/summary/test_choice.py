@@ -37,7 +37,7 @@ def test_harm_counts_in_any_trial_and_a_needless_election_in_the_median_one() ->
 def test_an_outcome_that_no_cell_avoids_is_named_and_less_harm_wins() -> None:
     assert told(cell(0.1, harm={"stale_reads": Harm(30, 100)}), cell(harm=STALE)) == (
         "Choose nodes 2: it has the lowest share of stale reads (3%). "
-        "It had stale reads (3%), which no other setting avoided."
+        "The chosen setting had stale reads (3%)."
     )
 
 
@@ -49,7 +49,8 @@ def test_where_each_cell_has_another_outcome_none_is_chosen() -> None:
 
 
 def test_the_first_metric_in_which_cells_differ_decides() -> None:
-    assert told(cell(0.2, 0.5), cell(0.201, 0.22), cell(0.9, 0.01)) == (
+    noisy = [*cell(0.2, 0.5, n=2), *cell(0.23, 0.5, n=1), *cell(0.17, 0.5, n=1)]
+    assert told(noisy, cell(0.21, 0.22), cell(0.9, 0.01)) == (
         "Choose nodes 2: it has the lowest p99 (220 ms) of those with the shortest outage."
     )
 
@@ -57,6 +58,7 @@ def test_the_first_metric_in_which_cells_differ_decides() -> None:
 def test_an_optimum_in_the_middle_is_found() -> None:
     stuck = cell(unavailable_censored=True)
     assert told(stuck, cell(0.3), cell(0.2), stuck).startswith("Choose nodes 3: it has the shortest outage (200 ms)")
+    assert told(stuck, stuck).endswith("The chosen setting had not recovered when the load ended.")
 
 
 def test_too_few_trials_give_what_was_seen() -> None:
@@ -112,9 +114,8 @@ def test_settings_are_compared_only_under_equal_conditions() -> None:
         points = [{"nodes": nodes, "latency_s": latency} for latency in (0.001, 0.018) for nodes in (3, 5)]
         return answer(swept(zip(points, map(cell, outages), strict=True)))
 
-    assert grid(0.1, 0.2, 0.3, 0.4).startswith("Choose nodes 3 at every latency. At latency 1 ms, it has the shortest")
+    assert grid(0.1, 0.2, 0.3, 0.4).startswith("Choose nodes 3 for every value of latency. At latency 1 ms, it has")
     assert grid(0.1, 0.2, 0.4, 0.3).splitlines() == [
-        "The choice depends on latency.",
         "Choose nodes 3 at latency 1 ms: it has the shortest outage (100 ms).",
         "Choose nodes 5 at latency 18 ms: it has the shortest outage (300 ms).",
     ]
@@ -149,3 +150,41 @@ def test_a_goal_that_no_setting_meets_exits_with_4(tmp_path: Path) -> None:
     assert summarize(run_sweep(sweep, out=tmp_path, jobs=1, want="outage <= 400ms")).winner.point == {"nodes": 3}
     with pytest.raises(UsageError, match="did you mean 'outage'"):
         run_sweep(sweep, out=tmp_path, want="outtage")
+
+
+def test_a_small_later_difference_does_not_overrule_a_large_undecided_one() -> None:
+    slow = [each for outage in (0.3, 1, 2) for each in cell(outage, 0.010, n=1)]
+    quick = [each for outage in (0.1, 0.2, 0.6) for each in cell(outage, 0.012, n=1)]
+    assert told(slow, quick).startswith("Choose nodes 2: it has the shortest outage (200 ms). Its lead over")
+
+
+@pytest.mark.parametrize("objective", ["p99", "detection"])
+def test_an_objective_that_no_cell_can_show_does_not_pick_the_first_cell(objective: str) -> None:
+    said = told(cell(0.7, spec=CLOSED), cell(0.27, spec=CLOSED), want=objective)
+    assert said.startswith(f"These trials cannot judge {objective}") and "Choose nodes 2" in said
+
+
+def test_what_was_not_checked_or_measured_is_not_called_good() -> None:
+    assert told(cell(0.1, verdict="unknown"), cell()).endswith("but it was not shown to be safe.")
+    said = told(cell(0.1), cell(harm=FRESH), cell(harm=STALE))
+    assert "without" not in said and said.endswith("For the chosen setting, stale reads were not measured.")
+
+
+def test_a_goal_gives_a_scripts_own_metric_its_direction() -> None:
+    cells = [cell(figures={"availability": value}) for value in (0.9, 0.9999)]
+    assert told(*cells, want="highest availability") == "Choose nodes 2: it has the highest availability (0.9999)."
+    assert told(*cells, want="availability >= 0.99").startswith("Choose nodes 2: it is the only setting")
+
+
+def test_a_bound_on_conditions_says_where_it_holds_and_an_objective_searches_them() -> None:
+    cells = [({"rate": rate}, cell(p99=rate / 1000, throughput_ops_s=rate)) for rate in (30, 60, 300)]
+    assert answer(swept(cells, want="p99 <= 200ms")) == (
+        "Your goal (p99 <= 200ms) is met at rate 30 and rate 60. At rate 300, the system missed p99 <= 200ms (300 ms)."
+    )
+    assert answer(swept(cells, want="p99 <= 200ms, then throughput")).startswith("Choose rate 60")
+
+
+def test_a_setting_that_was_void_under_one_condition_is_not_chosen_for_all() -> None:
+    points = [{"nodes": nodes, "rate": rate} for rate in (10, 100) for nodes in (1, 3)]
+    said = answer(swept(zip(points, [cell(0.1), cell(), cell(trial="void"), cell()], strict=True)))
+    assert [line[:26] for line in said.splitlines()] == ["Choose nodes 1 at rate 10:", "Choose nodes 3 at rate 100"]
