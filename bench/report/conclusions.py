@@ -100,11 +100,11 @@ def samples(result: SweepResult, metric: str, runtime: str | None = None) -> dic
 
 
 def remarks(result: SweepResult) -> list[str]:
-    """Sentences on the order of live trials, the warm-up, and intervals that stayed wide."""
+    """Sentences on cells that are alike, the order of live trials, the warm-up, and intervals that stayed wide."""
     if not result.rows:
         return []
     metric = result.description.metric
-    found: list[str] = []
+    found = [ranking(result).sentence()] if alike_by(result) else []
     order = order_of_live(result, metric)
     if order is not None and order.known:
         found.append("Live trials reuse the same processes. " + order.sentence(axis_title(metric)))

@@ -18,6 +18,7 @@ from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..provenance import code_version, provenance
 from ..results.store import RunFolder
+from ..stats.significance import p_value
 from ..units import plural
 from . import metrics
 from .advice import text_of
@@ -42,7 +43,7 @@ class Beside(msgspec.Struct, frozen=True, kw_only=True):
         finalist, objective: names.
         simulated, live: medians.
         inside: live trials inside the middle 90% of the simulated ones, of ``trials``.
-        p: Mann-Whitney, two-sided, not corrected; 1 where there is nothing to compare.
+        p: of the test that sweeps use, not corrected; 1 where there is nothing to compare.
         differs: whether live and simulated are told apart, corrected for the number of comparisons.
     """
 
@@ -187,14 +188,10 @@ def compared(
 
 
 def _beside(name: str, objective: str, before: Sequence[float], live: Sequence[float], comparisons: int) -> Beside:
-    from scipy.stats import mannwhitneyu
-
-    p, inside = 1.0, 0
+    p, inside = p_value(before, live), 0
     if before and live:
         low, high = (float(np.quantile(before, q, method="nearest")) for q in MIDDLE)
         inside = sum(low <= value <= high for value in live)
-        if len({*before, *live}) > 1:
-            p = float(mannwhitneyu(before, live).pvalue)
     return Beside(
         finalist=name,
         objective=objective,

@@ -201,7 +201,7 @@ def live_table(live: LiveResult, result: StudyResult) -> Table:
                 Cell(result.title_of(row.objective), row.objective),
                 Cell(text_of(simulated, units[row.objective]), min(simulated, 1e300), "number"),
                 Cell(text_of(lived, units[row.objective]), min(lived, 1e300), "number"),
-                Cell(f"{row.inside} of {row.trials}", row.inside, "number", f"Mann-Whitney p {row.p:.2g}"),
+                Cell(f"{row.inside} of {row.trials}", row.inside, "number", f"p = {row.p:.2g}"),
                 Cell("differs" if row.differs else "", int(row.differs)),
             ]
         )

@@ -275,7 +275,7 @@ def test_every_table_says_what_it_rests_on(seeds: int, cost: str, said: str) -> 
     included = [includes.table("toy"), includes.cells("toy"), includes.result("toy", ""), includes.glance("toy", "")]
     for text in (*included, (FOLDER / "table.md").read_text()):
         assert f"|\n\n{said}\n" in text and text.count("per cell") == 1
-    assert said in opening(result, "Take a.", None).text()
+    assert said in opening(result, "Take a.", scripts.load(TOY).conclude(result).table).text()
     Path("page.md").write_text("[a](experiments/scripts/README.md#toy) [b](experiments/scripts/README.md#incidents)")
     assert includes.evidence().splitlines()[2:] == [f"| {said.partition('.')[0]} | [toy](results/scripts/toy) |"]
     assert command_for(record)[3:5] == ["--seeds", str(max(seeds, 3))]
@@ -303,5 +303,5 @@ def test_the_answer_counts_violations_after_the_conclusion_and_the_details_name_
     first, *others = sorted(result.rows, key=lambda row: (row.point["kind"], row.point["size"]))
     bad = msgspec.structs.replace(first, result=msgspec.structs.replace(first.result, verdict="invalid"))
     write_files(replace(result, rows=(bad, *others)), Conclusion(answer="Take a."), tmp_path)
-    assert Path("answer.md").read_text() == "Take a.\n\nA property that must hold was violated in 1 of 18 trials.\n"
+    assert Path("answer.md").read_text().startswith("Take a.\n\nA property that must hold was violated in 1 of 18")
     assert "kind a, size 1 (1 of 3 trials)" in Path("details.md").read_text()
