@@ -21,7 +21,7 @@ MUTANTS = (
         file="raft",
         edits=(('self.role == "candidate" and message.term == self.term:', 'self.role == "candidate":'),),
         caught_by=("election_safety", *LOST_ENTRY),
-        seed=6,
+        seed=8,
     ),
     Mutant(
         name="log-comparison-by-length",
@@ -42,7 +42,7 @@ MUTANTS = (
         file="raft",
         edits=(("min(message.commit, index)", "min(message.commit, len(self.log))"),),
         caught_by=LOST_ENTRY,
-        seed=15,
+        seed=17,
     ),
     Mutant(
         name="truncates-matching-entries",

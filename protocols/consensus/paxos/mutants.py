@@ -53,7 +53,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="synod",
         edits=(("max(votes, key=lambda vote: vote.ballot, default=None)", "next(iter(votes), None)"),),
         caught_by=("chosen_stays", "one_value_chosen"),
-        seed=12,
+        seed=14,
     ),
     Mutant(
         name="ballots-without-a-name",

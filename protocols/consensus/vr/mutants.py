@@ -53,7 +53,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("survival", "views_rise", "agreement", "linearizable"),
-        seed=17,
+        seed=2,
         extremes=(),
     ),
     Mutant(
@@ -96,7 +96,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="normal",
         edits=((_OK, _OK.replace("self.log.last", "message.after + len(message.entries)")),),
         caught_by=("survival", "agreement", "linearizable"),
-        seed=2,
+        seed=8,
     ),
     Mutant(
         name="acknowledged-before-durable",
@@ -104,7 +104,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="normal",
         edits=((_OK, _OK.replace("self.log.last))", "self.log.last), early=True)")),),
         caught_by=("survival", "agreement", "linearizable"),
-        seed=2,
+        seed=39,
         extremes=(),
     ),
     Mutant(
@@ -129,7 +129,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="transfer",
         edits=(("if message.view < self.view and self.status != RECOVERING:", "if False:"),),
         caught_by=("views_rise", "survival", "agreement", "linearizable"),
-        seed=4,
+        seed=39,
     ),
     Mutant(
         name="checkpoint-without-client-table",

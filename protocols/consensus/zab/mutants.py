@@ -22,7 +22,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((_BEST, "if not self.history.last:"),),
         caught_by=_LOST,
         params={"timeout_s": (0.02, 0.03)},
-        seed=24,
+        seed=8,
     ),
     Mutant(
         name="history-of-too-few",
@@ -30,7 +30,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="recovery",
         edits=(("if len(self.histories) < self.quorum or", "if len(self.histories) < self.quorum - 1 or"),),
         caught_by=_LOST,
-        seed=2,
+        seed=6,
         extremes=("deposed",),
     ),
     Mutant(
@@ -40,7 +40,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("Epochs(self.promised, self.current))", "Epochs(self.current, self.current))"),),
         caught_by=_LOST,
         params={"timeout_s": (0.02, 0.03)},
-        seed=58,
+        seed=138,
         extremes=(),
     ),
     Mutant(
@@ -54,7 +54,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("one_history_an_epoch", "total_order"),
-        seed=3,
+        seed=8,
     ),
     Mutant(
         name="old-epoch-led-again",
@@ -80,7 +80,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="broadcast",
         edits=((_ACK, _ACK.replace("self.history.last))", "self.history.last), early=True)")),),
         caught_by=_LOST,
-        seed=49,
+        seed=99,
         extremes=(),
     ),
     Mutant(
@@ -140,7 +140,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("snapshot_safety", "linearizable"),
-        seed=6,
+        seed=4,
         params=SMALL,
     ),
     Mutant(
