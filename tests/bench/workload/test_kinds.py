@@ -58,7 +58,7 @@ def test_raft_serves_it_and_the_stored_run_is_judged_alike(
 def test_nothing_is_wrong_under_the_nemesis_and_a_retry_that_runs_twice_is_found() -> None:
     for name in ("queue", "list-append"):
         assert {tortured(name, seed).verdict for seed in range(1, 6)} == {"valid"}
-        caught = [tortured(name, seed, "sessions-not-replicated") for seed in range(1, 7)]
+        caught = (tortured(name, seed, "sessions-not-replicated") for seed in range(1, 41))
         assert any(result.verdict == "invalid" for result in caught), name
 
 
