@@ -351,7 +351,8 @@ def conclude(result: SweepResult) -> Conclusion:
 sweep = Sweep(
     name="practice",
     question="Which consistency does each store give, at which latency, and who answers during a partition?",
-    grid={"store": [name for name, store in STORES.items() if store.protocol not in LACKING]},
+    grid={"store": list(STORES)},
+    where=lambda store: STORES[store].protocol not in LACKING,
     named=("store",),
     trial=trial,
     measure=measure,

@@ -43,7 +43,7 @@ def test_lost_writes_are_counted_out_of_all_acknowledged_writes() -> None:
 def test_a_server_that_is_not_installed_is_left_out_with_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", "")
     sweep = script(PRACTICE).sweep
-    assert "etcd" not in sweep.grid["store"]
+    assert "etcd" in sweep.grid["store"] and "etcd" not in [cell.point["store"] for cell in sweep.cells()]
     assert any(sentence.startswith("The rows of etcd are left out: ") for sentence in sweep.biases)
 
 

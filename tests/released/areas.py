@@ -31,8 +31,6 @@ from tests.released.python_names import python
 from tests.released.snapshot import Facts
 
 LISTINGS = ("incident", "list faults", "list latencies", "list networks", "list presets", "list workloads")
-ONLY_INSTALLED = ("consistency-models/practice",)
-"""Sweeps whose named values depend on which servers are installed."""
 
 
 def commands(_: Collection[str]) -> Facts:
@@ -134,8 +132,7 @@ def experiments(_: Collection[str]) -> Facts:
     found = {}
     for script in scripts.discover():
         sweep = scripts.load(script.path)
-        named = () if script.name in ONLY_INSTALLED else sweep.named
-        values = {f"{axis}:{value}" for axis in named for value in sweep.grid[axis]}
+        values = {f"{axis}:{value}" for axis in sweep.named for value in sweep.grid[axis]}
         parts = {f"part:{part}" for part in sweep.parts}
         found[f"bench sweep {script.name}"] = {*sweep.grid, *sweep.renamed, *values, *parts}
     for script in scripts.discover(what="study"):
