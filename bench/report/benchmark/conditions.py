@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from typing import Any
 
 from ...results.grid import describe, listed
 from ...results.hosts import DRIVER, hosts_of
@@ -19,7 +20,7 @@ from .. import live, model, single_trial
 from ..differences import differences
 from ..setup import faults_text, network_text, operations_text
 
-NAMED_HOSTS = 6
+NAMED_HOSTS = NAMED_PROTOCOLS = 6
 CAUSES = {
     "timer_lateness_p99_s": "late timers",
     "generator_lateness_p99_s": "requests sent late",
@@ -118,11 +119,23 @@ def _common(trials: Sequence[Trial]) -> list[str]:
     nodes, networks = {each.nodes for each in trials}, {network_text(each) for each in trials}
     parts = [plural(nodes.pop(), "server")] if len(nodes) == 1 else []
     parts += [networks.pop()] if len(networks) == 1 else []
-    same = {name: value for name, value in trials[0].params.items() if all(t.params.get(name) == value for t in trials)}
     said = [f"Every trial had {listed(parts)}."] * bool(parts)
     if len(mutants := {each.mutant for each in trials}) == 1 and (mutant := mutants.pop()):
         said.append(f"The protocol was the mutant {mutant}.")
-    return said + [f"Parameters: {describe(same)}."] * bool(same and not is_program(trials[0].protocol))
+    return said + _parameters(trials)
+
+
+def _parameters(trials: Sequence[Trial]) -> list[str]:
+    """The parameters that were given and do not vary, for each protocol where they are not the same for all."""
+    given: dict[str, dict[str, Any]] = {}
+    for trial in trials:
+        if not is_program(trial.protocol):
+            earlier = given.get(trial.protocol, trial.params)
+            given[trial.protocol] = {name: value for name, value in earlier.items() if trial.params.get(name) == value}
+    texts = {protocol: describe(params) for protocol, params in given.items()}
+    if len(set(texts.values())) == 1:
+        return [f"Parameters: {text}." for text in set(texts.values()) if text]
+    return [f"Parameters of {protocol}: {text}." for protocol, text in texts.items() if text][:NAMED_PROTOCOLS]
 
 
 def _where(result: SweepResult) -> str:

@@ -140,6 +140,7 @@ def test_a_parameter_that_only_some_protocols_have_says_which(tmp_path: Path) ->
     options = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 100, "duration": 0.3, "out": tmp_path}
     result = run_sweep(["raft", "abd"], param="pre_vote=false", **options)
     said = facts(result, groups_of(result))
+    assert "Parameters of raft: pre vote False." in said
     assert "pre_vote reaches only raft. It is no parameter of abd." in said
     assert "There is one rule for raft; one rule for abd." in " ".join(said)
 
