@@ -153,7 +153,7 @@ class TestCompare:
         ("arguments", "words"),
         [
             (["nothing", "after"], "nothing"),
-            (["BEFORE", "AFTER", "--metric", "p99"], "did you mean 'p99_s'"),
+            (["BEFORE", "AFTER", "--metric", "p99_ms"], "did you mean 'p99_s'"),
             (["BEFORE", "AFTER", "--tolerate", "p99_s"], "is malformed"),
             (["BEFORE", "AFTER", "--tolerate", "p99_s=-5%"], "out of range"),
             (["BEFORE", "AFTER", "--alpha", "7"], "alpha 7 is out of range"),
