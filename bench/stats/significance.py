@@ -80,7 +80,8 @@ def p_value(a: ArrayLike, b: ArrayLike) -> float:
     if not error_a + error_b:
         return 0.0
     # Equal cells vary equally. Welch's estimate of this share would let one slow trial halve the degrees of freedom.
-    share = size_b / (size_a + size_b)
+    # With three trials it is needed all the same: uniform timeouts would else differ in 7% of the sweeps.
+    share = size_b / (size_a + size_b) if min(size_a, size_b) > FEWEST else error_a / (error_a + error_b)
     freedom = 1 / (share**2 / (size_a - 1) + (1 - share) ** 2 / (size_b - 1))
     return float(2 * stdtr(freedom, -abs(mean_a - mean_b) / math.sqrt(error_a + error_b)))
 

@@ -96,4 +96,5 @@ def test_three_trials_suffice_for_a_difference_of_many_times_their_spread() -> N
 def test_the_test_is_the_trimmed_t_test_of_logarithms(trials: int) -> None:
     rng = np.random.default_rng(trials)
     a, b = rng.lognormal(0, 0.2, trials), rng.lognormal(0.6, 0.4, trials)
-    assert p_value(a, b) == pytest.approx(stats.ttest_ind(np.log(a), np.log(b), trim=0.1).pvalue)
+    expected = stats.ttest_ind(np.log(a), np.log(b), equal_var=trials > 3, trim=0.1)
+    assert p_value(a, b) == pytest.approx(expected.pvalue)
