@@ -99,7 +99,7 @@ class Replication(Core):
                 self._next_round(ctx)
             for peer, progress in self.progress.items():
                 self._replicate(ctx, peer, progress, confirm=fresh_reads)
-            if fresh_reads and decides({ctx.id}, self.log.members):
+            if self.reads and decides({ctx.id}, self.log.members):  # also if a heartbeat has begun their round
                 self._serve_reads(ctx)
         elif self.asking:
             self._ask_leader(ctx)

@@ -52,6 +52,15 @@ def test_reads_that_arrive_together_share_one_round() -> None:
     assert len(answers(ack(rig, "n2"))) == 10
 
 
+def test_a_sole_server_answers_a_read_whose_round_a_heartbeat_began() -> None:
+    """No follower's answer will come to remind it."""
+    rig = server(size=1)
+    rig.fire("election")
+    assert rig.node.term_committed
+    rig.engine.receive("c1", read())
+    assert answers(rig.fire("heartbeat")) == [("c1", Done(1, None))]
+
+
 def test_no_read_before_an_entry_of_the_own_term_is_committed() -> None:
     """Step 1: until then a new leader does not know what its predecessors committed."""
     rig = leader(1, 1, size=3)
