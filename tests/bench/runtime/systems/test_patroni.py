@@ -7,10 +7,12 @@ import sys
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import pytest
 
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
+from bench.history.history import NIL, OK, READ, WRITE, History
 from bench.run import run_trial
 from bench.runtime.systems.patroni import PatroniSettings, notes
 from bench.runtime.systems.programs.patroni import REAPER
@@ -122,17 +124,31 @@ def test_a_switchover_and_a_power_loss_lose_nothing() -> None:
     assert result.harm["lost_writes"].count == 0
 
 
+def misses_acknowledged_write(history: History) -> bool:
+    """Whether a read returned a value that an acknowledged write had replaced before the read began."""
+    ok, reads = history.outcome == OK, history.function == READ
+    wrote = ok & ~reads & ((history.function == WRITE) | (history.result == history.expected))
+    for read in np.flatnonzero(ok & reads):
+        earlier = wrote & (history.key == history.key[read]) & (history.completed < history.invoked[read])
+        if history.result[read] != NIL:
+            earlier &= history.invoked > history.completed[~reads & (history.argument == history.result[read])].min()
+        if earlier.any():
+            return True
+    return False
+
+
 @real
-@pytest.mark.parametrize(("commit", "stale"), [("local", True), ("remote_apply", False)])
-def test_standbys_answer_stale_reads_unless_commits_wait_for_them(commit: str, stale: bool) -> None:
+@pytest.mark.parametrize(("commit", "misses"), [("local", True), ("remote_apply", False)])
+def test_standbys_miss_acknowledged_writes_unless_commits_wait_for_them(commit: str, misses: bool) -> None:
+    """Reads may be stale either way: one standby shows a write whose commit still waits for the other."""
     params = FAST | STRICT | {"replica_reads": True, "synchronous_commit": commit, "synchronous_node_count": 2}
     given = Trial(
         protocol="patroni", runtime="ray", nodes=4, duration=5 * SECOND, params=params,
-        workload=Workload(clients=4, keys=2, rate=20), faults=(parse_fault("cut n1-n2,n1-n3 at 2s for 2s"),),
+        workload=Workload(clients=4, keys=2, rate=20), faults=(parse_fault("cut n1-n3 at 2s for 2s"),),
     )  # fmt: skip
-    result, _ = run_trial(given)
+    result, record = run_trial(given)
     assert result.verdict == "valid"
-    assert (result.harm["stale_reads"].count > 0) is stale
+    assert misses_acknowledged_write(record.history) is misses
 
 
 @real
