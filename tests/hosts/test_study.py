@@ -36,7 +36,7 @@ def test_a_live_study_runs_side_by_side_and_resumes_after_a_kill(namespaces: Non
         assert not StudyResult.load(place).finished
         said = hosts.head.output(*study, cwd=tmp_path)
     rows, result = RunFolder(place).rows(), StudyResult.load(place)
-    assert f"resuming {place.as_uri()}: {len(before)} trials are known" in said
+    assert f"resuming {place.as_uri()}: {len(before)} trials were already run" in said
     assert result.finished and result.recommended is not None
     assert [row for row in rows if row.sitting == 1] == before, "no stored trial ran again"
     assert result.ran == len(rows) - len(before) > 0
