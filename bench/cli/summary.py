@@ -30,6 +30,7 @@ from ..units import NS_PER, format_duration
 from ..workload.maelstrom import IDLE, LIN_KV, PREFIX
 from .command import param_options
 
+_OVERLOADED = "the system was overloaded, and fell ever further behind the load; try a lower --rate"
 _WORD_STYLE = {"invalid": "bold red", "unknown": "yellow", "valid": "green"}
 """The worst first."""
 WIDTH = 14
@@ -322,6 +323,8 @@ def closing_line(result: Result, *, short: bool = False) -> Text:
     line = verdict_line(result)
     if result.verdict == "valid" and (more := caveat(result.harm, result.harm_reason, result.checks)):
         line = Text("VALID" + (more.partition(":")[0] if short else more), "yellow")
+    if result.verdict == "valid" and result.overloaded:
+        line.append("; overloaded" if short else f"; {_OVERLOADED}", "yellow")
     if result.verdict == "valid" and lacked_clients(result):
         line.append(f"; {result.figures[UNSENT]:.1%} of the requests found no free client and were not sent", "yellow")
     if result.verdict == "valid" and "effects.pending" in result.figures and not short:
@@ -344,6 +347,8 @@ def verdict_line(result: Result) -> Text:
         undecided = ", ".join(name for name, verdict in sorted(result.checks.items()) if verdict == "unknown")
         if not undecided:
             return Text.assemble(word, ": too few operations were acknowledged to reveal a violation")
+        if undecided == "liveness" and result.overloaded:
+            return Text.assemble(word, f": {_OVERLOADED}")
         if undecided == "liveness" and result.spec.existing is not None:
             return Text.assemble(
                 word, ": the server had not recovered after the load; a longer --liveness waits for it"

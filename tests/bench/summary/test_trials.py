@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bench import make_trial, run_trial
+from bench.cli.summary import closing_line
 from bench.results.outages import longest_outage
 from bench.trial import Result
 
@@ -19,7 +20,15 @@ def simulated(protocol: str, **options: object) -> Result:
 def test_overload_is_no_violation_and_exits_as_a_void_trial() -> None:
     result = simulated("raft", rate=150, duration=3, liveness="1s", **NARROW)
     assert (result.overloaded, result.checks["liveness"], result.exit_code()) == (True, "unknown", 3)
+    assert closing_line(result).plain.startswith("UNKNOWN") and "--check-budget" not in closing_line(result).plain
     assert simulated("raft", rate=80, duration=3, **NARROW).exit_code() == 0
+
+
+def test_a_valid_run_says_why_it_exits_with_3() -> None:
+    crashes = ["crash n1 at 300ms for 10ms", "crash n1 at 600ms for 10ms"]
+    result = simulated("idempotency", nodes=1, rate=1000, duration=1, loss=0.3, seed=1, fault=crashes)
+    assert (result.verdict, result.exit_code()) == ("valid", 3)
+    assert closing_line(result).plain.startswith("VALID; the system was overloaded")
 
 
 def test_a_stall_and_a_slow_network_are_no_overload() -> None:
