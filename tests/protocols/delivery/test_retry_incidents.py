@@ -13,7 +13,7 @@ WATERMARK = f"{OUTBOX} --param reads=watermark --param poll_s=0.02 --param trans
 TRIALS = {
     "retry-with-a-new-key": f"idempotency {LOAD} --loss 0.1",
     "key-not-reserved": f"idempotency {LOAD} --param work_s=0.06",
-    "reply-stored-outside-the-transaction": "idempotency --nodes 1 --rate 1000 --duration 1 --loss 0.3 --seed 1 "
+    "reply-stored-outside-the-transaction": "idempotency --nodes 1 --rate 1000 --duration 1 --loss 0.3 --seed 3 "
     "--fault 'crash n1 at 300ms for 10ms' --fault 'crash n1 at 600ms for 10ms'",
     "deleted-before-done": f"jobs {LOAD} --param job_s=0.1 --fault 'crash n2 at 500ms for 100ms'",
     "epoch-not-bumped": f"delivery {LOAD} --clients 2 --param dedup=sequence --fault 'crash c1 at 500ms for 10ms'",
@@ -23,7 +23,7 @@ TRIALS = {
     "old-gap-taken-for-rollback": WATERMARK,
     "inbox-marked-before-the-work": f"{OUTBOX} --fault 'crash n3 at 1.01s for 100ms'",
     "write-after-abort": "kafka --torture --extremes none --seed 1",
-    "late-end-txn": "kafka --torture --extremes none --seed 632 --param retry_s=0.02 --param work_s=0.15 "
+    "late-end-txn": "kafka --torture --extremes none --seed 15 --param retry_s=0.02 --param work_s=0.15 "
     "--param transaction_timeout_s=2",
     "offset-committed-before-the-effect": "kafka --seed 1 --workload log-windows --keys 2 --rate 200 --latency 1ms "
     "--duration 3 --fault 'crash clients at 1s for 100ms'",
