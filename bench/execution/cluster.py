@@ -11,9 +11,10 @@ from typing import Any
 from protocols.registry import MODULES
 
 from ..bundle.contents import collect
-from ..errors import HarnessError, UsageError
+from ..errors import HarnessError
 from ..plugins import protocol_names
 from ..runtime import ownray
+from ..runtime.address import not_connected
 from ..runtime.embedded import unbroken
 from ..runtime.sending import SIMULATION, Sender
 from ..trial import Trial
@@ -46,8 +47,8 @@ def connect(address: str | None) -> None:
     try:
         with unbroken():
             ray.init(address, **quiet)
-    except ConnectionError:
-        raise UsageError(f"no Ray cluster answers at {address}: start one with ray start --head") from None
+    except ConnectionError as error:
+        raise not_connected(address, error) from None
 
 
 def has_cluster(address: str | None) -> bool:

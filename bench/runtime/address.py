@@ -62,6 +62,14 @@ def probe(address: str, timeout_s: float = PROBE_S) -> None:
         )
 
 
+def not_connected(address: str | None, error: ConnectionError) -> UsageError:
+    """What to say if ``ray.init`` fails. A client server that answers may still fail to start a client's process."""
+    lines = str(error).strip().splitlines()
+    if lines and str(address).startswith("ray://"):
+        return UsageError(f"Ray could not connect to {address}: {lines[-1].strip()}")
+    return UsageError(f"no Ray cluster answers at {address}: start one with ray start --head")
+
+
 def answers_http2(host: str, port: int, timeout_s: float = PROBE_S) -> bool:
     """Whether a service of Ray answers there: not if its process or machine is dead or stopped."""
     try:

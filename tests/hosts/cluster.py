@@ -46,6 +46,7 @@ VARIABLES = {
     "RAY_USAGE_STATS_REPORT_URL": "",
     "RAY_worker_niceness": "0",
     "RAY_raylet_start_wait_time_s": "120",  # The default is too short on a busy machine.
+    "RAY_CLIENT_SERVER_CHECK_CHANNEL_TIMEOUT_S": "120",  # So is this one, for the process that serves a ray:// client.
 }
 
 

@@ -122,3 +122,10 @@ def test_silence_ends_after_the_timeout(monkeypatch):
 def test_auto_is_left_to_ray(monkeypatch):
     monkeypatch.setattr(address.socket, "create_connection", None)
     address.probe("auto")
+
+
+def test_a_client_server_that_fails_is_not_called_absent():
+    error = ConnectionAbortedError("Initialization failure from server:\n  RuntimeError: Starting the server failed.")
+    told = str(address.not_connected("ray://head:10001", error))
+    assert told == "Ray could not connect to ray://head:10001: RuntimeError: Starting the server failed."
+    assert "start one with ray start --head" in str(address.not_connected("auto", ConnectionError("none found")))

@@ -19,7 +19,7 @@ from typing import Any
 
 from ....errors import HarnessError, UsageError
 from ... import gcs
-from ...address import probe
+from ...address import not_connected, probe
 from ...embedded import job_config, own_token, short_folder, unbroken
 from ...head import OBJECT_STORE as OBJECT_STORE  # also a public name of this module
 from ...head import start_head, without_automatic_start
@@ -168,7 +168,7 @@ class Cluster:
                     config: Any = job_config() if self.embedded else None
                     ray.init(address, job_config=config, log_to_driver=False, logging_level=logging.ERROR)
         except ConnectionError as error:
-            raise UsageError(f"no Ray cluster answers at {address}: start one with ray start --head") from error
+            raise not_connected(address, error) from error
         except Exception as error:  # a plain Exception if the machine is too busy for Ray to start within half a minute
             lines = [line.strip() for line in str(error).strip().splitlines() if line.strip()]
             if lines and lines[0].startswith("Version mismatch"):
