@@ -250,9 +250,9 @@ def test_a_budget_adds_seeds_round_robin_until_it_is_spent(tmp_path: Path, jobs:
     began = time.monotonic()
     result = run(sweep(trial=slow, seeds=2), tmp_path / "run", budget_s=4.0, jobs=jobs)
     assert 3.0 < time.monotonic() - began < 9.0, "a report is written after it"
-    counts = result.frame().groupby("cell").size()
-    assert counts.min() > 5
-    assert counts.max() - counts.min() <= 4
+    fewer, more = sorted(sum(row.point["nodes"] == nodes for row in result.rows) for nodes in (1, 2))
+    assert fewer > 5
+    assert more - fewer <= 4
 
 
 @pytest.mark.alone

@@ -119,7 +119,7 @@ def test_a_replica_that_misses_a_pruning_marker_has_the_entry_counted_twice() ->
 @pytest.mark.parametrize(("fault", "judged"), [("lose-disk n3 at 100ms for 10ms", False), ("crash n3 at 100ms", True)])
 def test_only_a_member_that_cannot_return_excuses_a_full_buffer(fault: str, judged: bool) -> None:
     params = {"replication": "operations", "max_operations": 5}
-    result = bench.run_trial("crdt", param=params, fault=fault, rate=100, duration=1).result
+    result = bench.run_trial("crdt", param=params, fault=fault, rate=100, duration=1, liveness=1).result
     assert result.operations.fail > 0 and not result.violations
     assert ("liveness" in result.checks) is judged
 

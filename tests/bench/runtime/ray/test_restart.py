@@ -20,6 +20,7 @@ from bench.runtime.ray.workers.worker import Worker
 from bench.trial import Trial
 from bench.workload.spec import Workload
 from tests.bench.runtime.ray.test_live import alive, gone
+from tests.effort import amount
 
 MS = 1_000_000
 
@@ -52,8 +53,9 @@ def test_a_killed_leader_is_restarted_by_ray_and_reads_its_disk(ray_session: Ray
             {worker.pid: worker.greeting.ray_node for worker in workers(ray_session) if worker.greeting is not None}
         )
 
-    # a process takes a second or two to start, or many where others keep the machine busy
-    result, record = run_trial(trial(faults=faults, duration=8000 * MS), session=ray_session, progress=look)
+    # A process takes a second or two to start. A closed loop would compete with it, and so do the other long tests.
+    gentle = trial(faults=faults, duration=amount(24_000 * MS, 3), workload=Workload(clients=4, rate=50.0))
+    result, record = run_trial(gentle, session=ray_session, progress=look)
     look("")
     assert result.trial == "complete", result.void_reason
     assert result.verdict == "valid", result.checks

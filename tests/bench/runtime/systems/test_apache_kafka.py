@@ -133,16 +133,17 @@ def test_a_nemesis_raises_no_false_alarm(seed: int) -> None:
 
 @real
 @pytest.mark.parametrize(
-    "faults",
+    ("seconds", "faults"),
     [
-        ("crash leader at 5s for 3s",),
-        ("isolate leader at 5s for 9s",),
-        tuple(f"crash c{second % 4 + 1} at {second}s for 200ms" for second in range(4, 18)),
+        (20, ("crash leader at 5s for 3s",)),
+        (20, ("isolate leader at 5s for 9s",)),
+        # Each client has 8 s to return. A crash of one that is still down would make the trial void.
+        (34, tuple(f"crash c{turn % 4 + 1} at {4 + 2 * turn}s for 200ms" for turn in range(14))),
     ],
     ids=["broker dies", "broker is deposed", "consumers die"],
 )
-def test_each_record_is_counted_exactly_once(faults: tuple[str, ...]) -> None:
-    result, record = run(20, *faults, load=COUNTING)
+def test_each_record_is_counted_exactly_once(seconds: int, faults: tuple[str, ...]) -> None:
+    result, record = run(seconds, *faults, load=COUNTING)
     assert result.checks[MODEL] == "valid"
     assert [result.harm[name].count for name in ("lost_writes", "lost_effects", "duplicated_effects")] == [0, 0, 0]
     assert result.leader_changes >= ("leader" in faults[0])
