@@ -4,7 +4,8 @@ The meaning is read from the name, so a plug-in needs no declaration. A name tha
 gives the longest allowances. :attr:`protocols.family.Family.background` takes a parameter out altogether.
 
 A configuration can say more by two optional properties. ``effective`` maps names to the seconds that apply where 0 or
-None stands for a preset. ``covers_work`` names the expiries that must be longer than the work for an operation to end.
+None stands for a preset. ``covers_work`` names the expiries and the waits before a retry, of servers or of clients,
+that must be longer than the work for an operation to end.
 """
 
 from __future__ import annotations
@@ -95,7 +96,9 @@ def durations(trial: Trial, family: Family, params: Mapping[str, Any]) -> list[D
     """
     found: dict[str, Duration] = {}
     of_mutant = brought(trial.protocol, trial.mutant, trial.params)
-    for config in build_configs(family, params, trial.nodes):
+    configs = build_configs(family, params, trial.nodes)
+    covering = {name for config in configs for name in getattr(config, "covers_work", ())}
+    for config in configs:
         struct, values = type(config), _values(config)
         for name, default in _values(struct()).items():
             if not name.endswith("_s") or name in found or name in family.background:
@@ -105,7 +108,7 @@ def durations(trial: Trial, family: Family, params: Mapping[str, Any]) -> list[D
             long = USUAL_S.get(meaning, LONG_DEFAULT_S) < seconds < trial.duration / 1e9
             # A mutant's own parameters are chosen so that its mistake shows within the usual time.
             counted = name not in of_mutant and (seconds > largest(default) or long)
-            server, covers = struct is family.server_config, name in getattr(config, "covers_work", ())
+            server, covers = struct is family.server_config, name in covering
             found[name] = Duration(name, value, seconds, meaning, bool(params.get(name)), counted, server, covers)
     return list(found.values())
 

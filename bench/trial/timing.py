@@ -116,6 +116,10 @@ def too_short(trial: Trial, found: Sequence[Duration], trip_s: float) -> Iterato
             answer_s = max((one.seconds for one in found if one.meaning == "answer" and one.given), default=0.0)
             least_s = max(2 * STEP_TRIPS * trip_s, answer_s)
             enough_s = WAITS * least_s
+        elif each.meaning == "interval" and each.covers_work:
+            # Each retry is new work, so retries that come sooner than the answer make the queue grow for ever.
+            least_s = work_s(found)
+            enough_s = MARGIN * _queue_s(trial, found, trip_s)
         else:
             continue
         if 0 < each.seconds <= SLACK * least_s:

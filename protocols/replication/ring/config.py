@@ -81,6 +81,11 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
         self.raft.validate(min(self.metadata_servers, nodes))
 
     @property
+    def covers_work(self) -> tuple[str, ...]:
+        """A replica cannot recognise a client's retry, and serves it again; see :mod:`bench.trial.durations`."""
+        return ("retry_s",)
+
+    @property
     def raft(self) -> RaftConfig:
         """The parameters of the metadata group."""
         return RaftConfig(election_timeout_s=self.election_timeout_s)

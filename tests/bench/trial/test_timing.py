@@ -55,6 +55,13 @@ def test_long_jobs_are_served_and_the_trial_stays_as_it_was_given() -> None:
     assert run_against(trial, "liveness") is None, "shrinking runs it in the same way"
 
 
+def test_clients_do_not_flood_a_slow_replica_with_retries() -> None:
+    trial = make_trial("ring", param={"work_s": "2s"}, rate=10, duration=1, clients=3)
+    assert derived(trial)["retry_s"] > 3 * 2, "all clients may be queued at one replica"
+    assert run_trial(trial)[0].checks["liveness"] == "valid"
+    assert not derived(make_trial("ring", param={"work_s": "10ms"}))
+
+
 def test_a_ttl_that_the_work_may_outlast_is_left_alone() -> None:
     assert "ttl_s" not in derived(make_trial("setnx", param={"work_s": 1, "recheck": False}))
     assert "ttl_s" not in derived(make_trial("setnx", param={"work_s": 1, "renew_s": 0.1}))
