@@ -14,6 +14,7 @@ import msgspec
 import pytest
 from click.testing import CliRunner
 
+from bench.checkers.table import model_named
 from bench.cli import main, store
 from bench.faults.spec import Crash, FaultRecord
 from bench.hunt.torture import torture
@@ -73,7 +74,10 @@ def assert_check_agrees(result: Result, record: RunRecord, folder: Path) -> None
         shown = harm_of(result.spec, prepare(result.spec)[0], record.history, lambda: events_of(record))
         assert found["harm"] == msgspec.to_builtins(shown if gone == store.OBSERVED else result.harm)
         happened = None if gone == store.OBSERVED else result.happened
-        assert found["models"] == list(promised(result.spec, prepare(result.spec)[0], happened))
+        models = promised(result.spec, prepare(result.spec)[0], happened)
+        if not record.emitted and gone != store.OBSERVED:  # No events were stored, so the recorded verdict stands.
+            models = tuple(model for model in models if model_named(model).kind != "events")
+        assert found["models"] == list(models)
         computed = {each["name"]: each["verdict"] for each in found["checks"]}
         assert len(found["checks"]) + len(found["not_applicable"]) >= len(found["models"])
         assert computed == {name: result.checks[name] for name in computed}
