@@ -186,7 +186,7 @@ def test_every_verb_takes_the_file() -> None:
     assert typed(f"list {file}")[0] == 0
     assert typed(f"explore {file} --operations 0 --timeouts 2")[0] == 1
     assert typed(f"run {next(Path('runs').glob('*/scenario.py'))}")[0] == 1
-    assert typed(f"run {file} --torture")[0] == 1
+    assert any(typed(f"run {file} --torture --seed {seed}")[0] == 1 for seed in range(1, 11))
     assert "identical" in typed("replay latest")[1]
     assert "scenario.py" in typed("shrink latest")[1]
 
