@@ -244,7 +244,7 @@ def test_a_changed_protocol_regenerates_its_result_and_the_page() -> None:
     assert "1 current" in python("-m", "bench.refresh").stdout
     before = page.read_text()
     (config,) = (each for each in Path("protocols/consensus/raft").glob("*.py") if READS in each.read_text())
-    edit(config, READS, READS.replace('"index"', '"log"'))
+    edit(config, READS, READS.replace('"index"', '"lease"'))  # A read no longer needs a round of messages.
     assert python("-m", "bench.refresh", "--check").returncode == 1
     assert (FOLDER / "provenance.json").stat().st_mtime_ns == written
     done = python("-m", "bench.refresh")
