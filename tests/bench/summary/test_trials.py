@@ -43,8 +43,11 @@ def test_keys_that_are_away_have_an_outage_while_the_others_are_served() -> None
 
 
 @pytest.mark.long
-@pytest.mark.parametrize(("rate", "seed", "overloaded"), [(85, 3, False), (90, 1, True), (90, 3, True)])
-def test_a_collapse_that_begins_late_is_overload(rate: int, seed: int, overloaded: bool) -> None:
-    """Near its capacity, Raft with one entry per round trip serves well until the clients' retries tip it over."""
-    result = simulated("raft", rate=rate, duration=30, seed=seed, invariants=False, **NARROW)
-    assert result.overloaded == overloaded and result.verdict != "invalid"
+def test_a_collapse_that_begins_late_is_overload() -> None:
+    """Near its capacity, a slow replica serves well until the clients' retries tip it over, which some seeds do."""
+    served = []
+    for seed in range(1, 17):
+        result = simulated("ring", nodes=1, param="work_s=10ms", rate=80, duration=30, seed=seed, invariants=False)
+        assert result.overloaded == (result.operations.info > 0) and result.verdict != "invalid", f"seed {seed}"
+        served += [result.operations.ok / (80 * 30)] * result.overloaded
+    assert len(served) < 16 and max(served) > 0.5, "some trials hold, and one collapses in its second half"
