@@ -23,6 +23,7 @@ from .labels import as_typed
 from .scales import nice_log, plain_log, round_steps
 
 if TYPE_CHECKING:
+    from matplotlib.artist import Artist
     from matplotlib.axes import Axes
     from matplotlib.figure import Figure
 
@@ -401,6 +402,10 @@ def _legend(axes: Axes, labels: Iterable[str], marks: Iterable[Any], **options: 
     axes.figure.legend(*zip(*entries, strict=True), loc="outside upper left", **options)
 
 
+MOST_VECTOR_BYTES = 300_000
+"""Beyond this size, the points and lines of a figure become pixels, so that its page stays small. Text stays text."""
+
+
 def to_svg(figure: Figure, title: str, prefix: str) -> str:
     """The figure as an inline SVG that takes the page's colours and width.
 
@@ -409,12 +414,13 @@ def to_svg(figure: Figure, title: str, prefix: str) -> str:
         title: read out by screen readers.
         prefix: put before every id, so that two figures of a page do not share any.
     """
-    import matplotlib as mpl
-
-    buffer = io.StringIO()
-    with mpl.rc_context({"svg.fonttype": "none", "svg.hashsalt": prefix, "font.family": "sans-serif"}):
-        as_typed(figure).savefig(buffer, format="svg", metadata={"Date": None, "Creator": None})
-    svg = buffer.getvalue()
+    svg = _saved(figure, prefix)
+    if len(svg) > MOST_VECTOR_BYTES:
+        for axes in figure.axes:
+            for artist in (*axes.lines, *axes.collections):
+                artist.set_rasterized(True)
+                _recolour(artist)  # Pixels cannot take the page's colours.
+        svg = min(svg, _saved(figure, prefix, dpi=2 * DPI), key=len)
     svg = svg[svg.index("<svg") :]
     svg = re.sub(r"<metadata>.*?</metadata>", "", svg, flags=re.DOTALL)
     svg = re.sub(r"<!--.*?-->", "", svg, flags=re.DOTALL)
@@ -428,6 +434,15 @@ def to_svg(figure: Figure, title: str, prefix: str) -> str:
         f'<svg xmlns="http://www.w3.org/2000/svg" xmlns:xlink="http://www.w3.org/1999/xlink" viewBox="{viewbox}" '
         f'class="figure" role="img" aria-label="{label}">{printable(body).strip()}'
     )
+
+
+def _saved(figure: Figure, salt: str, **options: Any) -> str:
+    import matplotlib as mpl
+
+    buffer = io.StringIO()
+    with mpl.rc_context({"svg.fonttype": "none", "svg.hashsalt": salt, "font.family": "sans-serif"}):
+        as_typed(figure).savefig(buffer, format="svg", metadata={"Date": None, "Creator": None}, **options)
+    return buffer.getvalue()
 
 
 def _for_page(tag: str, prefix: str) -> str:
@@ -462,7 +477,7 @@ def to_png(figure: Figure) -> bytes:
     return buffer.getvalue()
 
 
-def _recolour(figure: Figure) -> None:
+def _recolour(whole: Artist) -> None:
     """Put plain colours in place of the stand-ins, wherever an artist has one."""
     from matplotlib.colors import to_hex, to_rgba, to_rgba_array
     from matplotlib.text import Text
@@ -471,8 +486,8 @@ def _recolour(figure: Figure) -> None:
         alpha = to_rgba(colour)[3]
         return to_rgba(LIGHT.get(to_hex(colour), colour), alpha)
 
-    boxes = [each.get_bbox_patch() for each in figure.findobj(Text)]  # findobj does not see these
-    for artist in (*figure.findobj(), *boxes):
+    boxes = [each.get_bbox_patch() for each in whole.findobj(Text)]  # findobj does not see these
+    for artist in (*whole.findobj(), *boxes):
         for name in ("color", "facecolor", "edgecolor", "markerfacecolor", "markeredgecolor"):
             read, write = getattr(artist, f"get_{name}", None), getattr(artist, f"set_{name}", None)
             if read is None or write is None:

@@ -9,10 +9,12 @@ from typing import TYPE_CHECKING, Any
 
 import msgspec
 import pytest
+from matplotlib.colors import to_hex
+from matplotlib.figure import Figure
 
 from bench.checkers import Verdict
 from bench.errors import UsageError
-from bench.report import model, render
+from bench.report import model, plots, render
 from bench.report.model import number_text, seconds_text
 from bench.stats.assess import failed
 from bench.sweep import Conclusion, Description, Panel, Row, RunFolder, SweepResult
@@ -315,3 +317,15 @@ def test_rates_that_a_sweep_measures_are_no_times(tmp_path: Path) -> None:
     table = model.cell_table(SweepResult(tmp_path, description(), (row,)))
     shown = {column.name: cell.text for column, cell in zip(table.columns, table.rows[0], strict=True)}
     assert (shown["rate"], shown["stall"]) == (number_text(1080.0), "250 ms")
+
+
+@pytest.mark.parametrize(("points", "pixels"), [(30, False), (5_000, True)])
+def test_only_a_crowded_plot_has_its_points_as_pixels(points: int, pixels: bool) -> None:
+    with plots.style():
+        figure = Figure()
+        axes = figure.subplots()
+        axes.plot(range(points), "o", markerfacecolor=plots.PAPER)
+        axes.set_xlabel("nodes")
+        svg = plots.to_svg(figure, "title", "p")
+    assert ("<image" in svg) == pixels and ">nodes</text>" in svg and len(svg) < plots.MOST_VECTOR_BYTES
+    assert (to_hex(axes.lines[0].get_markerfacecolor()) == "#ffffff") == pixels, "hollow points stay hollow"
