@@ -51,7 +51,7 @@ if __name__ == "__main__":
 """
 
 
-MUTANT = "leader-counts-unsynced"
+MUTANT = "vote-not-persisted"
 
 
 def kept(mutant: str = MUTANT) -> Path:
@@ -67,12 +67,12 @@ class TestShrink:
         folder = kept()
         done = bench("shrink", folder, "--budget", "600")
         assert done.exit_code == 0, done.output
-        assert "leader_completeness" in done.stdout
+        assert "election_safety" in done.stdout
         assert re.search(r"became 1 fault, \d operations?, [1-4]\d steps", done.stdout)
         script = tmp_path / folder / "scenario.py"
         again = bench("run", script)
         assert again.exit_code == 1
-        assert "INVALID: leader_completeness" in again.stdout
+        assert "INVALID: election_safety" in again.stdout
         assert "crashes" in again.stdout
         by_python = subprocess.run([sys.executable, str(script)], capture_output=True, text=True, check=False)
         assert by_python.returncode == 1, by_python.stderr

@@ -56,7 +56,7 @@ def test_the_steps_of_a_run_can_all_be_carried_out_again(seed: int) -> None:
 
 
 def test_any_part_of_a_schedule_is_a_schedule() -> None:
-    trial, check = failing("leader-counts-unsynced")
+    trial, check = failing("vote-not-persisted")
     steps = recorded(trial, check).steps
     for part in (steps[::2], steps[1::3], steps[100:], tuple(reversed(steps))):
         play(trial, part, check)
@@ -67,7 +67,7 @@ def test_any_part_of_a_schedule_is_a_schedule() -> None:
     ("mutant", "most_faults", "most_steps"),
     [
         ("double-vote", 1, 30),
-        pytest.param("leader-counts-unsynced", 1, 45, marks=pytest.mark.long),
+        pytest.param("vote-not-persisted", 1, 45, marks=pytest.mark.long),
         pytest.param("corrupt-disk-trusted", 4, 60, marks=pytest.mark.long),
     ],
 )
@@ -141,7 +141,7 @@ def test_what_is_kept_fails_by_itself_where_a_write_was_denied_after_it_was_read
 
 @pytest.mark.long
 def test_who_is_interrupted_has_the_smallest_so_far() -> None:
-    trial, check = failing("leader-counts-unsynced")
+    trial, check = failing("vote-not-persisted")
     before = recorded(trial, check)
     calls = [0]
 
@@ -159,7 +159,7 @@ def test_who_is_interrupted_has_the_smallest_so_far() -> None:
 
 @pytest.mark.long
 def test_a_budget_ends_it() -> None:
-    trial, check = failing("leader-counts-unsynced")
+    trial, check = failing("vote-not-persisted")
     ticks = iter(range(10_000))
     shrinker = UntimedShrinker(recorded(trial, check), budget_s=20, clock=lambda: float(next(ticks)))
     shrinker.run()
@@ -170,7 +170,7 @@ def test_a_budget_ends_it() -> None:
 
 
 def test_a_run_that_does_not_fail_is_not_shrunk() -> None:
-    trial, check = failing("leader-counts-unsynced")
+    trial, check = failing("vote-not-persisted")
     assert not shrink(replace_mutant(trial), check, Shrunk(check, ""))
 
 
