@@ -72,9 +72,10 @@ def test_trials_confirm_the_setting(typed: str, tmp_path: Path) -> None:
 @pytest.mark.parametrize("system", locks.SERVICES)
 def test_the_formulas_agree_with_trials(system: str) -> None:
     given = situation(NAME, f"system={system} timeout=40s pauses=..90s")
+    # A simulated client pauses between its attempts to reconnect, for up to 6% of the failover that it rides out.
     within, beyond = (
         [locks.sessions(system, 40, "..90s", failover, 25, seed) for seed in seeds]
-        for failover, seeds in ((0.95 * given.rides_out(40), range(8)), (1.2 * given.rides_out(40), range(8, 16)))
+        for failover, seeds in ((0.9 * given.rides_out(40), range(8)), (1.2 * given.rides_out(40), range(8, 16)))
     )
     check_share(within + beyond, "paused", given.lost(40) / given.per_year)
     assert not any(each["failover"] for each in within) and sum(each["failover"] for each in beyond) > 20
