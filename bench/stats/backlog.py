@@ -34,6 +34,7 @@ def backlog_grows(history: History, start: int, end: int) -> bool:
     response = answered - history.intended[served]
     due, ended = np.sort(history.intended), np.sort(history.completed)
     waiting = np.searchsorted(due, answered, "right") - np.searchsorted(ended, answered, "right")
+    unloaded = _unloaded(history)
 
     def grows(since: int, until: int) -> bool:
         places = np.searchsorted(answered, np.linspace(since, until, PARTS + 1))
@@ -47,10 +48,20 @@ def backlog_grows(history: History, start: int, end: int) -> bool:
         return (
             all(before < after for before, after in pairwise(lowest))
             and remained > max(LEAST_GROWTH, 2 * math.sqrt(arrivals))
-            and float(np.median(response[parts[-1]])) > SLOWER * float(np.median(response[parts[0]]))
+            and float(np.median(response[parts[-1]])) > SLOWER * max(float(np.median(response[parts[0]])), unloaded)
         )
 
     return any(grows(*window) for window in _windows(int(answered[0]), int(answered[-1]) + 1))
+
+
+def _unloaded(history: History) -> float:
+    """The response of the slower ones among a trial's first requests, which found no backlog.
+
+    Where some requests are slow by themselves, the quick ones are answered first and the others accumulate for a while.
+    """
+    served = np.flatnonzero(history.outcome == OK)
+    first = served[np.argsort(history.intended[served])[: PARTS * PARTS]]
+    return float(np.quantile(history.completed[first] - history.intended[first], 0.75))
 
 
 def _windows(start: int, end: int) -> Iterator[tuple[int, int]]:

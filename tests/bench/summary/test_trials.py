@@ -25,8 +25,7 @@ def test_overload_is_no_violation_and_exits_as_a_void_trial() -> None:
 
 
 def test_a_valid_run_says_why_it_exits_with_3() -> None:
-    crashes = ["crash n1 at 300ms for 10ms", "crash n1 at 600ms for 10ms"]
-    result = simulated("idempotency", nodes=1, rate=1000, duration=1, loss=0.3, seed=1, fault=crashes)
+    result = simulated("raft", rate=150, duration=1, **NARROW)
     assert (result.verdict, result.exit_code()) == ("valid", 3)
     assert closing_line(result).plain.startswith("VALID; the system was overloaded")
 
@@ -34,6 +33,12 @@ def test_a_valid_run_says_why_it_exits_with_3() -> None:
 def test_a_stall_and_a_slow_network_are_no_overload() -> None:
     assert not simulated("raft", rate=200, duration=2, fault="pause servers at 500ms for 1s").overloaded
     assert not simulated("abd", rate=200, duration=1.5, latency="100ms").overloaded
+
+
+def test_slow_reads_beside_quick_writes_are_no_overload() -> None:
+    options = {"rate": 66, "clients": 64, "keys": 4, "write_share": 0.25, "duration": 1}
+    results = [simulated("mvcc", param=["think_s=500ms", "retry_s=2s"], seed=seed, **options) for seed in range(1, 5)]
+    assert not any(result.overloaded for result in results)
 
 
 def test_keys_that_are_away_have_an_outage_while_the_others_are_served() -> None:
