@@ -101,7 +101,9 @@ class Shell:
             (folder / ".bin" / name).chmod(0o755)
         path = os.pathsep.join(map(str, (folder / ".site", folder, ROOT)))
         programs = f"{folder / '.bin'}{os.pathsep}{os.environ['PATH']}"
-        self.env = {**os.environ, "PATH": programs, "PYTHONPATH": path, "COLUMNS": "100"}
+        # In what it takes for a worker of xdist, a page's pytest would disable its benchmarks.
+        inherited = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_XDIST")}
+        self.env = {**inherited, "PATH": programs, "PYTHONPATH": path, "COLUMNS": "100"}
         self.ray: Raylets | None = None
 
     def start_ray(self) -> None:

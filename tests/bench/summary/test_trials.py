@@ -25,7 +25,7 @@ def test_overload_is_no_violation_and_exits_as_a_void_trial() -> None:
 
 
 def test_a_valid_run_says_why_it_exits_with_3() -> None:
-    result = simulated("raft", rate=150, duration=1, **NARROW)
+    result = simulated("raft", rate=120, duration=3, **NARROW)
     assert (result.verdict, result.exit_code()) == ("valid", 3)
     assert closing_line(result).plain.startswith("VALID; the system was overloaded")
 
