@@ -254,9 +254,10 @@ def test_a_changed_protocol_regenerates_its_result_and_the_page() -> None:
 
 
 @pytest.mark.long
-@pytest.mark.timeout(3600)
-def test_the_published_results_are_current() -> None:
-    done = python("-m", "bench.refresh", "--check", cwd=ROOT)
+@pytest.mark.parametrize("section", sorted({each.parts[-3] for each in ROOT.glob("results/*/*/provenance.json")}))
+def test_the_published_results_are_current(section: str) -> None:
+    """Together they take half an hour, which as one test may not fit into a shard."""
+    done = python("-m", "bench.refresh", "--check", section, cwd=ROOT)
     assert done.returncode == 0, f"run make results:\n{done.stdout}{done.stderr}"
 
 
