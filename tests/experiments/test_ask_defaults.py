@@ -13,11 +13,15 @@ from .asked import answered, worded
 CASES = [
     ("gossip", "members=300", "Depends on stalls, which you did not give: "),
     ("gossip", "members=3 stalls=8s", "Unsafe, assuming 10 stalls per node and day: "),
-    ("failure-detector", "nodes=2 pauses=1s phi=16", "Too slow, assuming detection=35s: "),
+    (
+        "failure-detector",
+        "nodes=2 pauses=1s phi=16",
+        "Safe, but a threshold of 16 detects a crash in 37 s or more, not within 35 s.",
+    ),
     ("lock-ttl", "ttl=5s", "Unsafe, assuming jobs of 1 to 10 s: "),
     ("lock-ttl", "ttl=1s renew=800ms", "Unsafe, assuming jobs of 1 to 10 s"),
     ("lock-ttl", "job=1s..10s pauses=..1s", "Safe: "),
-    ("session-timeout", "pauses=..2s", "Safe, assuming a failover of 2 s and kazoo's timeout: "),
+    ("session-timeout", "pauses=..2s", "Depends on failover, which you did not give: "),
     ("leader-lease", "pauses=..20s", "Unsafe, assuming 100 pauses per day: "),
     ("election-timeout", "syncs=..20ms", "Depends on stalls, which you did not give: "),
     ("election-timeout", "stalls=900ms", "Unsafe, assuming 10 stalls per day: "),

@@ -234,7 +234,7 @@ class Outcome:
             deciding[f"{noun}-rate"] = Assumed(f"{PER_DAY:g} {noun}s per node and day", ("100/day",))
         subject, but = setting if risk.standing == "impossible" else "it", ""
         if not _quick(given, now):
-            but = f"{subject} detects a crash too late ({_detects(now)} or more)"
+            but = f"{subject} detects a crash in {_detects(now)} or more, not within {shown(given.detection_s, 's')}"
         elif chosen is not now:
             but = f"{subject} is too close to the measured {noun}s"
         if now.setting.fault:
