@@ -34,7 +34,6 @@ def backlog_grows(history: History, start: int, end: int) -> bool:
     response = answered - history.intended[served]
     due, ended = np.sort(history.intended), np.sort(history.completed)
     waiting = np.searchsorted(due, answered, "right") - np.searchsorted(ended, answered, "right")
-    unloaded = _unloaded(history)
 
     def grows(since: int, until: int) -> bool:
         places = np.searchsorted(answered, np.linspace(since, until, PARTS + 1))
@@ -48,20 +47,25 @@ def backlog_grows(history: History, start: int, end: int) -> bool:
         return (
             all(before < after for before, after in pairwise(lowest))
             and remained > max(LEAST_GROWTH, 2 * math.sqrt(arrivals))
-            and float(np.median(response[parts[-1]])) > SLOWER * max(float(np.median(response[parts[0]])), unloaded)
+            and float(np.median(response[parts[-1]]))
+            > SLOWER * max(float(np.median(response[parts[0]])), _unloaded(history, since))
         )
 
     return any(grows(*window) for window in _windows(int(answered[0]), int(answered[-1]) + 1))
 
 
-def _unloaded(history: History) -> float:
-    """The response of the slower ones among a trial's first requests, which found no backlog.
+def _unloaded(history: History, since: int) -> float:
+    """The response of the slower ones among requests that found no backlog.
 
     Where some requests are slow by themselves, the quick ones are answered first and the others accumulate for a while.
+    A trial's first requests are such a sample unless a fault held them up, so those of the window count if quicker.
     """
     served = np.flatnonzero(history.outcome == OK)
-    first = served[np.argsort(history.intended[served])[: PARTS * PARTS]]
-    return float(np.quantile(history.completed[first] - history.intended[first], 0.75))
+    served = served[np.argsort(history.intended[served])]
+    response = history.completed[served] - history.intended[served]
+    firsts = 0, int(np.searchsorted(history.intended[served], since))
+    samples = [response[first : first + PARTS * PARTS] for first in firsts]
+    return min(float(np.quantile(sample, 0.75)) for sample in samples if len(sample))
 
 
 def _windows(start: int, end: int) -> Iterator[tuple[int, int]]:

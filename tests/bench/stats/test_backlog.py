@@ -1,0 +1,26 @@
+"""The rule for overload, on the history of a single queue whose service is known."""
+
+from __future__ import annotations
+
+from bench.history import OK, History, HistoryBuilder
+from bench.stats.backlog import backlog_grows
+
+MS = 1_000_000
+SECOND = 1000 * MS
+
+
+def queue(*, paused_until: int, slow_from: int) -> History:
+    """Twenty seconds of 100 requests per second. Each takes 2 ms, and 12 ms once the server is slow."""
+    builder = HistoryBuilder()
+    free = paused_until
+    for number, due in enumerate(range(0, 20 * SECOND, 10 * MS)):
+        free = max(free, due) + (12 * MS if due >= slow_from else 2 * MS)
+        read = {"process": number, "client": 0, "function": 0, "key": 0, "argument": 0, "expected": 0, "result": 0}
+        builder.add(**read, intended=due, invoked=due, completed=free, outcome=OK)
+    return builder.build()
+
+
+def test_a_pause_at_the_start_does_not_hide_a_later_overload() -> None:
+    paused = 3 * SECOND
+    assert backlog_grows(queue(paused_until=paused, slow_from=12 * SECOND), paused, 20 * SECOND)
+    assert not backlog_grows(queue(paused_until=paused, slow_from=20 * SECOND), paused, 20 * SECOND)
