@@ -9,20 +9,28 @@ from bench.faults.spec import Nemesis
 from bench.hunt.shrink.shrink import Shrunk, shrink
 from bench.hunt.torture import torture
 from bench.run import run_trial
+from bench.trial import Trial
 
 MS = 1_000_000
 
 
-def test_two_hundred_faults_become_five_or_fewer(benchmark: Any) -> None:
-    """In CPU time, which is the time it takes on a machine that does nothing else."""
+def failing_after_many_faults() -> Trial:
+    """The first seed that loses a committed entry in a run of at least 200 faults."""
     nemesis = Nemesis(
         kinds=("crash", "partition", "pause", "crash-at-write"), interval=16 * MS, length=50 * MS, quiet=100 * MS
     )
     mutant = "log-comparison-by-length"
-    trial = torture("raft", 16, mutant, duration=5000 * MS, nemesis=nemesis, liveness=1, extremes=())
-    result, _ = run_trial(trial)
-    assert "leader_completeness" in [verdict.name for verdict in result.violations]
-    assert len(result.faults) >= 200
+    for seed in range(1, 200):
+        trial = torture("raft", seed, mutant, duration=5000 * MS, nemesis=nemesis, liveness=1, extremes=())
+        result, _ = run_trial(trial)
+        if len(result.faults) >= 200 and "leader_completeness" in [verdict.name for verdict in result.violations]:
+            return trial
+    raise AssertionError("no seed fails after 200 faults")
+
+
+def test_two_hundred_faults_become_five_or_fewer(benchmark: Any) -> None:
+    """In CPU time, which is the time it takes on a machine that does nothing else."""
+    trial = failing_after_many_faults()
     found = Shrunk("leader_completeness", "")
     began = time.process_time()
     assert benchmark.pedantic(lambda: shrink(trial, "leader_completeness", found, budget_s=300))

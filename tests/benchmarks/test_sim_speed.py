@@ -5,7 +5,6 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
-from heapq import heappop, heappush
 from itertools import count
 from statistics import median
 from time import perf_counter
@@ -20,14 +19,13 @@ from bench.trial import ServiceTimes
 from protocols.consensus.raft import ClientConfig, RaftConfig, family
 from protocols.node import Outcome
 from protocols.requests import Read, Write
+from tests.benchmarks.yardstick import REFERENCE_HEAP, bare_heap
 
 MS = 1_000_000
 SECOND = 1000 * MS
 CLIENTS = 16
 EVENTS_A_SECOND = 150_000
 EVENTS_A_SECOND_WATCHED = 40_000
-HEAP_SHARE = 0.07
-"""``EVENTS_A_SECOND`` for a slower machine: its share of the bare heap on one that reaches it (2.1 million)."""
 IDLE_HOUR_S = 20
 GIB = 2**30
 NODES = 10_000
@@ -61,19 +59,6 @@ def raft(clients: int, **options: Any) -> World:
     return world
 
 
-def bare_heap(events: int) -> float:
-    """Events a second of a loop that does nothing but take the next event and put another: what Python allows."""
-    heap: list[tuple[int, int, int, Any, Any, Any]] = []
-    sequence = count()
-    for number in range(100):
-        heappush(heap, (number * 7919 % 1000, next(sequence), 0, None, None, None))
-    began = perf_counter()
-    for _ in range(events):
-        time, _sequence, code, machine, a, b = heappop(heap)
-        heappush(heap, (time + 1000, next(sequence), code, machine, a, b))
-    return events / (perf_counter() - began)
-
-
 def share_of_bare_heap(slices: int, **options: Any) -> float:
     """The median over short slices in turns, so that both meet the same load on the machine."""
     world, shares = raft(CLIENTS, **options), []
@@ -85,7 +70,10 @@ def share_of_bare_heap(slices: int, **options: Any) -> float:
 
 
 def measured(benchmark: BenchmarkFixture, length: int, **options: Any) -> float:
-    """Events a second of the Raft world over ``length`` ns of virtual time, best of three."""
+    """Events a second of the Raft world over ``length`` ns of virtual time, best of three.
+
+    On a machine that is slower than the reference, it is the rate that the reference would reach.
+    """
     rates = []
 
     def setup() -> tuple[tuple[World], dict[str, Any]]:
@@ -100,7 +88,9 @@ def measured(benchmark: BenchmarkFixture, length: int, **options: Any) -> float:
     benchmark.pedantic(run, setup=setup, rounds=3 if benchmark.enabled else 1)
     benchmark.extra_info["events_a_second"] = round(max(rates))
     if benchmark.enabled:
-        benchmark.extra_info["share_of_bare_heap"] = round(share_of_bare_heap(30, **options), 4)
+        share = share_of_bare_heap(30, **options)
+        benchmark.extra_info["share_of_bare_heap"] = round(share, 4)
+        rates.append(share * REFERENCE_HEAP)
     return max(rates)
 
 
@@ -108,7 +98,7 @@ def test_raft_under_load(benchmark: BenchmarkFixture) -> None:
     """Tracing, codec, hash and invariants off."""
     rate = measured(benchmark, 2 * SECOND if benchmark.enabled else SECOND // 10, hashing=False)
     if benchmark.enabled:
-        assert rate > EVENTS_A_SECOND or benchmark.extra_info["share_of_bare_heap"] > HEAP_SHARE
+        assert rate > EVENTS_A_SECOND
 
 
 def test_raft_under_load_with_invariants_and_hash(benchmark: BenchmarkFixture) -> None:

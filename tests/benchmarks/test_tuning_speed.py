@@ -11,6 +11,7 @@ from bench.tune.log import Measurement
 from bench.tune.measuring import Wanted
 from bench.tune.search import run
 from tests.bench.tune import studies
+from tests.benchmarks.yardstick import REFERENCE_HEAP, bare_heap
 
 
 def instant(wanted: Sequence[Wanted]) -> list[Measurement]:
@@ -34,5 +35,6 @@ def test_optuna_takes_under_5_ms_a_candidate(benchmark: Any, sampler: Any) -> No
     each_ms = found.optuna_s / len(found.candidates) * 1e3
     benchmark.extra_info["ms a candidate"] = round(each_ms, 2)
     print(f"{sampler}: {each_ms:.2f} ms of CPU a candidate in Optuna")
+    slowdown = max(1.0, REFERENCE_HEAP / bare_heap(500_000))
     # Without --benchmark-enable other tests run beside it: twice as much is let pass.
-    assert each_ms < (5.0 if benchmark.enabled else 10.0)
+    assert each_ms / slowdown < (5.0 if benchmark.enabled else 10.0)
