@@ -255,19 +255,21 @@ def scatter(axes: Axes, pairs: Sequence[Pair], palette: Sequence[Any]) -> None:
 
 
 def label(axes: Axes, outliers: Sequence[Pair]) -> None:
-    """Names beside the diagonal: above it where there is room, and apart if their points lie close together."""
+    """Names beside the diagonal: above it where there is room, and each on a line of its own."""
     from bench.report.plots import INK
 
     low, high = axes.get_xlim()
-    for place, pair in enumerate(outliers):
-        x, y = pair.simulated.value * 1e3, pair.measured.value * 1e3
-        neighbours = sum(0.8 < other.simulated.value / pair.simulated.value < 1.25 for other in outliers[:place])
-        side = 1 if math.log(x / low, high / low) < 0.3 or y < x else -1
+    lowest_free = {1: 0.0, -1: 0.0}
+    for pair in sorted(outliers, key=lambda pair: pair.simulated.value * pair.measured.value):
+        x, y = (math.log(each.value * 1e3 / low, high / low) for each in (pair.simulated, pair.measured))
+        side = 1 if x < 0.3 or y < x else -1
+        height = max(y - side * 0.06, lowest_free[side])
+        lowest_free[side] = height + 0.05
         axes.annotate(
             pair.protocol,
             (x, y),
-            xytext=(30 * side, -side * (24 + 16 * neighbours)),
-            textcoords="offset points",
+            xytext=(x + side * 0.09, height),
+            xycoords="axes fraction",
             horizontalalignment="left" if side > 0 else "right",
             verticalalignment="center",
             arrowprops={"arrowstyle": "-", "color": INK, "linewidth": 0.4, "relpos": (side < 0, 0.5), "patchA": None},
