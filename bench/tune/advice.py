@@ -62,7 +62,7 @@ def spanned(found: Estimate, unit: str) -> str:
 
 UNSETTLED = "Not settled:"
 """How a sentence begins that doubts whether the recommended setting keeps a constraint."""
-ALIKE = "These trials cannot distinguish it from"
+ALIKE = "These trials cannot distinguish the choice from"
 """How a sentence begins that says that the lead of the recommended setting may be chance."""
 EXTREME = "Where "
 """How a sentence begins that names the best setting for one objective alone."""
