@@ -31,13 +31,8 @@ def fullest(nodes: Sequence[Sequence[int]], replicas: int, racks: int) -> list[f
     return [TokenRing(points[:size], replicas, racks).spread()[0] for size in sizes]
 
 
-@pytest.mark.long
-@pytest.mark.external
-def test_every_ring_is_as_even_as_that_of_the_jar(tmp_path: Path) -> None:
-    if not (java := CASSANDRA.path()) or not Path(java).resolve().with_name("javac").exists():
-        pytest.skip("needs the jars of Cassandra and a JDK that suits it")
-    kinds = [(tokens, *shape) for tokens in SIZES for shape in SHAPES]
-    cases = [(BEFORE_A_TIE.get(kind, SIZES[kind[0]]), *kind) for kind in kinds]
+def differing(cases: Sequence[tuple[int, ...]], java: str, tmp_path: Path) -> list[tuple[int, ...]]:
+    """Those of the cases, as nodes, tokens, replicas and racks, for which one run of the jar builds another ring."""
     (logging := tmp_path / "logback.xml").write_text('<configuration><root level="OFF"/></configuration>')
     flags = [*SMALL, "-Dchronicle.analytics.disable=true", f"-Dlogback.configurationFile={logging}"]
     done = subprocess.run(
@@ -48,9 +43,22 @@ def test_every_ring_is_as_even_as_that_of_the_jar(tmp_path: Path) -> None:
         check=True,
     )
     printed = (list(map(int, line.split()[1:])) for line in done.stdout.splitlines() if line.startswith("tokens "))
-    differing = []
+    found = []
     for case in cases:
         real, ours = (fullest(each, *case[2:]) for each in (list(islice(printed, case[0])), allocate_all(*case)))
         if ours != pytest.approx(real, abs=1e-6):
-            differing.append((case, round(float(np.abs(np.subtract(ours, real)).max()), 4)))
-    assert not differing
+            found.append(case)
+    return found
+
+
+@pytest.mark.long
+@pytest.mark.external
+def test_every_ring_is_as_even_as_that_of_the_jar(tmp_path: Path) -> None:
+    if not (java := CASSANDRA.path()) or not Path(java).resolve().with_name("javac").exists():
+        pytest.skip("needs the jars of Cassandra and a JDK that suits it")
+    kinds = [(tokens, *shape) for tokens in SIZES for shape in SHAPES]
+    cases = [(BEFORE_A_TIE.get(kind, SIZES[kind[0]]), *kind) for kind in kinds]
+    # The jar draws its first tokens at random, and so breaks further ties either way. Ours must be one of its rings.
+    for _ in range(12):
+        cases = cases and differing(cases, java, tmp_path)
+    assert not cases
