@@ -149,7 +149,7 @@ class Cluster(Processes, Started, Generic[S]):
             role.program.install(member)
 
     async def _assign_ports(self) -> None:
-        """Only after the installation, which takes seconds in which others may take a port that was free."""
+        """Only after the installation, which takes seconds in which other programs may take a port that was free."""
         for name, member in self.member.items():
             labels = member.role.program.ports
             member.ports = dict(zip(labels, self.servers.ports(name, len(labels)), strict=True))

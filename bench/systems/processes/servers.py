@@ -12,14 +12,12 @@ import importlib
 import os
 import shutil
 import signal
-import socket
 import subprocess
 import tempfile
 import time
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from pathlib import Path
-from random import sample
 from signal import Signals
 from threading import RLock
 from types import TracebackType
@@ -33,13 +31,10 @@ from ...runtime.ray.machine.listen import PORTS, allowed_ports
 from ...runtime.ray.workers.cluster import Janitor
 from .disks import Disk
 from .environment import account, open_to_all, server_environment
+from .ports import LOOPBACK as LOOPBACK
+from .ports import free_ports as free_ports
+from .ports import reserve_ports
 from .sockets import descendants, holds, sockets_at
-
-LOOPBACK = "127.0.0.1"
-
-QUIET_PORTS = range(20000, 32768)
-"""Above Ray's, and below those from which Linux draws for outgoing connections: one of those could take a member's port
-before the member listens, or while it is down."""
 
 START_S = 30.0
 """Seconds after which a member that does not serve never will."""
@@ -51,26 +46,6 @@ LOG_BYTES = 1_000_000
 """How much of the end of each log a trial keeps."""
 REQUEST_TIMEOUT = "how long a client waits for an answer; at most a fifth of the load, where nothing is said"
 """What the setting ``request_timeout_s``, which all systems have, does."""
-
-
-def free_ports(count: int, address: str = LOOPBACK, allowed: Sequence[int] = ()) -> list[int]:
-    """Different ports of an address at which nobody listens now, from the allowed ones if any are named.
-
-    Raises:
-        HarnessError: there are not so many.
-    """
-    sockets: list[socket.socket] = []
-    family = socket.AF_INET6 if ":" in address else socket.AF_INET
-    for port in sample(allowed, len(allowed)) if allowed else [*sample(QUIET_PORTS, 4 * count), *[0] * count]:
-        if len(sockets) < count:
-            with suppress(OSError):
-                sockets.append(socket.create_server((address, port), family=family))
-    ports: list[int] = [each.getsockname()[1] for each in sockets]
-    for each in sockets:
-        each.close()
-    if len(ports) < count:
-        raise HarnessError(f"only {len(ports)} of {count} ports that servers need are free at {address}")
-    return ports
 
 
 class Servers:
@@ -92,7 +67,7 @@ class Servers:
         """``address``: where they are to listen. ``apart``: the janitor must not be a child of this process."""
         self.what = what
         self._address = address
-        self._given: set[int] = set()
+        self._reserved = ExitStack()
         try:
             disk = disk_folder()
         except RuntimeError as error:
@@ -121,16 +96,13 @@ class Servers:
         return self._address
 
     def ports(self, name: str, count: int) -> list[int]:
-        """Free ports of that address; none is returned twice.
+        """Free ports of that address. They stay reserved until :meth:`close`, also while the member is down.
 
         Raises:
             HarnessError: there are not so many.
         """
         allowed = allowed_ports("" if self._address == LOOPBACK else os.environ.get(PORTS, ""))
-        free = free_ports(count + len(self._given), self._address, allowed if allowed[0] else ())
-        ports = [port for port in free if port not in self._given][:count]
-        self._given.update(ports)
-        return ports
+        return reserve_ports(self._reserved, count, self._address, allowed if allowed[0] else ())
 
     def make_folder(self, name: str) -> None:
         """Create the data folder of a member, which has the member's name."""
@@ -346,6 +318,7 @@ class Servers:
             for name in self._running:
                 self.signal(name, signal.SIGKILL)
             self._running.clear()
+            self._reserved.close()
             for disk in self._disks.values():
                 disk.close()
             shutil.rmtree(self.folder, ignore_errors=True)

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, ClassVar, cast
 from ...errors import UsageError
 from ..interface import Client, Group, Refused, Unsure
 from ..processes.groups import LocalGroup, settings_of
-from ..processes.servers import REQUEST_TIMEOUT, free_ports
+from ..processes.servers import REQUEST_TIMEOUT
 
 if TYPE_CHECKING:
     from ..proxy.links import Links
@@ -76,7 +76,7 @@ class PySyncObjGroup(LocalGroup):
         super().__init__("pysyncobj", nodes)
         self.timeout_s = settings["request_timeout_s"]
         self._election_s = settings["election_timeout_s"]
-        ports = free_ports(2 * nodes)
+        ports = self.servers.ports(self.members[0], 2 * nodes)
         self._peers = dict(zip(self.members, ports[:nodes], strict=True))
         self._ports = dict(zip(self.members, ports[nodes:], strict=True))
         self._links = links

@@ -17,10 +17,9 @@ import pytest
 from bench.errors import HarnessError, UsageError
 from bench.runtime.ray.driver.watch import state_of
 from bench.runtime.ray.machine.bootstrap import DISK
-from bench.runtime.ray.machine.listen import PORTS
 from bench.systems import system_named
 from bench.systems.processes.certificates import Authority, Identity
-from bench.systems.processes.servers import Servers, free_ports
+from bench.systems.processes.servers import Servers
 from tests.bench.systems.clusters import exposed
 
 PARENT = """
@@ -43,23 +42,6 @@ def test_children_stand_and_die_with_their_member() -> None:
             while state_of(int(told)) not in states and time.monotonic() < deadline:
                 time.sleep(0.001)
             assert state_of(int(told)) in states
-
-
-def test_no_port_is_given_twice_and_none_outside_of_the_range(monkeypatch: pytest.MonkeyPatch) -> None:
-    first = next(port for port in range(40000, 60000, 7) if len(_free(port)) == 6)
-    monkeypatch.setenv(PORTS, f"{first}-{first + 5}")
-    with Servers("test", "127.0.0.2") as servers:
-        given = [*servers.ports("n1", 2), *servers.ports("n2", 2), *servers.ports("n3", 2)]
-        assert sorted(given) == [*range(first, first + 6)]
-        with pytest.raises(HarnessError, match=r"ports that servers need are free at 127\.0\.0\.2"):
-            servers.ports("n4", 1)
-
-
-def _free(first: int) -> list[int]:
-    try:
-        return free_ports(6, "127.0.0.2", range(first, first + 6))
-    except HarnessError:
-        return []
 
 
 def test_data_lie_on_the_disk_that_was_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -1,0 +1,69 @@
+"""Ports for servers, which stay reserved before a server has started and while it is down."""
+
+from __future__ import annotations
+
+import errno
+import socket
+from collections.abc import Sequence
+from contextlib import ExitStack
+
+from ...errors import HarnessError
+from ...runtime.ray.machine.listen import claim, in_any_order, no_free_port
+
+LOOPBACK = "127.0.0.1"
+
+QUIET_PORTS = range(20000, 32768)
+"""Above Ray's, and below those from which Linux draws for outgoing connections: one of those could take a member's port
+before the member listens, or while it is down."""
+
+
+def reserve_ports(until: ExitStack, count: int, address: str = LOOPBACK, allowed: Sequence[int] = ()) -> list[int]:
+    """Free ports of an address, which no other part of quorumbench on this machine takes until the stack is closed.
+
+    They are from the allowed ones, if any are named.
+
+    Raises:
+        HarnessError: there are not so many. None is reserved then.
+    """
+    ports: list[int] = []
+    candidates = in_any_order(allowed or QUIET_PORTS)
+    with ExitStack() as claims:
+        while len(ports) < count:
+            if (port := next(candidates, None)) is None:
+                raise no_free_port(allowed, address) if allowed else _all_in_use(address)
+            if (held := claim(port)) is None:
+                continue
+            claims.enter_context(held)
+            if _unused(address, port):
+                ports.append(port)
+            else:
+                held.close()
+        until.push(claims.pop_all())
+    return ports
+
+
+def free_ports(count: int, address: str = LOOPBACK, allowed: Sequence[int] = ()) -> list[int]:
+    """Ports that are free now. They are not reserved, so servers should use :meth:`.servers.Servers.ports`.
+
+    Raises:
+        HarnessError: there are not so many.
+    """
+    with ExitStack() as briefly:
+        return reserve_ports(briefly, count, address, allowed)
+
+
+def _unused(address: str, port: int) -> bool:
+    """Whether a server could listen there now."""
+    try:
+        socket.create_server((address, port), family=socket.AF_INET6 if ":" in address else socket.AF_INET).close()
+    except OSError as error:
+        if error.errno != errno.EADDRINUSE:
+            raise HarnessError(f"no server can listen at {address}: {error.strerror}") from None
+        return False
+    return True
+
+
+def _all_in_use(address: str) -> HarnessError:
+    return HarnessError(
+        f"no port from {QUIET_PORTS[0]} to {QUIET_PORTS[-1]} is free at {address}: run fewer trials at once with --jobs"
+    )
