@@ -135,16 +135,36 @@ UNLISTED = {
 ONLY_DECLARED = ("bench.tune.study",)
 """Modules whose classes a script only constructs. Their methods are for the harness itself."""
 DEFINITIONS = {
-    "`etcd`": "object.revisions",
-    "Committed offsets of `kafka`": "object.committed",
-    "The levels `read-atomic` and `monotonic-atomic-view`": "transactions.atomic",
-    "Final reads": "convergent.finals",
-    "`add-wins-set` and `two-phase-set`": "convergent.sets",
-    "`broadcast`": "logs.broadcast",
-    "`virtual-synchrony`": "logs.membership",
-    "`atomic-commitment`": "logs.commitment",
+    "`etcd`": "checkers.object.revisions",
+    "`mutex`": "checkers.object.mutex",
+    "`kafka`": "checkers.object.kafka",
+    "Committed offsets of `kafka`": "checkers.object.committed",
+    "The levels `read-atomic` and `monotonic-atomic-view`": "checkers.transactions.atomic",
+    "Convergent counters and sets": "checkers.convergent",
+    "Final reads": "checkers.convergent.finals",
+    "`add-wins-set` and `two-phase-set`": "checkers.convergent.sets",
+    "`broadcast`": "checkers.logs.broadcast",
+    "`virtual-synchrony`": "checkers.logs.membership",
+    "`atomic-commitment`": "checkers.logs.commitment",
 }
-"""Heading -> the module of :mod:`bench.checkers` whose docstring defines that model."""
+"""Heading -> the module of :mod:`bench` whose docstring defines that model."""
+HISTORY_FILES = {
+    "Order of events": "history.readers.recording",
+    "Histories of locks": "history.readers.locks",
+    "Logs of events": "history.emitted",
+    "Long histories": "history.readers.packing",
+}
+"""Heading -> the module whose docstring says how such a history is read."""
+DURATION_FILES = {
+    "Tables": "durations.columns",
+    "Lists": "durations.written",
+    "GC logs": "durations.jvm",
+    "Prometheus histograms": "durations.prometheus",
+    "HdrHistogram logs": "durations.hdr",
+    "Logs of etcd": "durations.etcd",
+    "Exports of dashboards": "durations.exports",
+}
+"""Heading -> the module whose docstring says how such a file of measurements is read."""
 SECTIONS = ("Args", "Attributes", "Class attributes", "Returns", "Raises", "Yields")
 _ROLE = re.compile(r":\w+:`~?\.*([^`]+)`")
 _ENTRY = re.compile(r"^([\w*][\w*, .]*?): (.*)$")
@@ -159,10 +179,11 @@ def pages() -> dict[str, str]:
     lines.append("- [Questions](questions.md): the inputs of each question of `bench ask`")
     lines.append("- [Limits](limits.md): the largest files, trials, sweeps and studies, and how to raise a limit")
     lines.append("- [Models and formats](models.md): what `bench check` can judge and read")
+    lines.append("- [Files of measurements](durations.md): how tables, GC logs and histograms are read")
     lines.append("- [Stricter than Maelstrom](maelstrom.md): each difference, and its consistency models")
     lines.append("- [Metrics](metrics.md): every metric with its unit, direction and definition")
     found |= {"questions.md": _questions(), "limits.md": _limits(), "models.md": _models(), "metrics.md": _metrics()}
-    found["maelstrom.md"] = _maelstrom()
+    found |= {"maelstrom.md": _maelstrom(), "durations.md": _durations()}
     return {"README.md": "\n".join(lines) + "\n", **found}
 
 
@@ -228,10 +249,20 @@ def _models() -> str:
         lines.append(f"| {code((model.name, *model.aliases))} | {cell(model.about)} | {code(model.functions)} |")
     lines += ["", "## Formats", "", "| `--format` | content |", "|---|---|"]
     lines += [f"| `{name}` | {cell(about)} |" for name, about in FORMATS.items()]
-    lines += ["", "## Definitions"]
-    for heading, name in DEFINITIONS.items():
-        lines += ["", f"### {heading}", "", *_text(importlib.import_module(f"bench.checkers.{name}"))]
+    lines += ["", "## Definitions", *_docstrings("###", DEFINITIONS)]
+    lines += ["", "## How files are read", *_docstrings("###", HISTORY_FILES)]
     return "\n".join(lines) + "\n"
+
+
+def _durations() -> str:
+    head = ["# Files of measurements", "", "Written from docstrings by `python -m bench.reference`; do not edit."]
+    return "\n".join([*head, *_docstrings("##", DURATION_FILES)]) + "\n"
+
+
+def _docstrings(level: str, modules: dict[str, str]) -> Iterator[str]:
+    """The docstring of each module under its heading."""
+    for heading, name in modules.items():
+        yield from ("", f"{level} {heading}", "", *_text(importlib.import_module(f"bench.{name}")))
 
 
 def _page(title: str, modules: tuple[str, ...]) -> str:

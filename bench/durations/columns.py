@@ -1,4 +1,9 @@
-"""Durations in a table: which column holds them, and how long the measurement ran."""
+"""Durations in a table: which column holds them, and how long the measurement ran.
+
+A table may be CSV, or the output of psql or mysql. The unit must be in the header (``stall_ms``) or in each cell (``12
+ms``, ``0:01:30``). The times of the rows may be seconds since the start, Unix times or dates. Empty cells and a
+spreadsheet's totals are skipped.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,12 @@
-"""Tables whose rows are not single durations: exports of dashboards, counters and cumulative buckets."""
+"""Tables whose rows are not single durations: exports of dashboards, counters and cumulative buckets.
+
+What a column holds is detected from its name or query, a column of labels, the title, or the name of Grafana's file.
+
+- Maxima per interval (``max_ms``, ``max_over_time``) are read, and are preferred to the other statistics beside them.
+- Cumulative buckets (``le_ms,count``) are read as a histogram, if the last bucket is empty.
+- Averages, percentiles, summaries, rates and counters are refused.
+- Evenly spaced rows from Grafana that do not say what they hold are refused, unless they are a lag.
+"""
 
 from __future__ import annotations
 

@@ -2,6 +2,13 @@
 
 Of stalls, only the longest of each interval counts. jHiccup records every wake-up of a thread, and for one stall of a
 second it adds the thousand that the thread missed, so the counts in its histograms are no numbers of stalls.
+
+These logs do not name their unit. ``Interval_Max`` is taken as milliseconds, unless a suffix such as ``FILE#us`` gives
+the unit of the recorded values. If a log has several tags, the one with the longest duration is read, unless
+``FILE#TAG`` selects another.
+
+Reading syncs or jobs, or giving a unit, requires format 1.2 or later. Except on x86-64, it also requires ``pip install
+hdrhistogram``.
 """
 
 from __future__ import annotations

@@ -1,5 +1,8 @@
 """Pauses in the GC log of a HotSpot JVM: unified logging (Java 9 and later) and the format of Java 8.
 
+A log may contain other output, restarts and several processes. The rate of pauses is that of one process. OpenJ9's XML
+and the messages of Cassandra's ``GCInspector`` are not read.
+
 Concurrent phases do not stop the application and are left out. A safepoint line reports the same stop as the GC line
 before it, plus the time that threads took to get there, so it replaces that line.
 """

@@ -2,6 +2,14 @@
 
 A histogram says only between which bounds a duration lay. Each is taken as the upper bound of its bucket, which errs
 on the safe side for a timeout.
+
+Durations beyond the last bucket count as twice its bound, or more if ``_sum`` requires it.
+
+If the file has several histograms, a setting for stalls prefers that of WAL syncs, and a setting for pauses prefers
+that of GC pauses. If the choice is unclear, the error lists the histograms.
+
+The counts of all label sets are added up. A later scrape replaces an earlier one only if no bucket has shrunk.
+Otherwise it comes from another member or run, and its counts are added.
 """
 
 from __future__ import annotations

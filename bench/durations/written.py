@@ -1,4 +1,8 @@
-"""Single durations as people write them, and plain lists of them."""
+"""Single durations as people write them, and plain lists of them.
+
+A list is in seconds, unless a first line such as ``pause_ms`` names a unit. Stalls and syncs without a unit are refused
+if their median is 10 or more, because they are probably milliseconds.
+"""
 
 from __future__ import annotations
 

@@ -1,10 +1,15 @@
-"""What nodes said at their roots while a run went, and who was up meanwhile: one log, in memory and as JSON lines.
+"""The log of the events that nodes emitted during a run, and of which nodes were up, in memory and as JSON lines.
 
     {"at":1200000,"node":"n1","name":"Delivered","fields":{"message":"m7"}}
 
-``at`` is ns from the start of the load. The lines of each node stand in its order; those of several nodes need not.
-Events go by the name of their class (:mod:`protocols.events`). Four names are the recorder's own: a node ``booted``,
-it ``crashed``, a fault ``stepped`` its clock, and the run ``ended``, see :class:`Ended`.
+``at`` is in ns from the start of the load. The lines of each node must be in order, but those of different nodes need
+not be. An event has the name of its class in :mod:`protocols.events`. The recorder adds four events of its own:
+
+- ``booted``: The node belongs to the group, unless it has ``"client": true``. With ``"lost": true``, its disk is gone.
+- ``crashed``: The node crashed.
+- ``stepped``: A fault made its clock jump.
+- ``ended``: Nothing is in flight. Without this line, a missing event might still arrive, so the verdict on it is
+  unknown.
 """
 
 from __future__ import annotations

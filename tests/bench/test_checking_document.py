@@ -13,8 +13,9 @@ TEXT = (ROOT / "docs" / "checking.md").read_text()
 
 
 def test_the_page_names_only_models_there_are() -> None:
-    section = TEXT[TEXT.index("## Convergent counters and sets") : TEXT.index("## Kafka workloads")]
-    named = re.findall(r"^\| `([a-z-]+)` \|", section, re.M) + re.findall(r"(?:--model |model `)([a-z-]+)", TEXT)
+    page = reference.pages()["models.md"]
+    section = page[page.index("### Convergent counters and sets") : page.index("### Final reads")]
+    named = re.findall(r"^- `([a-z-]+)`", section, re.M) + re.findall(r"(?:--model |model `)([a-z-]+)", TEXT)
     assert len(named) >= 10
     assert set(named) <= set(MODELS)
 

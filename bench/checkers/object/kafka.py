@@ -1,8 +1,28 @@
 """The Kafka workload of Jepsen and Maelstrom: logs that are appended to with ``send`` and read with ``poll``.
 
-An operation is a list of ``[send key [offset value]]`` and ``[poll {key [[offset value] ...]}]``. Offsets may have
-gaps, so only an offset that is known to hold a message can be skipped. The anomalies, their names and what is tolerated
-follow ``jepsen.tests.kafka``; docs/checking.md lists them, and where this check differs.
+An operation is a list of ``[send key [offset value]]`` and ``[poll {key [[offset value] ...]}]``. The anomalies have
+the names of ``jepsen.tests.kafka``. The prefix ``int-`` means that the anomaly lies within one operation.
+
+- ``lost-write``: A committed message was never polled, although a later offset was.
+- ``unseen``: The final polls did not return an acknowledged message.
+- ``duplicate``: A message is at more offsets than it was sent to.
+- ``inconsistent-offsets``: One offset holds two messages.
+- ``poll-skip``, ``nonmonotonic-poll``: A consumer skipped a message or went back while its assignment was unchanged.
+- ``commit-ahead``: A listed committed offset skips a message that nobody committed.
+- ``nonmonotonic-send``: A producer's later message got a lower offset.
+- ``G1a``: A message was polled although its send failed.
+- ``precommitted-read``: A message was polled by the transaction that sent it.
+- ``G1c``: Transactions polled each other's messages.
+- ``G1c-realtime``: A message was polled before it was sent.
+
+Offsets may have gaps, so only an offset that is known to hold a message can be skipped. As in Jepsen, consumers that
+``subscribe`` may skip or rewind between polls, and the sends of transactions may interleave. The check differs from
+Jepsen's in three ways:
+
+- A value may be sent more than once.
+- Cycles through the order of writes (``:ww-deps``) are not searched for.
+- ``unseen`` requires final polls with results, by a consumer that is assigned the key after the last send, either with
+  ``:seek-to-beginning? true`` or after a crash.
 """
 
 from __future__ import annotations

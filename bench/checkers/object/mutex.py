@@ -2,6 +2,10 @@
 
 Tokens are checked as in Jepsen's test of Hazelcast: a grant without one says nothing, and an owner who acquires a
 reentrant lock again may be given the same.
+
+Tokens that are 0 or not numbers are not checked. Neither is a field such as ``epoch``, which may stay the same between
+holders, unless you rename it to ``token``. With ``--lease``, an answer may arrive after its lease has expired, so a
+token is compared only with those granted before its call.
 """
 
 from __future__ import annotations

@@ -1,8 +1,23 @@
 """Histories of locks: which lock a call was for, who made it, whether it was granted, and with which fencing token.
 
-Recorders put these into columns, fields, maps or bare values. Afterwards the key is the lock, the argument is the owner
-(None: the process), a refused call has failed, and a token is the extra field ``token``. Whatever had to be inferred is
-said in a note. Where a guess could hide a violation, the other reading is kept too, so that both are judged.
+Each of these may be a column, a field of an event, or a field of its value:
+
+- The call is ``acquire``, ``renew`` or ``release``, or has a name such as ``tryLock``, ``extend`` or ``unlock``.
+- The lock is in ``key``, ``lock``, ``lock_name``, ``name``, ``resource`` or ``path``.
+- The owner is in ``owner`` or ``holder``. Otherwise it is the client.
+- The answer is in ``result``, ``status``, ``success`` or ``acquired``. Values such as ``false``, ``0`` and ``busy`` are
+  refusals.
+- The fencing token is in ``token``, ``fence`` or ``fencing_token``.
+
+A note names whatever had to be inferred. Where a guess could hide a violation, both readings are judged:
+
+- A bare value may name the lock or its owner. If the file does not settle which, and the verdict depends on it, the
+  verdict is unknown until you give ``--lock-value name`` or ``--lock-value owner``.
+- An unrecognized answer is read both as a grant and as a refusal. So is a missing answer, if the file has a word for
+  refusals. In other files a missing answer is a refusal, unless its owner releases the lock next.
+
+In the operations that are read, the key is the lock, the argument is the owner (None for the process), a refused call
+has failed, and a token is the extra field ``token``.
 """
 
 from __future__ import annotations

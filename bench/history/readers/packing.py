@@ -1,7 +1,14 @@
-"""The short path for Jepsen histories of registers and of transactions: from lines to columns.
+"""The fast reader for Jepsen histories of registers and of transactions, which reads lines directly into columns.
 
-It yields exactly the operations that :mod:`.jsonl` and :mod:`.edn` yield, or nothing. It never refuses a file and never
-puts one in order: whatever needs an error or a note of theirs is left to them. :mod:`..packed` says what it accepts.
+It yields exactly the operations that the general readers yield, or nothing. It never refuses or reorders a file, and
+leaves any file that needs an error or a note to them.
+
+A ``jsonl`` or ``edn`` file is read this way if all of the following hold:
+
+- It has one event per line, in order, in UTF-8. Its only fields are ``type``, ``process``, ``f``, ``value``, ``key``,
+  ``time``, ``index``, ``error`` and ``exception``. Processes are numbers, apart from the nemesis.
+- Its functions are ``read``, ``write`` and ``cas``, or transactions of ``r``, ``w`` and ``append``.
+- Apart from nil, its values are all integers or all strings, and so are its keys.
 """
 
 from __future__ import annotations

@@ -1,14 +1,14 @@
-"""Events of operations as Jepsen's formats have them, put in order before they are paired.
+"""The order of the events in Jepsen's formats, which is established before invocations are paired with their outcomes.
 
-The order of the lines counts, except where it cannot be what the recorder saw:
+The order of the lines counts, with three exceptions. A note says which one applied.
 
-- Indexes that differ from line to line and do not rise: the lines were sorted by something else, and go back to the
-  order of their indexes. An index that repeats (by process, or by operation) says nothing about the order.
-- Times that run backwards between lines without such indexes: logs of several clients were joined. The times order
-  them, and events of one instant are concurrent.
-- All of it runs backwards, from an answer to an invocation: the newest line comes first, as viewers of logs have it.
+- If every line has its own index, the indexes order the events. An index that repeats, by process or by operation, says
+  nothing about the order.
+- If there are no such indexes and the times run backwards, the logs of several clients were concatenated. The times
+  then order the events, and two events at the same instant are concurrent.
+- If the whole file runs backwards, from an outcome to an invocation, the newest line comes first, as in a log viewer.
 
-Each is said in a note. Within one process nothing may run backwards otherwise.
+Apart from these cases, the events of one process must not run backwards.
 """
 
 from __future__ import annotations
