@@ -24,6 +24,13 @@ DECIDE_HELP = (
 WANT_HELP = "What to choose a setting by, such as 'p99 <= 50ms, then outage'. Exit code 4 if none meets it."
 
 
+def command_start() -> float | None:
+    """When the running ``bench`` command began, on the monotonic clock; None in any other program."""
+    context = click.get_current_context(silent=True)
+    began = None if context is None else context.find_root().obj
+    return began if isinstance(began, float) else None
+
+
 def joined_values(words: Iterable[str]) -> tuple[str, ...]:
     """The words of a command line, with a list of values in one piece again where the shell split it at a space.
 

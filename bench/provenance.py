@@ -5,10 +5,11 @@ from __future__ import annotations
 import functools
 import importlib.metadata
 import json
+import os
 import platform
 import subprocess
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from datetime import UTC, datetime
 from itertools import pairwise
 from pathlib import Path
@@ -34,12 +35,18 @@ def code_version() -> str:
     """
     digest = xxhash.xxh3_128()
     for package in SOURCES:
-        base = ROOT / package
-        for path in sorted(base.rglob("*"), key=lambda p: p.relative_to(ROOT).as_posix()):
-            if path.suffix in (".py", ".csv") and path.is_file():
-                digest.update(path.relative_to(ROOT).as_posix().encode() + b"\0")
-                digest.update(path.read_bytes() + b"\0")
+        for name in sorted(_source_files(package)):
+            digest.update(name.encode() + b"\0")
+            digest.update((ROOT / name).read_bytes() + b"\0")
     return digest.hexdigest()[:16]
+
+
+def _source_files(package: str) -> Iterator[str]:
+    """Their paths from the root. Every command waits for this, and ``Path.rglob`` takes twice as long."""
+    for folder, _, names in os.walk(ROOT / package):
+        inside = Path(folder).relative_to(ROOT).as_posix()
+        files = (name for name in names if name.endswith((".py", ".csv")))
+        yield from (f"{inside}/{name}" for name in files if os.path.isfile(os.path.join(folder, name)))
 
 
 def _git(root: Path, *arguments: str) -> str | None:

@@ -9,6 +9,7 @@ import io
 import os
 import re
 import sys
+import time
 import traceback
 from collections.abc import Sequence
 from typing import Any
@@ -117,6 +118,7 @@ class Bench(click.Group):
     def main(self, args: Sequence[str] | None = None, prog_name: str | None = None, **extra: Any) -> Any:  # type: ignore[override]
         """Run a verb and exit with its code; errors are one sentence on standard error."""
         extra["standalone_mode"] = False
+        extra["obj"] = time.monotonic()  # for options.command_start; a verb is imported only after this
         if isinstance(sys.stdout, io.TextIOWrapper):  # a diagram that cannot be printed costs neither verdict nor code
             sys.stdout.reconfigure(errors="replace")
         atexit.unregister(gc.freeze)

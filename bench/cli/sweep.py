@@ -11,7 +11,7 @@ import click
 
 from .. import limits, waiting
 from ..errors import UsageError
-from ..options import DECIDE_HELP, NUMBER, WANT_HELP, SectionedCommand, joined_values, option, verb
+from ..options import DECIDE_HELP, NUMBER, WANT_HELP, SectionedCommand, command_start, joined_values, option, verb
 from .trial_options import OPTIONS, take, trial_options
 
 if TYPE_CHECKING:
@@ -237,6 +237,7 @@ def _options(given: dict[str, Any]) -> Options:
         show=given["show"],
         notes=given["note"],
         decide=given["decide"],
+        began=command_start(),
     )
 
 

@@ -19,11 +19,10 @@ from ..bundle import families
 from ..errors import UsageError, unknown_name
 from ..faults.placeholders import FAULT
 from ..results.grid import UNUSED, axis_title, listed
-from ..sweep import Options, Sweep
+from ..sweep import Options, Sweep, scripts
 from ..sweep.capacity import SEARCHES
 from ..sweep.faults import FaultAxes
 from ..sweep.probes import probing
-from ..sweep.scripts import discover, find
 from ..trial import Trial
 from ..trial.capacity import MAX, RATE
 from ..trial.params import format_value
@@ -63,22 +62,21 @@ def script_of(
         UsageError: it is none of these.
     """
     compared = any(not isinstance(each, str) or is_protocol(each) or each.endswith(".py") for each in others)
-    if (compared or set(trial_options) - ({"fault"} if what == "sweep" else set())) and is_protocol(str(name)):
+    only_for_protocols = compared or set(trial_options) - ({"fault"} if what == "sweep" else set())
+    if is_protocol(str(name)) and (only_for_protocols or not (Path(name).is_file() or scripts.named(str(name), what))):
         return None
     beside = families.locate(Path(name)) if str(name).endswith(".py") else None
     try:
-        path = find(name if beside is None or beside == Path(name).resolve() else beside, what)
+        path = scripts.find(name if beside is None or beside == Path(name).resolve() else beside, what)
     except UsageError as error:
         text = str(name)
-        if is_protocol(text):
-            return None
         if not str(error).startswith("unknown") or "/" in text:
             raise
         if text.lower() in (*plugins.AKIN, *plugins.PARTS):
             raise plugins.unknown_product(f"{what} script or protocol", text, ()) from None
         verb = "sweep" if what == "sweep" else "tune"
-        scripts = [script.path.stem for script in discover(what=what)]
-        known = {*scripts, *plugins.protocol_names(), *plugins.real_names()}
+        stems = [script.path.stem for script in scripts.discover(what=what)]
+        known = {*stems, *plugins.protocol_names(), *plugins.real_names()}
         nearest = str(unknown_name(f"{what} script", text, known)).partition(" (known")[0]
         raise UsageError(f"{nearest} ('bench {verb}' lists the scripts, and 'bench list' the protocols)") from None
     return None if plugins.declares_family(path) else path
@@ -151,7 +149,7 @@ def protocol_sweep(
 
     numeric = [name for name in plain if any(isinstance(value, int | float) for value in grid[name])]
     typed = [name.name if isinstance(name, Family) else str(name) for name in names]
-    if typed and any(script.path.stem == typed[0] for script in discover()):
+    if typed and scripts.named(typed[0]):
         typed.insert(0, "--protocol")
     typed += [word for text in variants for word in (FLAG, text)]
     titles = [Path(trial_options.get("bin") or name).name if is_program(name) else name for name in named]

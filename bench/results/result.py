@@ -383,7 +383,7 @@ class Options:
         plain: plain lines even on a terminal.
         baseline: folder of an earlier run to compare with: a regression ends in exit code 4.
         force: compare with a baseline of another machine, too.
-        began: monotonic time from which the budget counts; now, if None.
+        began: monotonic time from which the budget and the progress lines count; now, if None.
         precision: half the interval's width over the estimate at which a cell has enough seeds, instead of ``seeds``.
         seeds_asked: the seeds that were asked for by name, filled in where ``seeds`` is resolved.
         resolved: what was not given is filled in.
@@ -401,6 +401,7 @@ class Options:
         floor: whether live results are compared with the floor; False is ``--no-floor``.
         decide: race the settings until the answer is decided or equal, or the budget is spent.
         script: how ``bench sweep`` names the script; empty without one.
+        reports: filled in: a report follows the trials.
     """
 
     seeds: int | None = None
@@ -434,6 +435,7 @@ class Options:
     floor: bool = True
     decide: bool = False
     script: str = ""
+    reports: bool = False
 
 
 def __getattr__(name: str) -> Any:

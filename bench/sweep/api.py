@@ -53,7 +53,7 @@ from .computed import trial_of
 from .dryrun import dry_run
 from .explain import refusal
 from .faults import FaultAxes, of_script
-from .phases import Phases, how_to_resume
+from .phases import Phases, how_to_resume, stopped_before_report
 from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by, typed_name
 from .runtimes import as_asked, check_live
 from .skipping import skipped_of
@@ -469,7 +469,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     stop_on_sigterm()
     target = None if options.publish is None else publishing.target_for(sweep, path, options)
     done = None if target is None else publishing.finished(sweep, options)
-    options = replace(sweep.resolve(options), script="" if path is None else typed_name(path))
+    options = replace(sweep.resolve(options), script="" if path is None else typed_name(path), reports=True)
     before = None if options.baseline is None else baseline(options.baseline, force=options.force)
     budget = options.budget_s
     if budget is not None:
@@ -480,15 +480,19 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
         print(f"stopped: {len(result.rows)} trials are kept; to resume, run the same command with --out {folder}")
         return EXIT_INTERRUPTED
     conclusion, problem = concluded(result, sweep.conclude)
-    report = render(result, result.folder / "report.html", conclusion=conclusion)
-    mirror.push(report)
     broken = [sentence for threshold in sweep.thresholds for sentence in threshold.broken_by(result)]
     for sentence in broken:
         print(f"threshold: {sentence}")
     for sentence in result.uncounted():
         print(f"trials: {sentence}")
     print()
-    print(opening(result, conclusion.answer, conclusion.table).text())
+    print(opening(result, conclusion.answer, conclusion.table).text(), flush=True)
+    try:  # The plots take seconds, in which the answer can be read.
+        report = render(result, result.folder / "report.html", conclusion=conclusion)
+    except KeyboardInterrupt:
+        print(stopped_before_report(result.folder))
+        return EXIT_INTERRUPTED
+    mirror.push(report)
     print(f"report: {mirror.shown(report)}")
     if result.ended_early:
         print(how_to_resume(result.folder))

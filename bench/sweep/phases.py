@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 import time
 from collections.abc import Callable, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, nullcontext
 from dataclasses import replace
 from pathlib import Path
 
@@ -23,6 +23,7 @@ from ..execution.recorder import Recorder
 from ..execution.runner import Budget, Runner, stop_on_sigterm
 from ..execution.worker import ENTRY, THEN, bundle_of
 from ..provenance import provenance
+from ..report.libraries import imported_meanwhile
 from ..results.evidence import EvidenceStore
 from ..results.grid import Build, Cell, Point, describe, same
 from ..results.mirror import shown
@@ -54,6 +55,11 @@ LIVE_SHARE = 0.75
 def how_to_resume(folder: Path) -> str:
     """The line that a sweep prints when it has ended early."""
     return f"finished trials are stored; to resume, run the same command with --out {shown(folder)}"
+
+
+def stopped_before_report(folder: Path) -> str:
+    """The line that a sweep or study prints after Ctrl-C, once all of its trials have run."""
+    return f"stopped: all trials are kept; for the report, run the same command with --out {shown(folder)}"
 
 
 def _racing(plan: Plan[CellJob]) -> bool:
@@ -160,6 +166,11 @@ class Phases:
         if self._executor is not None:
             self._executor.close()
             self._executor = None
+
+    def _close_live_executor(self) -> None:
+        executor, self._live_executor = self._live_executor, None
+        if executor is not None:
+            executor.close()
 
     def _run(self) -> SweepResult:
         self._open()
@@ -427,10 +438,10 @@ class Phases:
 
         try:
             left = self.runner.run(plan, executor, Budget(self._ends("ray")), started)
+            with imported_meanwhile() if self.options.reports else nullcontext():  # Ray takes over a second to stop
+                self._close_live_executor()
         finally:
-            if self._live_executor is not None:
-                self._live_executor.close()
-                self._live_executor = None
+            self._close_live_executor()
         if left and not _racing(plan):
             self._remark(f"The budget left no time for {left} of {plural(number + left, 'live trial')}.")
 

@@ -9,7 +9,7 @@ import ast
 import functools
 import shlex
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 from types import ModuleType
@@ -45,9 +45,17 @@ def discover(folder: Path | None = None, what: str | None = "sweep") -> list[Scr
     """The scripts in ``experiments/`` (of the project, by default) that declare a ``sweep`` (or another ``what``; None:
     all that can be run), by name; none of them is executed.
     """
-    base = FOLDER if folder is None else folder
+    return _declaring(what, (FOLDER if folder is None else folder).glob("*/*.py"))
+
+
+def named(stem: str, what: str = "sweep") -> list[Script]:
+    """Those of :func:`discover` whose file has this name. It parses no others, which would take most of a second."""
+    return _declaring(what, (path for path in FOLDER.glob("*/*.py") if path.stem == stem))
+
+
+def _declaring(what: str | None, paths: Iterable[Path]) -> list[Script]:
     found = []
-    for path in sorted(base.glob("*/*.py")):
+    for path in sorted(paths):
         try:
             outline = _outline(path.read_text())
         except (SyntaxError, OSError, UnicodeDecodeError):
@@ -68,7 +76,7 @@ class _Outline:
 
 @functools.lru_cache(maxsize=1024)
 def _outline(source: str) -> _Outline:
-    """Cached by text: parsing all scripts takes most of a second, and one command searches them up to four times."""
+    """Cached by text, because a listing searches all scripts up to four times."""
     tree = ast.parse(source)
     targets = [target for node in tree.body if isinstance(node, ast.Assign) for target in node.targets]
     targets += [node.target for node in tree.body if isinstance(node, ast.AnnAssign)]
@@ -92,8 +100,7 @@ def find(name: str | Path, what: str = "sweep") -> Path:
     if path.is_file():
         return path
     text = path.as_posix().removesuffix(".py")
-    scripts = discover(what=what)
-    for script in scripts:
+    for script in named(text.rpartition("/")[2], what):
         if text in (script.name, script.name.partition("/")[2]) or text.endswith("/" + script.name):
             return FOLDER / f"{MOVED[script.name]}.py" if script.name in MOVED else script.path
     if path.is_dir():  # only now: a sweep's results are often kept under its own name
@@ -101,7 +108,7 @@ def find(name: str | Path, what: str = "sweep") -> Path:
     other = next((path for path in sorted(FOLDER.glob("*/*.py")) if text in _names(path)), None)
     if other is not None:
         raise UsageError(f"{name} declares no {what}, and runs by itself: python {typed(other)} (see its --help)")
-    known = [script.name if "/" in text else script.name.partition("/")[2] for script in scripts]
+    known = [script.name if "/" in text else script.name.partition("/")[2] for script in discover(what=what)]
     raise unknown_name(f"{what} script", str(name), known)
 
 

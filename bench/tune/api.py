@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import shlex
+import sys
 import time
 from collections.abc import Callable
 from dataclasses import replace
@@ -19,6 +20,7 @@ from ..provenance import provenance
 from ..results import mirror
 from ..results.grid import axis_title, listed, show
 from ..results.store import RunFolder, alone
+from ..sweep.phases import stopped_before_report
 from ..sweep.preparing import default_folder, typed_name
 from ..sweep.race import BUDGET_S
 from ..units import plural, were
@@ -59,7 +61,7 @@ class Tuning:
         self.options = options
         self.folder = options.out or default_folder(study.name)
         self.script = script
-        self.began = time.monotonic()
+        self.began = time.monotonic() if options.began is None else options.began
         self._progress = progress
 
     def run(self) -> StudyResult:
@@ -75,7 +77,7 @@ class Tuning:
     def _run(self) -> StudyResult:
         self._open()
         log = Log(self.folder)
-        self.progress = self._progress or make_progress(self.study, plain=self.options.plain)
+        self.progress = self._progress or make_progress(self.study, plain=self.options.plain, began=self.began)
         measuring = Measuring(
             self.study,
             log,
@@ -343,7 +345,6 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
         except KeyboardInterrupt:
             print(f"stopped: live trials are kept; to resume, run the same command with --out {place}")
             return EXIT_INTERRUPTED
-    report = write_report(result, folder)[0]
     print()
     top = opening(result, folder)
     print(f"{replace(top, rest=()).text()}\n")
@@ -369,6 +370,12 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
     if result.paste:
         heading = f"for {result.system}" if result.system else "configuration"
         print(f"{heading}:\n{result.paste}\n")
+    sys.stdout.flush()
+    try:  # The plots take seconds, in which the answer can be read.
+        report = write_report(result, folder)[0]
+    except KeyboardInterrupt:
+        print(stopped_before_report(folder))
+        return EXIT_INTERRUPTED
     print(f"report: {mirror.shown(report)}")
     if target is not None:
         publishing.publish(study, options, result, folder, target)
@@ -401,7 +408,7 @@ def _finished(study: Study, options: TuneOptions) -> tuple[StudyResult, Path] | 
 
 
 def _live(study: Study, result: StudyResult, folder: Path, options: TuneOptions) -> LiveResult:
-    progress = make_progress(study, plain=options.plain)
+    progress = make_progress(study, plain=options.plain, began=options.began)
     try:
         with alone(folder):
             return again_live(

@@ -11,7 +11,7 @@ import click
 
 from ..errors import UsageError, storage_exit
 from ..literal import escaped_output
-from ..options import SectionedCommand, tune_options
+from ..options import SectionedCommand, command_start, tune_options
 from ..results.mirror import folder_for
 from ..sweep.preparing import script_name
 from .api import TuneOptions, execute
@@ -23,6 +23,7 @@ def options_of(settings: Sequence[str], given: dict[str, Any]) -> TuneOptions:
     given["plain"] = True if given["plain"] else None
     given["out"] = None if given["out"] is None else folder_for(given["out"])
     given["floor"] = not given.pop("no_floor", False)
+    given["began"] = command_start()
     label, asked = given.pop("publish_as", None), given.pop("publish", False)
     return TuneOptions(settings=tuple(settings), publish="" if asked and label is None else label, **given)
 

@@ -60,6 +60,7 @@ class TuneOptions:
         decide: race the finalists on further fresh seeds, until the answer is decided or equal.
         budget_s: seconds of the whole sitting after which that race ends; by default 600.
         script: how ``bench tune`` names the study's script, for the command that an undecided answer prints.
+        began: monotonic time from which the budget and the progress lines count; now, if None.
     """
 
     settings: Sequence[str] = ()
@@ -85,6 +86,7 @@ class TuneOptions:
     decide: bool = False
     budget_s: float | None = None
     script: str = ""
+    began: float | None = None
 
 
 def resolve(study: Study, options: TuneOptions) -> Study:

@@ -46,10 +46,11 @@ class Progress(Protocol):
 class Lines:
     """Plain lines: each generation, each violation and failure, and every five seconds the count of trials."""
 
-    def __init__(self, study: Study) -> None:
+    def __init__(self, study: Study, began: float | None = None) -> None:
         self.study = study
         self.candidates = study.candidates if study.points is None else len(study.points)
         self.began = time.monotonic()
+        self.zero = self.began if began is None else began
         self.last = self.began
         self.search_s = 0.0
         self.text = ""
@@ -59,7 +60,7 @@ class Lines:
 
     def show(self, text: str) -> None:
         """A line with the time since the start."""
-        print(f"[{time.monotonic() - self.began:5.1f} s] {printable(text)}", flush=True)
+        print(f"[{time.monotonic() - self.zero:5.1f} s] {printable(text)}", flush=True)
 
     def headline(self) -> str:
         """Phase, trials, violations and failures."""
@@ -179,8 +180,8 @@ def standing(search: Search, study: Study) -> str:
     return ", ".join(parts)
 
 
-def make_progress(study: Study, *, plain: bool | None = None) -> Progress:
-    """In place if standard output is a terminal, plain lines otherwise or if asked for."""
+def make_progress(study: Study, *, plain: bool | None = None, began: float | None = None) -> Progress:
+    """In place if standard output is a terminal, or else plain lines, whose clock starts at ``began``."""
     import sys
 
-    return Lines(study) if plain or not sys.stdout.isatty() else Status(study)
+    return Lines(study, began) if plain or not sys.stdout.isatty() else Status(study)

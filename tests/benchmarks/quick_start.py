@@ -3,6 +3,8 @@
     python -m tests.benchmarks.quick_start [--beside OTHER_CHECKOUT] [--rounds 3] [ROWS]
 
 ``first`` is the time to the first result of a sweep of 2 s trials, on a machine that has no floor yet.
+``start`` is the time from the command to the line "starting Ray" in that sweep.
+``answer`` and ``exit`` are the times from its last result to its answer and to its exit. Both include stopping Ray.
 ``clients`` is what a further number of clients adds to that sweep, beyond a trial with a number that it has had.
 ``distant`` is the second ``bench run`` of 3 s on three hosts with a round trip of 100 ms. It needs root.
 """
@@ -23,7 +25,8 @@ from tests.hosts import three_hosts
 
 from .harness import Round, environment, in_turns, show
 
-ROWS = ("first", "clients", "distant")
+OF_SWEEP = ("first", "start", "answer", "exit", "clients")
+ROWS = (*OF_SWEEP, "distant")
 SWEEP = "sweep raft clients=8,16 --rate 100 --duration 2 --live 2 --jobs 1 --plain"
 RUN = "run raft --runtime ray --address auto --rate 50 --duration 3 --no-store"
 RTT_MS = 100
@@ -38,10 +41,17 @@ def sweep(tree: Path) -> Round:
         with subprocess.Popen(words, cwd=folder, env=variables, stdout=subprocess.PIPE, text=True) as process:
             assert process.stdout is not None
             lines = [(time.monotonic() - began, line) for line in process.stdout]
+        ended = time.monotonic() - began
     results = [at for at, line in lines if RESULT.search(line)]
     assert len(results) == 4, "".join(line for _, line in lines)
     first, second, third, fourth = results
-    return {"first": first, "clients": (second - first) - (fourth - third)}
+    return {
+        "first": first,
+        "start": next(at for at, line in lines if "starting Ray" in line),
+        "answer": next(at for at, line in lines if line.lstrip().startswith("clients ")) - fourth,
+        "exit": ended - fourth,
+        "clients": (second - first) - (fourth - third),
+    }
 
 
 def distant(tree: Path) -> Round:
@@ -71,7 +81,7 @@ def main(arguments: list[str]) -> int:
     if given.beside is not None and not (given.beside / "bench").is_dir():
         parser.error(f"--beside {given.beside} is not a checkout: it has no folder bench")
     trees = {"here": ROOT} | ({} if given.beside is None else {"beside": given.beside.resolve()})
-    for measure, its_rows in ((sweep, ("first", "clients")), (distant, ("distant",))):
+    for measure, its_rows in ((sweep, OF_SWEEP), (distant, ("distant",))):
         if not (wanted := [row for row in its_rows if row in rows]):
             continue
         found: dict[str, list[Round]] = {name: [] for name in trees}

@@ -1,0 +1,29 @@
+"""Imports the libraries that a report needs while the command waits for something else."""
+
+from __future__ import annotations
+
+import importlib
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+
+NEEDED = ("pandas", "scipy.special", "seaborn", "jinja2")
+"""Together they take about two seconds, because seaborn imports Matplotlib and ``scipy.stats``."""
+
+
+@contextmanager
+def imported_meanwhile() -> Iterator[None]:
+    """Import them in a thread during the block, which must not measure anything.
+
+    The block ends only when the thread has, because a process that forks during an import may hang.
+    """
+    thread = threading.Thread(target=_import_all, name="report libraries", daemon=True)
+    thread.start()
+    yield
+    thread.join()
+
+
+def _import_all() -> None:
+    for name in NEEDED:
+        with suppress(Exception):  # the report imports it again, and then states the error
+            importlib.import_module(name)

@@ -1,0 +1,120 @@
+"""What the driver of a live sweep spends, in CPU time and memory:
+
+    python -m tests.benchmarks.driver_cost [--rounds 3] [ROWS]
+
+Each row runs a sweep at a size and at ten times that size, and subtracts a sweep that is as small as can be. What
+remains is divided by the size. The cluster is one raylet that declares enough CPUs, and its processes do not count.
+One round takes about ten minutes on two cores.
+"""
+
+from __future__ import annotations
+
+import argparse
+import os
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from bench.provenance import ROOT
+from bench.sweep import SweepResult
+from tests.bench.runtime.ray.raylets import Raylets
+
+from .harness import Round, environment, show
+
+CPUS = 64
+
+
+@dataclass(frozen=True)
+class Row:
+    """Three sweeps that differ in one size, and how that size is read from a result."""
+
+    unit: str
+    arguments: str
+    sizes: tuple[float, float, float]
+    measured: Callable[[SweepResult], float]
+
+
+ROWS = {
+    "trials": Row("trial of 0.5 s", "abd --rate 50 --duration 0.5 --live {}", (1, 11, 101), lambda of: len(of.rows)),
+    "operations": Row(
+        "million operations",
+        "raft --clients 64 --keys 1000 --live 1 --duration {}",
+        (1, 11, 101),
+        lambda of: of.rows[0].result.operations.ok / 1e6,
+    ),
+    "seconds": Row(
+        "second of a trial",
+        "abd --rate 20 --live 1 --duration {}",
+        (1, 11, 101),
+        lambda of: of.rows[0].result.duration_s,
+    ),
+    "nodes": Row(
+        "node in a trial of 10 s",
+        "abd --rate 20 --live 1 --duration 10 --nodes {}",
+        (1, 4, 31),
+        lambda of: of.rows[0].result.nodes,
+    ),
+}
+
+
+@contextmanager
+def cluster() -> Iterator[Raylets]:
+    """One raylet on the loopback."""
+    with tempfile.TemporaryDirectory(prefix="qbt", dir="/tmp") as folder:  # Ray's sockets need short paths
+        raylets = Raylets(Path(sys.executable), Path(folder), PYTHONPATH=str(ROOT))
+        raylets.cpus = CPUS
+        try:
+            raylets.start("127.0.0.2")
+            yield raylets
+        finally:
+            raylets.stop()
+
+
+def cost(raylets: Raylets, row: Row, size: float) -> Round:
+    """The CPU time and the peak memory of one whole command, which includes checking the histories and the report."""
+    with tempfile.TemporaryDirectory() as folder:
+        options = f"--jobs 1 --no-floor --plain --out out --address {raylets.address}"
+        words = [sys.executable, "-m", "bench", "sweep", *row.arguments.format(size).split(), *options.split()]
+        variables = environment(ROOT, folder) | raylets.variables
+        log = Path(folder, "log")
+        with log.open("w") as out, subprocess.Popen(words, cwd=folder, env=variables, stdout=out, stderr=out) as driver:
+            _, status, usage = os.wait4(driver.pid, 0)
+        assert status == 0, log.read_text()
+        measured = row.measured(SweepResult.load(Path(folder, "out")))
+    return {"size": measured, "cpu_s": usage.ru_utime + usage.ru_stime, "memory_mb": usage.ru_maxrss / 1e3}
+
+
+def per_unit(whole: Round, least: Round) -> Round:
+    """What each unit beyond the smallest sweep has cost."""
+    size = whole["size"] - least["size"]
+    return {"size": size} | {name: (whole[name] - least[name]) / size for name in ("cpu_s", "memory_mb")}
+
+
+def main(arguments: list[str]) -> int:
+    """See the module."""
+    parser = argparse.ArgumentParser(description="What the driver of a live sweep spends.")
+    parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("rows", nargs="*", metavar="ROWS", help=f"of {', '.join(ROWS)} (default: all)")
+    given = parser.parse_args(arguments)
+    if unknown := set(given.rows) - set(ROWS):
+        parser.error(f"unknown row {min(unknown)!r}: choose from {', '.join(ROWS)}")
+    if given.rounds < 1:
+        parser.error(f"--rounds {given.rounds} is out of range: at least 1")
+    with cluster() as raylets:
+        for name in given.rows or ROWS:
+            row = ROWS[name]
+            rounds = [[cost(raylets, row, size) for size in row.sizes] for _ in range(given.rounds)]
+            print(f"{name}: CPU time and memory per {row.unit}")
+            show("least", [each[0] for each in rounds], "cpu_s", " s", ", {memory_mb:.0f} MB in all")
+            for label, index in (("size", 1), ("tenfold", 2)):
+                found = [per_unit(each[index], each[0]) for each in rounds]
+                show(label, found, "cpu_s", " s", ": {cpu_s:.3g} s and {memory_mb:.3g} MB each, of {size:.3g}")
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(sys.argv[1:]))
