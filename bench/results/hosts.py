@@ -8,7 +8,7 @@ DRIVER = "the driver's host"
 
 
 def hosts_of(result: Result) -> tuple[MachineBias, ...]:
-    """The hosts of a trial; empty if none were recorded. Those of real servers have no number of cores."""
+    """The hosts of a trial; empty if none were recorded. Those of real servers may have no number of cores."""
     if result.bias is not None and result.bias.machines:
         return result.bias.machines
     members = result.member_hosts

@@ -174,6 +174,8 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
         refused: connections to nodes' processes that did not belong to this trial.
         stale: frames from an earlier incarnation, or meant for another node.
         recording_cpu: the largest share of one core that a process spent on recording messages during the load.
+        generator_cpus: the share of one core that each generator used, from ``g1`` on; empty if only that of the
+            busiest, ``generator_cpu``, was recorded.
     """
 
     generator_lateness_p50_s: float = 0.0
@@ -192,6 +194,7 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
     unsent: int = 0
     recording_cpu: float = 0.0
     generator_lateness_max_s: float = 0.0
+    generator_cpus: tuple[float, ...] = ()
 
 
 class Cpus(msgspec.Struct, frozen=True, kw_only=True):

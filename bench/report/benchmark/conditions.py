@@ -139,8 +139,9 @@ def _where(result: SweepResult) -> str:
         nodes[name] = max(nodes[name], len(host.nodes))
     if not cores:
         return "ran on hosts that were not recorded."
-    # Only actors report on their machines.
-    kinds = sorted({"Ray actors" if each.bias and each.bias.machines else "real servers" for each in trials})
+    # Real servers report on their machines only on a cluster.
+    on_actors = (each.bias and each.bias.machines and not each.member_hosts for each in trials)
+    kinds = sorted({"Ray actors" if actors else "real servers" for actors in on_actors})
     if len(cores) == 2 and DRIVER in cores:  # the actors know the same host by its address
         del cores[DRIVER]
     alike = len(set(cores.values())) == 1

@@ -16,6 +16,7 @@ from ..locks.holders import Holder, Library
 from ..processes.environment import as_user
 from ..processes.groups import Processes
 from .description import Contacts, Started, Surroundings
+from .distant import DistantContacts, DistantServers
 from .roles import Member, Role, Secrets
 from .settings import LockSettings, Settings
 
@@ -128,14 +129,19 @@ class Cluster(Processes, Started, Generic[S]):
 
     def contacts(self) -> Contacts:
         """See :class:`.description.Started`."""
+        if self.servers.exposed:
+            return DistantContacts(self.member)
         return {name: member.ports for name, member in self.member.items()}
 
     def adopt(self, contacts: Contacts) -> None:
         """Know the members that another process has started, in place of :meth:`begin`."""
         self.servers.close()
+        secrets = None
+        if isinstance(contacts, DistantContacts):
+            self.servers, secrets = DistantServers(self.system.name, contacts), contacts.secrets
         roles = (role for role in self._roles for _ in range(role.count))
         for (name, ports), role in zip(contacts.items(), roles, strict=True):
-            self.member[name] = Member(name, role, self.servers, None, ports)
+            self.member[name] = Member(name, role, self.servers, secrets, ports)
 
     def _install(self) -> None:
         secrets = Secrets() if self.servers.exposed else None

@@ -28,7 +28,7 @@ if TYPE_CHECKING:
 
 S = TypeVar("S", bound=msgspec.Struct)
 Contacts = Mapping[str, Any]
-"""The ports of each member on this machine, by its name."""
+"""The ports of each member, by its name."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -44,8 +44,8 @@ class Capabilities:
             member can have a network namespace. A trial gets these if it asks for them, or if it has troubles between
             members and ``member_links`` is false.
         power_loss: Each member keeps all its data in its data folder, which can then be a disk that loses power.
-        generators: Clients need nothing of the cluster but its settings and the members' ports, so other processes can
-            drive some of them (``--generators``). They do not see which members are alive.
+        generators: Clients need nothing of the cluster but its settings and the members' addresses, ports and secrets,
+            so other processes can drive some of them (``--generators``). They do not see which members are alive.
     """
 
     member_links: bool = False

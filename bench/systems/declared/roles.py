@@ -41,6 +41,11 @@ class Secrets:
     def __init__(self) -> None:
         self.password = token_hex(16)
 
+    def __getstate__(self) -> dict[str, Any]:
+        """What a further load generator gets: the credentials of clients, but not the key that signs certificates."""
+        certified = "authority" in vars(self) or "client" in vars(self)
+        return {"password": self.password, **({"client": self.client} if certified else {})}
+
     @cached_property
     def authority(self) -> Authority:
         """The signer of the run's certificates."""

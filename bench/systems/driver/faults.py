@@ -128,7 +128,7 @@ class Injector:
         self._over = True
         hindering = list(self._troubles)
         self._troubles.clear()
-        self._impose()
+        await self._impose()
         for number in hindering:
             self._end(self.records[number])
         await self._mend(self._nodes, self._due(0))
@@ -235,17 +235,16 @@ class Injector:
         number = len(self.records)
         record = self._record(fault, targets, links=cut if len(cut) <= MOST_LINKS else (), roles=roles_of(found))
         self._troubles[number] = troubles
-        self._impose()
-        record["start"] = self._run.now()
+        await self._impose()
+        if number in self._troubles:  # else it was healed meanwhile, and has its end
+            record["start"] = self._run.now()
         await asyncio.sleep(fault.length / 1e9)
         if self._troubles.pop(number, None) is not None:
-            self._impose()
+            await self._impose()
             record["end"] = self._run.now()
 
-    def _impose(self) -> None:
-        if self._run.links is not None:
-            troubles = together(self._troubles.values())
-            self._run.links.impose({pair for pair, trouble in troubles.items() if trouble.cut}, troubles)
+    async def _impose(self) -> None:
+        await self._run.impose(together(self._troubles.values()))
 
     # --- processes ---------------------------------------------------------------------------------------------------
 

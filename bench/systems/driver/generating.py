@@ -7,7 +7,7 @@ import os
 import socket
 import sys
 import traceback
-from collections.abc import Coroutine, Mapping
+from collections.abc import Collection, Coroutine, Mapping
 from typing import Any
 
 import uvloop
@@ -19,10 +19,14 @@ from ...trial import Trial
 from ...trial.mutation import load_family
 from ...workload.final import Order, Seen
 from ...workload.generator import Part
+from ..declared.cluster import Cluster
 from ..declared.description import Contacts
+from ..proxy.links import Links, Pair
 from ..registry import description_of
+from .between import proxy
 from .generators import UNASKED, put, take
-from .nodes import Connection
+from .linkfaults import Troubles
+from .nodes import Connection, connect_all
 
 
 class Generating:
@@ -31,18 +35,24 @@ class Generating:
     def __init__(self, writer: asyncio.StreamWriter) -> None:
         self._writer = writer
         self._tasks: set[asyncio.Task[None]] = set()
+        self._links: Links | None = None
 
-    async def prepare(self, trial: Trial, settings: Mapping[str, Any], contacts: Contacts, part: Part) -> None:
-        """Connect the clients."""
+    async def prepare(
+        self, trial: Trial, settings: Mapping[str, Any], contacts: Contacts, part: Part, proxied: bool
+    ) -> None:
+        """Connect the clients, through a proxy in this process if ``proxied``."""
         family = load_family(trial.protocol, None)
         self.trial = trial
         self.group = description_of(trial.protocol).for_generator(family.server_config(**settings), contacts)
+        alarm = Alarm(asyncio.get_running_loop())
+        if proxied:
+            assert isinstance(self.group, Cluster)
+            self._links = self.group.front = proxy(trial, alarm, self.group.layout)
         mine = range(part.first, part.first + part.clients)
         self._clients = {number: Connection(f"c{number + 1}", number, self) for number in mine}
-        for client in self._clients.values():
-            await client.restart()
+        await connect_all(self._clients.values(), together=proxied or bool(trial.distance))
         clients: Any = list(self._clients.values())
-        self.generator = Generator(trial, family, Alarm(asyncio.get_running_loop()), clients, Connection.begin, part)  # type: ignore[arg-type]
+        self.generator = Generator(trial, family, alarm, clients, Connection.begin, part)  # type: ignore[arg-type]
 
     async def write_keys(self, limit: int) -> int:
         """Go on preloading."""
@@ -50,7 +60,14 @@ class Generating:
 
     async def start(self, at: int) -> None:
         """Begin the load at that time."""
+        if self._links is not None:
+            self._links.begin(at, self.trial.duration)
         self.generator.start(at)
+
+    async def impose(self, cut: Collection[Pair], troubles: Troubles) -> None:
+        """See :meth:`Links.impose`."""
+        assert self._links is not None
+        self._links.impose(cut, troubles)
 
     async def client(self, number: int, verb: str) -> None:
         """Kill, pause, resume or restart a client."""

@@ -1,6 +1,8 @@
 """Further processes that drive the load of a real system, as the trial sees them; :mod:`.generating` runs in each.
 
-They are on the driver's machine and read its clock, so that their rows make one history without any conversion.
+They are on the driver's machine and read its clock, so that their rows make one history without any conversion. That
+holds on a cluster too, where they get the servers' addresses and credentials over a socket pair. Each delays and cuts
+the links of its own clients.
 """
 
 from __future__ import annotations
@@ -19,6 +21,7 @@ from ...errors import HarnessError
 from ...trial import Trial
 from ...workload.generator import Part
 from ..declared.description import Description
+from ..declared.system import Declared
 from .between import Between
 
 ANSWER_S = 60.0
@@ -35,9 +38,13 @@ def why_one(trial: Trial, system: Description[Any], between: Between, *, far: bo
         return f"the clients of {system.name} run in the driver only"
     if trial.workload.kind == "lock":
         return "the driver keeps what the locks guard"
-    if between.clients or between.packets:
-        return "the driver delays and cuts the links of clients"
-    return "only the driver has the secrets of members on other machines" if far else ""
+    if between.packets:
+        return "the driver relays the packets of clients"
+    if isinstance(system, Declared):  # an adapter's ``for_generator`` gets nothing but ports
+        return ""
+    if between.clients:
+        return f"the driver delays and cuts the links of the clients of {system.name}"
+    return f"only the driver can reach the members of {system.name} on other machines" if far else ""
 
 
 def put(writer: asyncio.StreamWriter, *message: Any) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import signal
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable, Coroutine, Iterable
 from typing import TYPE_CHECKING, Any, Protocol
 
 from protocols.node import Fail, Outcome
@@ -184,3 +184,12 @@ class Connection:
         self.engine = self._send = None
         if self._client is not None:
             await self._client.close()
+
+
+async def connect_all(connections: Iterable[Connection], *, together: bool) -> None:
+    """Start clients one after the other, or ``together`` if each has to wait for a slow link."""
+    if together:
+        await asyncio.gather(*(connection.restart() for connection in connections))
+    else:
+        for connection in connections:
+            await connection.restart()

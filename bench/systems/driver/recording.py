@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
+import msgspec
+
 from protocols.risks import FAILOVER, POWER_LOSS
 
 from ...faults.load import with_load_changes
@@ -17,7 +19,7 @@ from ...runtime.phases import liveness_verdict
 from ...runtime.ray.driver.liverun import bound_by_generator, whole_load
 from ...runtime.ray.driver.measured import bias_of
 from ...runtime.ray.orders import LoadReport
-from ...trial import NodeCost
+from ...trial import Bias, MachineBias, NodeCost
 from ...trial.record import KILLS, RunRecord
 from ...workload.preload import without_preload
 from ..declared.description import Description
@@ -66,7 +68,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
         run_end=run_end,
         rested=settled,
         bound_by_generator=bound_by_generator(load),
-        bias=bias_of(load, {}),
+        bias=_bias(load, tuple(each.cpu for each in loads), run.hosts),
         costs=_costs(
             {name: spent for name, spent in cpu_s.items() if name not in died},
             run.trial.duration / 1e9,
@@ -86,6 +88,11 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
     )
     note(record, run.group.opinions(), run.started, run.quiet, run.trial.nodes)
     return record
+
+
+def _bias(load: LoadReport, cpus: tuple[float, ...], hosts: tuple[MachineBias, ...]) -> Bias:
+    steal = max((host.steal or 0.0 for host in hosts), default=0.0)
+    return msgspec.structs.replace(bias_of(load, {}), generator_cpus=cpus, machines=hosts, steal=steal)
 
 
 def _risks(run: SystemRun, faults: Sequence[FaultRecord]) -> tuple[str, ...]:

@@ -28,7 +28,7 @@ from ...runtime.preloading import preload
 from ...runtime.ray.machine.alarm import Alarm
 from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.node.generator import Generator
-from ...trial import Trial
+from ...trial import MachineBias, Trial
 from ...trial.mutation import load_family
 from ...trial.record import RunRecord
 from ...trial.timing import timing_of
@@ -47,7 +47,8 @@ from .between import between, check_fault, proxy, round_trip_s
 from .faults import Injector
 from .generators import Remote, why_one
 from .interrupts import interruptible
-from .nodes import Connection
+from .linkfaults import Troubles
+from .nodes import Connection, connect_all
 from .observing import Observer
 from .patience import patient
 from .power import needs_disks
@@ -121,6 +122,7 @@ class SystemRun:
         self.started = 0
         self.quiet: list[tuple[int, int, bool]] = []  # see :func:`.beliefs.note`
         self.audited: Sequence[Verdict] = ()
+        self.hosts: tuple[MachineBias, ...] = ()  # only on a cluster
         self._tasks: set[asyncio.Task[None]] = set()
         self._problem: BaseException | None = None
 
@@ -221,6 +223,8 @@ class SystemRun:
             if self._disks:  # initdb and configuration files are not what a power loss should take
                 self._wait(asyncio.to_thread(self.group.sync))
             self._wait(self.injector.prepare())
+            if self.machines is not None:
+                self.machines.begin_load()
             before = self.group.cpu_s()
             early = max([0, *(self.injector.notice(fault) - fault.at for fault in self.faults)])
             self.started = monotonic_ns() + LEAD + early
@@ -236,6 +240,9 @@ class SystemRun:
             self.rest(trial.duration + LEAD + early)
             self._wait(self.observer.end_calm())
             after = self.group.cpu_s()
+            if self.machines is not None:
+                generators = [f"g{part.number + 1}" for part in self._parts]
+                self.hosts = self._wait(asyncio.to_thread(self.machines.end_load, generators))
             self.say("liveness")
             dead = liveness(self, trial, self.family, self.settings)
             self.audited = self._wait(self.group.audit())
@@ -256,17 +263,23 @@ class SystemRun:
         return int(left)
 
     async def _connect(self, connections: Sequence[Connection]) -> None:
-        """Start the clients: one after the other, or together if each has to wait for a slow link."""
-        if self.between.clients:
-            await asyncio.gather(*(connection.restart() for connection in connections))
-        else:
-            for connection in connections:
-                await connection.restart()
+        """Start the clients, first those of this process."""
+        proxied = self.between.clients
+        await connect_all(connections, together=proxied or bool(self.trial.distance))
         for other in self._others:
             await other.open()
             self.go(other.listen())
-            given = msgspec.structs.asdict(self._given())
-            await other.call("prepare", self.trial, given, self.group.contacts(), other.part)
+        if self._others:
+            known = self.trial, msgspec.structs.asdict(self._given()), self.group.contacts()
+            await asyncio.gather(*(other.call("prepare", *known, other.part, proxied) for other in self._others))
+
+    async def impose(self, troubles: Troubles) -> None:
+        """Give links these troubles and no others; returns once the proxies of all generators have them."""
+        if self.links is not None:
+            cut = {pair for pair, trouble in troubles.items() if trouble.cut}
+            self.links.impose(cut, troubles)
+            if self.between.clients:
+                await self._of_others("impose", cut, troubles)
 
     async def _of_others(self, method: str, *arguments: Any, waits_s: float = 0.0) -> list[Any]:
         """The answers of the further generators to a call."""

@@ -52,8 +52,9 @@ class Saver:
         """Save new rows until cancelled, or until the disk fails."""
         while not self._over:
             await asyncio.sleep(SAVE_S)
-            for other in self._others:
-                if note := await other.call("unsaved"):
+            notes = await asyncio.gather(*(other.call("unsaved") for other in self._others))
+            for other, note in zip(self._others, notes, strict=True):
+                if note:
                     self._joined.add(other.name, note)
             self._attempt(self._save)
 

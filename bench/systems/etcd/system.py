@@ -247,7 +247,7 @@ async def _client(cluster: EtcdCluster, number: int) -> Asked:
     member = members[number % len(members)]
     if client.short:
         await cluster.standby(number, member).early()
-    elif cluster.front is not None:  # far from a member, a new connection takes several round trips
+    elif cluster.front is not None or cluster.servers.exposed:  # a new connection takes several round trips
         with suppress(aetcd.ClientError):
             await (await cluster.channel(member, number)).status()
     return client

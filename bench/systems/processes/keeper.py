@@ -6,6 +6,7 @@ import asyncio
 from typing import Any
 
 from ...runtime.ray.machine.hostclock import monotonic_ns
+from ...runtime.ray.machine.sensors import MachineReport, Sensor
 from ...runtime.ray.machine.turns import Turns
 from .servers import Servers
 
@@ -16,6 +17,7 @@ class Keeper:
     def __init__(self, what: str, address: str) -> None:
         self._servers = Servers(what, address, apart=True)
         self._turns = Turns()
+        self._address = address
 
     async def do(self, method: str, *arguments: Any) -> Any:
         """Call a method of these servers."""
@@ -31,6 +33,14 @@ class Keeper:
             getattr(self._servers, method)(member, *arguments)
             age = self._servers.since_signal(member)
             return began if age is None else max(began, monotonic_ns() - age)
+
+    async def begin_load(self) -> None:
+        """Begin to measure this machine."""
+        self._sensor = Sensor()
+
+    async def end_load(self) -> MachineReport:
+        """What was measured since then."""
+        return self._sensor.report(self._address, self._address, self._servers.folder)
 
     async def clock(self) -> int:
         """The time of this machine's clock, ns."""

@@ -2,17 +2,24 @@
 
 from __future__ import annotations
 
+import socket
 from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
+from pathlib import Path
 from signal import SIGKILL, Signals
 from typing import Any
 
+import msgspec
+
 from ...errors import HarnessError
 from ...runtime.ray.driver.actors import NO_RESTART, create
+from ...runtime.ray.driver.measured import machine_bias
 from ...runtime.ray.driver.pool import Pool
 from ...runtime.ray.machine.hostclock import monotonic_ns
+from ...runtime.ray.machine.sensors import MachineReport, Sensor
 from ...runtime.ray.workers.calls import first_line
 from ...runtime.ray.workers.shipping import Place, pinned, spread
+from ...trial import MachineBias
 from .keeper import Keeper
 from .servers import Servers
 from .timed import DUE, TimedCalls
@@ -54,6 +61,28 @@ class Machines:
         assert self._servers is not None
         return self._servers.receipt(member)
 
+    def begin_load(self) -> None:
+        """Begin to measure the members' machines and this one."""
+        assert self._servers is not None
+        self._servers.of_all("begin_load")
+        self._sensor = Sensor()
+
+    def end_load(self, generators: Sequence[str]) -> tuple[MachineBias, ...]:
+        """The cores, steal time, CPU quota and disk of each machine, with what ran there: generators run on this one.
+
+        Raises:
+            HarnessError: a machine does not answer.
+        """
+        assert self._servers is not None
+        here = _address_towards(next(iter(self.where.values())))
+        own = msgspec.structs.replace(self._sensor.report(here, here, Path("/")), disk=None)  # no server's data
+        reports: list[MachineReport] = [*self._servers.of_all("end_load"), own]
+        hosts = dict.fromkeys(generators, here) | {member: place.ip for member, place in self.where.items()}
+        return tuple(
+            machine_bias([each for each in reports if each.ip == ip], [name for name in hosts if hosts[name] == ip])
+            for ip in sorted(set(hosts.values()))
+        )
+
     def versions(self, system: str) -> dict[str, str]:
         """The version of the system that each member runs.
 
@@ -74,6 +103,13 @@ class Machines:
         self.where = {member: places[node] for member, node in zip(members, nodes, strict=True)}
         self._servers = Scattered(what, self.where, self._round_trip)
         return self._servers
+
+
+def _address_towards(place: Place) -> str:
+    """The address by which that machine knows this one. Nothing is sent: the kernel only looks up the route."""
+    with socket.socket(socket.AF_INET6 if ":" in place.ip else socket.AF_INET, socket.SOCK_DGRAM) as probe:
+        probe.connect((place.ip, place.port))
+        return str(probe.getsockname()[0])
 
 
 def machines_of(pool: Pool, round_trip: int = 0) -> Machines | None:
@@ -138,6 +174,12 @@ class Scattered(Servers):
     def _call(self, name: str, order: str, *arguments: Any, within_s: float = ANSWER_S) -> Any:
         """The answer of the actor on a member's machine."""
         return self._answer(name, getattr(self._actors[self._where[name].node], order).remote(*arguments), within_s)
+
+    def of_all(self, order: str, *arguments: Any) -> list[Any]:
+        """The answers of the actors on all machines. They are asked together, so that many take no longer than one."""
+        one_each = {place.node: name for name, place in self._where.items()}
+        asked = {name: getattr(self._actors[node], order).remote(*arguments) for node, name in one_each.items()}
+        return [self._answer(name, ref) for name, ref in asked.items()]
 
     def _answer(self, name: str, ref: Any, within_s: float = ANSWER_S) -> Any:
         """Wait for a call to a member's machine.
@@ -244,13 +286,11 @@ class Scattered(Servers):
 
     def cpu_s(self) -> dict[str, float]:
         """CPU time of each that runs."""
-        one_each = {place.node: name for name, place in self._where.items()}
-        return {name: spent for each in one_each.values() for name, spent in self._ask(each, "cpu_s").items()}
+        return {name: spent for each in self.of_all("do", "cpu_s") for name, spent in each.items()}
 
     def logs(self) -> dict[str, bytes]:
         """The logs from all machines."""
-        one_each = {place.node: name for name, place in self._where.items()}
-        return {name: log for each in one_each.values() for name, log in self._ask(each, "logs").items()}
+        return {name: log for each in self.of_all("do", "logs") for name, log in each.items()}
 
     def close(self) -> None:
         """End all members and actors. Of a machine that is out of reach, the janitor there does it."""

@@ -98,27 +98,28 @@ def machine_biases(reports: Mapping[str, HostReport]) -> tuple[MachineBias, ...]
     for _, report in sorted(reports.items()):
         if report.machine is not None:
             found.setdefault(report.machine.machine, []).append((report.machine, report))
-    made = []
-    for several in found.values():
-        nodes = [name for _, report in several for name in _names(report)]
-        seen = [machine for machine, _ in several]
-        steal = max((each.steal for each in seen if each.steal is not None), key=lambda ticks: ticks[1], default=None)
-        withheld = max((each.throttled for each in seen if each.throttled is not None), default=None)
-        disk = next((each.disk for each in seen if each.disk is not None), Disk("", "", None))
-        made.append(
-            MachineBias(
-                name=seen[0].ip,
-                nodes=tuple(nodes),
-                cores=min(each.cores for each in seen),
-                steal=steal[0] / steal[1] if steal is not None and steal[1] > 0 else None,
-                throttled_periods=None if withheld is None else withheld[0],
-                throttled_s=None if withheld is None else withheld[1] / 1e9,
-                file_system=disk.file_system,
-                device=disk.device,
-                durable=disk.durable,
-            )
-        )
-    return tuple(made)
+    return tuple(
+        machine_bias([machine for machine, _ in several], [name for _, report in several for name in _names(report)])
+        for several in found.values()
+    )
+
+
+def machine_bias(seen: Sequence[MachineReport], nodes: Sequence[str]) -> MachineBias:
+    """The entry of the machine on which these nodes ran, from the reports of its processes."""
+    steal = max((each.steal for each in seen if each.steal is not None), key=lambda ticks: ticks[1], default=None)
+    withheld = max((each.throttled for each in seen if each.throttled is not None), default=None)
+    disk = next((each.disk for each in seen if each.disk is not None), Disk("", "", None))
+    return MachineBias(
+        name=seen[0].ip,
+        nodes=tuple(nodes),
+        cores=min(each.cores for each in seen),
+        steal=steal[0] / steal[1] if steal is not None and steal[1] > 0 else None,
+        throttled_periods=None if withheld is None else withheld[0],
+        throttled_s=None if withheld is None else withheld[1] / 1e9,
+        file_system=disk.file_system,
+        device=disk.device,
+        durable=disk.durable,
+    )
 
 
 def _names(report: HostReport) -> list[str]:

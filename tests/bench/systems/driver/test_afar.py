@@ -40,6 +40,9 @@ class Lost:
     def versions(self, system: str) -> dict[str, str]:
         return {"n1": "1.0"}
 
+    def begin_load(self) -> None:
+        pass
+
     def check(self) -> None:
         raise HarnessError("memory n1 is out of reach")
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import Any
 
+import msgspec
 import numpy as np
 import psutil
 import pytest
@@ -14,6 +15,8 @@ from bench.errors import HarnessError, UsageError
 from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.history.storage import UNFINISHED, read_history
+from bench.network.latency import Constant
+from bench.network.spec import Network
 from bench.run import run_trial
 from bench.systems import description_of
 from bench.systems.driver.nodes import Connection
@@ -76,8 +79,23 @@ def test_a_generator_that_dies_ends_the_trial() -> None:
 
 def test_it_is_said_why_there_is_only_one_generator() -> None:
     said: list[str] = []
-    run_trial(trial("redis", "isolate c1 at 500ms for 100ms", rate=50, generators=2), progress=said.append)
-    assert "one load generator, not 2: the driver delays and cuts the links of clients" in said
+    locks = msgspec.structs.replace(trial("redis", generators=2), workload=Workload(kind="lock", clients=2))
+    run_trial(locks, progress=said.append)
+    assert "one load generator, not 2: the driver keeps what the locks guard" in said
+
+
+@pytest.mark.parametrize("name", ["redis", "postgres", "etcd", "nats"])
+def test_each_generator_delays_and_cuts_the_links_of_its_own_clients(name: str) -> None:
+    faults = "isolate c1 at 500ms for 1s", "isolate c4 at 500ms for 1s"
+    network = Network(client_latency=Constant(5_000_000))
+    result, record = run_trial(trial(name, *faults, seconds=3, generators=2, network=network))
+    assert result.verdict == "valid", result.void_reason
+    assert len(result.bias.generator_cpus) == 2 and max(result.bias.generator_cpus) == result.bias.generator_cpu
+    done = record.history.take(record.history.outcome == OK)
+    assert (done.completed - done.invoked).min() >= 10_000_000
+    start, end = max(fault.start for fault in record.faults), 1_500_000_000
+    assert set(done.client[(done.invoked > start) & (done.completed < end)].tolist()) == {1, 2}
+    assert set(done.client[done.invoked > end].tolist()) == {0, 1, 2, 3}
 
 
 @pytest.mark.parametrize(

@@ -76,13 +76,16 @@ def present(name: str) -> pytest.MarkDecorator:
 @present("etcd")
 def test_members_of_etcd_are_on_all_machines_and_live_through_the_death_of_their_leader(machines: Machines) -> None:
     far = ("--client-latency", "2ms")  # the proxy, on the driver's machine, has another address than the certificates
-    found = result(machines, "etcd", "--duration", "6", "--fault", "crash leader at 1s for 1s", *far)
+    crash = ("--fault", "crash leader at 1s for 1s")
+    found = result(machines, "etcd", "--duration", "6", "--generators", "2", *crash, *far)
     assert found["verdict"] == "valid" and found["operations"]["ok"] > 100
     assert found["latency_s"]["p50"] >= 0.004
     assert [fault["kind"] for fault in found["faults"]] == ["crash"]
     where = {each["nodes"]: each["machine"] for each in found["provenance"]["workers"]}
     first, second = machines.addresses
     assert where == {"n1": second, "n2": first, "n3": second}
+    hosts = {host["name"]: host["nodes"] for host in found["bias"]["machines"] if host["cores"]}
+    assert hosts == {first: ["g1", "g2", "n2"], second: ["n1", "n3"]}
     assert machines.dropped() == 0, "a port that docs/cluster.md does not name was asked for"
 
 
@@ -93,11 +96,21 @@ def test_members_of_etcd_are_on_all_machines_and_live_through_the_death_of_their
 def test_a_server_lets_in_who_has_the_password_and_is_itself_again_after_a_pause(
     machines: Machines, name: str, latency: str
 ) -> None:
-    found = result(machines, name, "--duration", "4", "--fault", "pause n1 at 1s for 1s", "--latency", latency)
+    pause = ("--fault", "pause n1 at 1s for 1s")
+    found = result(machines, name, "--duration", "4", "--generators", "2", *pause, "--latency", latency)
+    assert len(found["bias"]["generator_cpus"]) == 2 and all(found["bias"]["generator_cpus"])
     assert found["verdict"] == "valid" and found["operations"]["ok"] > 100
     assert found["unavailable_s"] > 0.8
     (place,) = found["provenance"]["workers"]
     assert place["machine"] == machines.addresses[1], "the load has the first for itself"
+
+
+@present("redis")
+def test_writes_that_a_crash_loses_are_found_in_the_history_of_several_generators(machines: Machines) -> None:
+    load = ("--duration", "2", "--rate", "500", "--generators", "3", "--param", "persistence=none")
+    found = result(machines, "redis", *load, "--fault", "crash n1 at 1s for 100ms")
+    assert len(found["bias"]["generator_cpus"]) == 3
+    assert found["measured"] == {"cas-register": "invalid"}
 
 
 def processes(machines: Machines, number: int) -> dict[int, str]:

@@ -1,0 +1,35 @@
+"""What a further load generator knows of members that run on other machines."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from ..processes.servers import Servers
+from .roles import Member
+
+
+class DistantContacts(dict[str, dict[str, int]]):
+    """The ports of each member, with what else clients need to reach it and to be let in."""
+
+    def __init__(self, members: Mapping[str, Member]) -> None:
+        super().__init__({name: member.ports for name, member in members.items()})
+        first = next(iter(members.values()))
+        self.addresses = {name: member.address for name, member in members.items()}
+        self.secrets = first.secrets
+        self.round_trip = first.servers.round_trip
+
+
+class DistantServers(Servers):
+    """Servers that the driver controls. This process knows only where they listen."""
+
+    exposed = True
+
+    def __init__(self, what: str, contacts: DistantContacts) -> None:
+        self.what = what
+        self.round_trip = contacts.round_trip
+        self._addresses = contacts.addresses
+        self._running = {}
+
+    def address(self, name: str) -> str:
+        """See :class:`..processes.servers.Servers`."""
+        return self._addresses[name]
