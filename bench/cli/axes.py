@@ -216,8 +216,8 @@ class Subject:
     def lower_end(self, name: str) -> list[str]:
         """Sentences that say what a single number means for this axis; none unless it is a range."""
         return [
-            f"For {protocol}, {name} is the lower end of a range that ends at {ratio:.3g} times that value, as its "
-            "default does."
+            f"For {protocol}, {name} is a range. The value shown is its lower end, and the upper end is "
+            f"{'twice' if ratio == 2 else f'{ratio:.3g} times'} as high."
             for protocol in self.protocols
             if (ratio := self.ratio(name, protocol)) is not None
         ]

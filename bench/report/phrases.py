@@ -29,7 +29,7 @@ OUTCOMES = {
 """Each bad outcome as a noun, and as what a cell did. Those of a harm follow from its name."""
 NOUNS = {
     UNSERVED: "share of unserved requests",
-    "longest_outage_s": "outage of any client or key",
+    "longest_outage_s": "worst-case outage",
     "served_while_down": "share served while a node was down",
     "waited_for_dead": "number of waits for a dead replica",
     "falsely_refused": "number of false refusals",

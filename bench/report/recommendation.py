@@ -170,7 +170,7 @@ def _lead(decision: Decision, winner: Group) -> str:
     """Which setting leads, and the first metric in which its median is better than that of its closest rival."""
     rival = decision.tied[0]
     ahead = [each for each in decision.ranking if sample_of(winner, each).leads(sample_of(rival, each))]
-    by = [f", by its {better_word(each)} {noun_of(each)}" for each in ahead[:1] if rival not in decision.aside]
+    by = [f" because of its {better_word(each)} {noun_of(each)}" for each in ahead[:1] if rival not in decision.aside]
     return f"So far {setting_of(winner, decision)} leads{''.join(by)}."
 
 

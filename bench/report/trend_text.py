@@ -19,7 +19,7 @@ def trends_text(summary: Summary) -> str:
     for name, group in onsets(summary.leading).items():
         noun = outcome_noun(name)
         said.append(f"Every cell had {noun}." if group is None else f"The first cell with {noun} is {group.name}.")
-    return " ".join(said) or "No two cells differ in only one axis, so the table has to speak for them."
+    return " ".join(said) or "No two cells differ in only one axis, so there is no trend to report. See the table."
 
 
 def _trend(trend: Trend, measures: Sequence[Measure]) -> str:

@@ -210,8 +210,8 @@ def _no_margin(best: Finalist, study: Study) -> list[str]:
     if kept.share.bounds[1] <= NO_MARGIN:
         return []
     return [
-        f"{UNSETTLED} this setting kept its bounds in {plural(kept.trials, 'trial')}, but may still break them in up "
-        f"to {kept.share.bounds[1]:.0%} of runs. Leave a margin, or raise --confirm."
+        f"{UNSETTLED} the recommended setting met its bounds in {plural(kept.trials, 'trial')}. With so few trials, it "
+        f"may still miss them in up to {kept.share.bounds[1]:.0%} of runs. Leave a margin, or raise --confirm."
     ]
 
 
@@ -299,7 +299,7 @@ def caveats(contest: Contest, found: Sequence[Finalist], best: Finalist) -> list
             at = min(ahead, key=costs.__getitem__)
             merit = f"{objective.title} ({value_text(found[at].objectives[objective.name], objective.unit)})"
             faults = in_a_list(_faults(rows[at], found[at], study)[:2])
-            said.append(_sentence(f"{_named(found[at])} is better in {merit}, but {faults}"))
+            said.append(_sentence(f"{_named(found[at])} does better on {merit}, but {faults}"))
             break
     has = metrics.outcomes(rows[own].every, study)
     if shared := [_outcome(name, rows[own], study) for name in has if has[name] and name not in HARMS]:
@@ -330,7 +330,7 @@ def gain(contest: Contest, found: Sequence[Finalist], best: Finalist, comparison
         ours, theirs = (value_text(each.objectives[objective.name], objective.unit) for each in (best, default))
         ratio = compared.ratios[objective.name]
         if not compared.told_apart[objective.name]:
-            parts.append(f"{objective.title} shows no clear difference ({ours} against {theirs})")
+            parts.append(f"there is no clear difference in {objective.title} ({ours} instead of {theirs})")
         elif not ratio:
             parts.append(f"{objective.title} is {ours} instead of {theirs}")
         else:
@@ -339,7 +339,7 @@ def gain(contest: Contest, found: Sequence[Finalist], best: Finalist, comparison
             parts.append(f"{objective.title} is {change} ({ours} instead of {theirs})")
     faults = in_a_list(_faults(contest.rows[found.index(default)], default, study))
     ruled_out = f" That setting {faults}." if faults else ""
-    return [f"Against {default.name} ({default.settings}), {', and '.join(parts)}.{ruled_out}"]
+    return [f"Compared with {default.name} ({default.settings}), {', and '.join(parts)}.{ruled_out}"]
 
 
 def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None, study: Study) -> list[Comparison]:
@@ -380,7 +380,7 @@ def _part(objective: Objective, found: Estimate, ratio: float | None, told: bool
     if ratio is None:
         return text
     times = f"{ratio:.1f} times" if ratio >= 2 else f"{ratio:.2f} times"
-    return f"{text}, {times} the recommended"
+    return f"{text}, {times} that of the recommended setting"
 
 
 def details(found: Sequence[Finalist], study: Study) -> tuple[str, ...]:

@@ -146,7 +146,7 @@ class Tuning:
         how += f", under {plural(len(study.across), 'condition')}" * bool(study.across)
         progress.phase(f"searching for the best {listed([*map(axis_title, study.parameters)])}{how}")
         found = search.run(study, measuring.measure, progress.told)
-        text = f"measuring the best and the defaults again on {plural(study.confirm, 'fresh seed')}"
+        text = f"measuring the best candidates and the defaults again on {plural(study.confirm, 'fresh seed')}"
         more = [*reserves(found, study), *feasibility.runners_up(found, study), *search.best_ruled_out(found, study)]
         if study.frugal:
             chosen = [each.point for each in search.finalists(found, study)]
@@ -271,7 +271,7 @@ def _within(name: str, range_: Range) -> str:
     """Where a parameter may lie, in words."""
     if isinstance(range_, Choice):
         return ", ".join(show(name, value) for value in range_.values)
-    return f"{show(name, range_.low)} to {show(name, range_.high)}{', by order of magnitude' * range_.log}"
+    return f"{show(name, range_.low)} to {show(name, range_.high)}{', on a logarithmic scale' * range_.log}"
 
 
 def dry_run(study: Study, options: TuneOptions) -> None:
@@ -291,7 +291,7 @@ def dry_run(study: Study, options: TuneOptions) -> None:
     for condition in study.across:
         print(f"condition: {condition_text(condition)}")
     for default in study.defaults:
-        outside = "" if study.inside(default.point) else " (outside of the ranges: compared, not searched from)"
+        outside = "" if study.inside(default.point) else " (outside the ranges, so it is measured but not searched)"
         print(f"{'default ' * (not study.command)}{default.name}: {study.described(default.point)}{outside}")
     for line in study.stated:
         print(line)

@@ -116,7 +116,7 @@ def told(study: Study, rows: Sequence[Again], found: Sequence[Finalist], best: F
             lines.append(f"{best.settings}: {text}.")
         mine = next((each for each in found if each.name == YOURS and each is not best), None)
         if mine is not None and (text := _known(at[YOURS], bound.key, study)):
-            lines.append(f"What you have, {mine.settings}: {text}.")
+            lines.append(f"Your current setting ({mine.settings}): {text}.")
         lines += _too_short(study, bound, found)
     return lines + [text for bound in study.bounds if (text := _saved(study, bound, rows, found, best))]
 
@@ -133,8 +133,8 @@ def _reached(study: Study, bound: Bound, best: Finalist | None, at: dict[str, Ag
         parts = (summary.Estimate.of(each, quantile) for each in readings)
         return value_text(Estimate.stored(max(parts, key=lambda each: summary.cost(each, bound.more))), bound.unit)
 
-    mine = f", with what you have {figure(YOURS)}" if YOURS in at and best.name != YOURS else ""
-    return [f"With the recommended setting, {bound.key} is {figure(best.name)}{mine}."]
+    mine = f" With your current setting, it is {figure(YOURS)}." if YOURS in at and best.name != YOURS else ""
+    return [f"With the recommended setting, {bound.key} is {figure(best.name)}.{mine}"]
 
 
 def _too_short(study: Study, bound: Bound, found: Sequence[Finalist]) -> list[str]:
@@ -176,7 +176,7 @@ def verdict(study: Study, rows: Sequence[Again], best: Finalist | None) -> list[
     kept = sum(all(broken_flags([trial], each) == [False] for each in each_trial) for trial in counted)
     kind = "trial" if study.trial is None else "live trial" if study.runtime == "ray" else "simulated trial"
     some = f"{kept} of " * (kept < len(counted))
-    return [f"Your goal ({study.want}) was kept in {some}{plural(len(counted), kind)}.{doubt}"]
+    return [f"Your goal ({study.want}) was met in {some}{plural(len(counted), kind)}.{doubt}"]
 
 
 def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None) -> str:

@@ -137,10 +137,13 @@ def in_words(name: str) -> str:
     """The name of a constraint as a sentence shows it. Studies store the name itself.
 
     >>> in_words("a breach of needless_elections <= 0"), in_words("lost writes")
-    ('needless elections above 0', 'lost writes')
+    ('needless elections', 'lost writes')
+    >>> in_words("a breach of p99_s <= 20ms")
+    'p99 above 20ms'
     """
     for sign, word in ((" <= ", "above"), (" >= ", "below")):
         key, found, limit = name.removeprefix(BREACH).partition(sign)
         if found and name.startswith(BREACH):
-            return f"{key.removesuffix('_s').replace('_', ' ')} {word} {limit}"
+            noun = key.removesuffix("_s").replace("_", " ")
+            return noun if (word, limit) == ("above", "0") else f"{noun} {word} {limit}"
     return name

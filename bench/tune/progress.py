@@ -75,7 +75,7 @@ class Lines:
         if self.expected is not None:
             done = self.trials - self.first
             left = (time.monotonic() - self.since) / done * (self.expected - done) if done else 0.0
-            return f" ({done} of {self.expected} here), about {left:.0f} s left" if done else ""
+            return f" ({done} of {self.expected} in this phase), about {left:.0f} s left" if done else ""
         if not self.tried or self.tried >= self.candidates or not self.trials:
             return ""
         left = max(0.0, self.search_s - (time.monotonic() - self.began))

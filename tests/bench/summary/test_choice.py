@@ -57,7 +57,8 @@ def test_a_later_metric_decides_only_where_the_earlier_ones_are_equal() -> None:
     assert told(noisy, cell(0.21, 0.22), cell(0.9, 0.01)) == (
         "Undecided between nodes 1 and 2: the outage (200 ms and 210 ms) is about the same, but it takes more trials "
         "to show that. "
-        "So far nodes 2 leads, by its lower p99. The trials rule out nodes 3, because its outage is longer (900 ms)."
+        "So far nodes 2 leads because of its lower p99. "
+        "The trials rule out nodes 3, because its outage is longer (900 ms)."
     )
     assert told(cell(0.205, 0.5), cell(0.21, 0.22), cell(0.9, 0.01)) == (
         "Choose nodes 2: it has the lowest p99 (220 ms) of those with the shortest outage."
@@ -73,7 +74,7 @@ def test_an_optimum_in_the_middle_is_found() -> None:
 def test_too_few_trials_give_what_was_seen() -> None:
     assert told(cell(0.5, n=2), cell(0.1, n=2)) == (
         "Undecided between nodes 1 and 2: it takes at least 3 trials per cell to show a difference. "
-        "So far nodes 2 leads, by its shorter outage."
+        "So far nodes 2 leads because of its shorter outage."
     )
 
 
@@ -100,7 +101,7 @@ def test_without_a_fault_a_slow_response_is_no_outage() -> None:
 def test_keys_that_are_away_are_an_outage() -> None:
     away = cell(0, key_outage=ClientOutage(length_s=2.0, at_s=0.5, client="k7"))
     assert told(away, cell(0.145, 0.1)).startswith(
-        "Choose nodes 2: it has the shortest outage of any client or key (145 ms)"
+        "Choose nodes 2: it has the shortest worst-case outage (145 ms)"
     )
     assert "missed outage <= 300ms (2.00 s)" in told(away, cell(0.145, 0.1), want="outage <= 300ms, then p99")
 
@@ -166,7 +167,8 @@ def test_a_goal_that_no_setting_meets_exits_with_4(tmp_path: Path) -> None:
 def test_a_small_later_difference_does_not_overrule_a_large_undecided_one() -> None:
     slow = [each for outage in (0.3, 1, 2) for each in cell(outage, 0.010, n=1)]
     quick = [each for outage in (0.1, 0.2, 0.6) for each in cell(outage, 0.012, n=1)]
-    assert told(slow, quick).startswith("Undecided") and told(slow, quick).endswith("2 leads, by its shorter outage.")
+    assert told(slow, quick).startswith("Undecided")
+    assert told(slow, quick).endswith("2 leads because of its shorter outage.")
 
 
 @pytest.mark.parametrize(("objective", "title"), [("p99", "p99"), ("detection", "time to detect")])

@@ -42,7 +42,7 @@ def test_a_harmful_setting_is_set_aside(tmp_path: Path, monkeypatch: pytest.Monk
     # Harm in a few trials moves the lead, but only harm in many decides.
     assert found.answer[0].startswith("Choose speed 0.2" if fresh_too else "Undecided between speed 0.2 and speed 0.7")
     assert found.ranked[0].settings == "speed 0.2"
-    assert found.answer[1].startswith("Speed 0.7 is better in outage") and "but had lost writes" in found.answer[1]
+    assert found.answer[1].startswith("Speed 0.7 does better on outage") and "but had lost writes" in found.answer[1]
 
 
 def test_a_bound_on_a_harm_replaces_the_bad_outcome(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

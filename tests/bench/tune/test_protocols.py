@@ -71,7 +71,7 @@ def test_the_answer_comes_first_with_its_gain_over_a_default_outside_the_range(t
     done = CliRunner().invoke(main, [*arguments.split(), "--no-invariants", "--plain", "--out", str(tmp_path), *want])
     answer = " ".join(line for line in done.stdout.splitlines() if not line.startswith("[")).strip()
     assert done.exit_code == 0 and answer.startswith("Choose nodes 1")
-    assert "Against raft's default (nodes 3), messages per operation is 0 instead of " in answer
+    assert "Compared with raft's default (nodes 3), messages per operation is 0 instead of " in answer
     assert "weaker" not in answer and "tolerated" not in answer
 
 

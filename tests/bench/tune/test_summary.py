@@ -80,7 +80,7 @@ def test_keys_that_are_away_are_an_outage(tmp_path: Path) -> None:
     assert run.best == {"replicas": 3}
     assert [each.feasible for each in run.result.ranked] == [True, False]
     said = text(run)
-    assert "was kept in 2 simulated trials" in said
+    assert "was met in 2 simulated trials" in said
     assert all(each in said for each in ("5 servers", "50 requests/s for 3 s", "Faults: crash n5", "longest outage"))
 
 

@@ -128,7 +128,7 @@ def answered(study: Study, out: Path, want: str | None) -> StudyResult:
 def test_the_answer_says_whether_it_is_met_by_what_and_what_a_weaker_one_saves(tmp_path: Path) -> None:
     found = answered(study_of(), tmp_path, "breakages <= 1/year, then delay")
     text = "\n".join(found.answer)
-    assert "Your goal (breakages <= 1/year, then delay) was kept in 40 trials" in text
+    assert "Your goal (breakages <= 1/year, then delay) was met in 40 trials" in text
     assert "10/year" not in text, "it names no bound that the user did not give"
     best = next(each for each in found.finalists if each.name == found.recommended)
     assert 0.1 < best.point["x"] < 0.9, "not the slowest, and none that breaks every few months"
@@ -179,7 +179,7 @@ def test_an_assumed_stall_counts_as_the_longest_of_a_month(election: Study) -> N
 @pytest.mark.parametrize(
     ("goal", "said"),
     [
-        ("no needless elections, then outage", "needless elections above 0"),
+        ("no needless elections, then outage", "needless elections"),
         ("p99 < 50ms", "p99 above 50ms"),
         ("throughput >= 100", "throughput below 100"),
     ],
