@@ -20,7 +20,7 @@ from ..literal import from_cell, markdown_row
 MARKER = "[[[cog"
 INCLUDES = (
     "result", "answer", "details", "table", "cells", "listing", "incidents", "decision", "coverage", "index", "audits",
-    "glance", "evidence", "plot",
+    "glance", "headline", "evidence", "plot",
 )  # fmt: skip
 SKIPPED = ("runs", "build", "dist", "results", "node_modules", "venv")
 MOST_ROWS = 12
@@ -47,6 +47,12 @@ class Includes:
         folder = self._link(self._folder(name))
         picture = f"\n\n[![{shows}]({folder}/plot-1.png)]({folder})" * (shows is not None)
         return f"{self._rows(name)}\n\n{self._basis(name)}{picture}"
+
+    def headline(self, name: str, shows: str) -> str:
+        """The first paragraph of the answer as a quotation, and the first plot, which links to the result."""
+        folder = self._link(self._folder(name))
+        quoted = "\n".join(f"> {line}" for line in self.answer(name).partition("\n\n")[0].splitlines())
+        return f"{quoted}\n\n[![{shows}]({folder}/plot-1.png)]({folder})"
 
     def plot(self, name: str, shows: str) -> str:
         """The plot that ``bench plot`` added to a result, the two commands that make it, and the numbers in it."""

@@ -37,6 +37,13 @@ def test_every_verb_is_in_a_command_of_some_page() -> None:
     assert set(VERBS) - set(re.findall(r"^bench (\w+)", "\n".join(lines), re.MULTILINE)) == set()
 
 
+def test_the_manual_shows_the_command_of_the_demo() -> None:
+    recipe = (ROOT / "Makefile").read_text().partition("\ndemo:")[2].partition("\n\n")[0]
+    demo = recipe.partition("$(BIN)/")[2].replace("\\\n", " ").split()
+    for page in (ROOT / "README.md", DOCS / "tradeoffs.md"):
+        assert demo in [line.split() for block in blocks(page) for line in commands(block)], page
+
+
 def test_the_reference_is_up_to_date() -> None:
     for page, text in reference.pages().items():
         written = (ROOT / reference.FOLDER / page).read_text()

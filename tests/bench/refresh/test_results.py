@@ -296,6 +296,8 @@ def test_pages_include_a_whole_result_and_a_decision_table() -> None:
     shown = includes.result("toy", "Cost by kind")
     assert shown.startswith("Take a.\n\nThere was harm in 1 of 18 trials.\n\n| kind |")
     assert "\n\n![Cost by kind](../results/scripts/toy/plot-1.png)\n\nFrom [`bench sweep toy.py" in shown
+    picture = "[![Cost](../results/scripts/toy/plot-1.png)](../results/scripts/toy)"
+    assert includes.headline("toy", "Cost") == f"> Take a.\n\n{picture}"
     assert includes.decision("0042") == "| [a](../toy.py) | [b](adr/0042-toy.md#context) | [c](https://c.org) |"
     assert "| [toy](../results/scripts/toy) |  | 18 simulated or computed trials |" in includes.index()
 
