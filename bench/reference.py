@@ -141,13 +141,15 @@ DEFINITIONS = {
     "Committed offsets of `kafka`": "checkers.object.committed",
     "The levels `read-atomic` and `monotonic-atomic-view`": "checkers.transactions.atomic",
     "Convergent counters and sets": "checkers.convergent",
+    "Counters": "checkers.convergent.counters",
     "Final reads": "checkers.convergent.finals",
     "`add-wins-set` and `two-phase-set`": "checkers.convergent.sets",
     "`broadcast`": "checkers.logs.broadcast",
     "`virtual-synchrony`": "checkers.logs.membership",
     "`atomic-commitment`": "checkers.logs.commitment",
+    "How harm is counted": "checkers.harm",
 }
-"""Heading -> the module of :mod:`bench` whose docstring defines that model."""
+"""Heading -> the module of :mod:`bench` whose docstring defines that model or measure."""
 HISTORY_FILES = {
     "Order of events": "history.readers.recording",
     "Histories of locks": "history.readers.locks",

@@ -71,7 +71,8 @@ class Audit(NamedTuple):
         make: what was given to :func:`each_incarnation`. The simulator does not use it.
         findings: of an audit that makes several checks; see :mod:`protocols.fused`.
 
-    ``on`` and ``of`` only allow the simulator to save calls. An audit must find the same if it ignores them.
+    For example, ``on=(Ask, "retry", REQUEST, REPLY)`` or ``of=(Appended,)``. Both only allow the simulator to save
+    calls. An audit must find the same if it ignores them.
     """
 
     name: str
@@ -91,6 +92,8 @@ Steps = Callable[[str, Any, Mapping[str, Any]], tuple[Any, str] | None]
 
 class Watch(NamedTuple):
     """As the attribute ``watch`` of all invariants of a run, it saves their steps after turns that change nothing.
+
+    An invariant declares it as ``watch = Watch(Server.inspect, summary)``.
 
     Attributes:
         inspect: the method that makes their views. A server with another one is inspected after every turn.

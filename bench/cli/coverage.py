@@ -19,12 +19,28 @@ from . import Interrupted
 
 HELP = """Measure how well the torture (bench run --torture) tests each PROTOCOL, which may be a .py file.
 
-Branch coverage lists the branches of the handlers, and of the code that they call, that no seed reached. Mutation
-testing makes a sample of mechanical mistakes in that code (a dropped persist or append, a dropped guard, a flipped
-comparison, a quorum off by one) and shows which of them survive. A seed that the real protocol fails catches nothing.
+Branch coverage lists the branches that no seed reached. It measures the handlers of both roles and what they can call,
+found by name in the source. It leaves out invariants, validation, modules imported inside a function, and other
+protocols that this one is built on. Branches are those of coverage.py, plus each except clause and each function
+without a branch.
 
-To mark a survivor as harmless, write ID = "the argument" into harmless.toml in the protocol's package. Every trial is
-stored, so the same command resumes after Ctrl-C. After an edit, only the protocols that run the edited code start anew.
+Mutation testing makes a sample of mechanical mistakes in that code, and shows which of them survive. Four kinds take
+turns in the sample:
+
+\b
+  dropped-write        A call of ctx.persist or ctx.append is removed.
+  dropped-guard        An if loses one clause, or always goes one way.
+  flipped-comparison   A comparison becomes its negation.
+  quorum-off-by-one    A quorum becomes one smaller.
+
+A mistake is caught if a check fails, if a handler crashes, or if the trial hangs. A trial hangs if it takes ten times
+the CPU time and at least 10 s, or another 1 GiB. A seed that the real protocol fails catches nothing.
+
+To mark a survivor as harmless, write ID = "the argument" into harmless.toml in the protocol's package. The id changes
+with the edited lines. The output reports arguments that are stale or refuted, but it cannot judge them.
+
+Every trial is stored, so the same command resumes after Ctrl-C. After an edit, only the protocols that run the edited
+code start anew.
 
 \b
 Examples:

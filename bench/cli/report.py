@@ -34,6 +34,9 @@ package booktabs. For a plot as PDF, SVG or PNG, use bench plot.
 
 If --out ends in .txt, it gets the history of a run, or of the --trial of a sweep, with one operation per line.
 
+Names and values are never interpreted as HTML, LaTeX, terminal commands or formulas. In CSV files, text that begins
+with a character such as = or @ gets a leading apostrophe, so that a spreadsheet does not run it.
+
 \b
 Examples:
   bench report runs/election_timeout-20250101-120000

@@ -1,6 +1,15 @@
 """Counters with ``increment``, ``decrement``, ``take`` and ``read``: their models, and the metrics of a stock.
 
 Amounts are not unique, so errors that cancel, such as one lost increment and one lost decrement, are not seen.
+
+A run with counters has these metrics, where they apply:
+
+- ``counter.kept``: the share of acknowledged increments in the final value, if counters only grow.
+- ``counter.sold``: the units that were granted.
+- ``counter.oversold``: the most units by which sales ever exceeded the supply, summed over the keys.
+- ``counter.refused``: the takes that were refused.
+- ``counter.refused_in_stock``: the takes that were refused although the system certainly had the units.
+- ``counter.sold_before_refusal``: the units sold before the first refusal, averaged over the keys that had one.
 """
 
 from __future__ import annotations
@@ -163,7 +172,7 @@ def check_guarded(history: Sequence[Operation], budget_s: float = 20.0) -> Verdi
 
 
 def metrics(history: Sequence[Operation]) -> dict[str, float]:
-    """What ``docs/workloads.md`` lists for counters; a metric that does not apply to the run is left out."""
+    """The metrics that this module's docstring lists; a metric that does not apply to the run is left out."""
     found = objects(history)
     measured = _of_stocks(found) if any(each.function == "take" for each in history) else {}
     judged = [one for one in found if one.finals()]

@@ -1,7 +1,21 @@
 """Harm: what the users of a system lost, whether or not the system had promised otherwise.
 
 It is counted from what clients were told, against the state that was read after healing. What was not measured is
-absent, never 0. The modules of this package count it, one per sort of evidence.
+absent, never 0.
+
+Counts are lower bounds, by these rules:
+
+- An operation without an answer may not have happened, so it is never counted as lost.
+- A lost write that is overwritten before the final read usually shows only as stale reads. It counts as lost if a
+  compare-and-set replaced the older value, or if a read missed it in a system whose reads reach every acknowledged
+  write.
+- If a balance or a counter is wrong at the end, ``lost_writes`` is the smallest number of updates that explains the
+  difference. Stale and partial reads cannot be distinguished from that loss, and are not counted.
+- An add to a set counts as lost if it began after every remove of the element had ended, and the element is missing.
+- A remove from a set counts as undone if it began after every add had ended and the element is still there. A correct
+  add-wins set can do this too.
+- If clients run on several machines, their operations are first widened by the error of the clocks.
+- Nothing is counted where reads do not return what was written, as in the protocol ``null``.
 """
 
 from __future__ import annotations

@@ -6,6 +6,9 @@ changes up to its revision.
 
 A revision that no response claims belongs to a request without a response, or to a lease that ended. Such a gap excuses
 what one of those could have done to the key. It is not asked whether there are enough of them for all gaps.
+
+Unlike etcd's own model, this one does not check versions and compactions. ``--model kv`` ignores revisions and checks
+each key separately. That is the default for a single file of such requests, unless you give ``--format etcd-report``.
 """
 
 from __future__ import annotations
