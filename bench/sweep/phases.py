@@ -317,7 +317,7 @@ class Phases:
         again = f"; repeating {plural(lost, 'failed trial')}" if lost else ""
         again += f"; repeating {plural(hindered, 'trial')} that the machine made void" if hindered else ""
         left = len(rows) - kept - lost - hindered
-        ignored = f"; {left} of other code or other cells are left out" if left else ""
+        ignored = f"; {left} of other code versions or other cells are not reused" if left else ""
         self.progress.note(f"resuming {self.folder}: {kept} trials are done{again}{ignored}")
         self._state_distance([row for row in rows if row.key in self.runner.recorder.done])
 
@@ -547,7 +547,7 @@ class Phases:
                 left = plan.wanted() if isinstance(plan, Fixed) and self.saturation is None else None
                 self._executor = self._open_pool(None if left is None else left + 1)
             verb = "searching for the knee" if isinstance(plan, Saturating) else "simulating"
-            self.progress.phase(f"{verb}, {self._executor.name}")
+            self.progress.phase(f"{verb} in {self._executor.name}")
             return self._executor
 
         left = self.runner.run(plan, executor, Budget(self._ends("sim"), self._least))
