@@ -35,6 +35,7 @@ from .trial.params import build_configs
 from .trial.programs import is_program, server_names
 from .trial.record import RunRecord
 from .trial.timing import timing_of
+from .waiting import too_few_machines
 
 if TYPE_CHECKING:
     from .checkers.verdict import Verdict
@@ -300,6 +301,10 @@ def run_trial(
             raise UsageError(f"{trial.protocol} is a real server, whose turns cannot be traced: leave out --spans")
         if trial.link == "ray":
             raise UsageError(f"{trial.protocol} is a real server, which makes no actor calls: use link tcp or packets")
+        if trial.machine_per_server and visit is not None:
+            raise UsageError("--machine-per-server cannot place a server that already runs: leave it out")
+        if trial.machine_per_server and trial.nodes > 1 and address is None and session is None:
+            raise UsageError(too_few_machines(trial.nodes, 1))
         if visit is not None:
             trial, record = visit.run(
                 lambda drawn, system: run_system(drawn, system, family, server_config, progress, history=history)

@@ -11,9 +11,10 @@ BUSY_S = 60.0
 SMALL_S = 10.0
 """Most small clusters never grow, and one that does is used from its next trial on."""
 EMPTY_FACTOR = 10
-"""Without any worker there is nothing to share, and a cloud takes minutes to start one."""
+"""No trial runs without a worker, or without the machines that it demands, and a cloud takes minutes to start one."""
 HELP = (
-    "Seconds to wait for a cluster's CPUs before processes share cores; ten times as long while it has no worker.  "
+    "Seconds to wait for a cluster's CPUs before processes share cores; ten times as long while it has no worker, or "
+    "too few for --machine-per-server.  "
     f"[default: {BUSY_S:g}, or {SMALL_S:g} if it is too small]"
 )
 NO_FLOOR_HELP = "Skip the floor. No live result is then marked as bounded by the harness."
@@ -45,4 +46,15 @@ def no_worker(waited_s: float) -> str:
     return (
         f"no machine of the cluster has a CPU after {waited_s:g} s: "
         "start one with 'ray start --address=HOST:PORT', or give the autoscaler more time with --wait"
+    )
+
+
+def too_few_machines(servers: int, machines: int, waited_s: float = 0.0) -> str:
+    """The error of a trial that demands a machine per server."""
+    needs = f"--machine-per-server needs {servers} machines for {servers} servers"
+    if not waited_s:
+        return f"{needs}, and has {machines}: give the --address of a cluster with more, or leave the option out"
+    return (
+        f"{needs}, and the cluster has {machines} for them after {waited_s:g} s: add machines with "
+        "'ray start --address=HOST:PORT', give the autoscaler more time with --wait, or leave the option out"
     )

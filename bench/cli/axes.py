@@ -37,7 +37,7 @@ TIMES = ("latency", "client_latency", "duration", "warmup", "clock_offset", "nem
 VARIED = (
     "nodes", "clients", "threads", "rate", "arrival", "workload", "keys", "distribution", "skew", "zipf", "value_bytes",
     "network", "loss", "duplication", "fifo", "bandwidth", "clock_drift_ppm", "link", "actor_nodes", "restart",
-    "generators", "write_share", "conflict_share", "leader_region", "preload", *TIMES,
+    "generators", "write_share", "conflict_share", "leader_region", "preload", "machine_per_server", *TIMES,
 )  # fmt: skip
 """The options of ``bench run`` that can be axes."""
 LOAD = "load."

@@ -48,7 +48,7 @@ DURATION_WITH_FAULTS = {"sim": 5 * NS_PER["s"], "ray": 10 * NS_PER["s"]}
 RUNTIMES = ("ray", "sim")
 LINKS: tuple[Literal["tcp", "ray", "packets"], ...] = ("packets", "ray", "tcp")
 RESTARTS = ("ray", "supervisor")
-LIVE_ONLY = ("actor_nodes", "generators", "spans", "record_mb")
+LIVE_ONLY = ("actor_nodes", "generators", "spans", "record_mb", "machine_per_server")
 SIMULATED_ONLY = ("clock_offset", "clock_drift_ppm", "invariants", "codec")
 SKEWED = ("zipfian", "latest")
 """Distributions of keys that have an exponent."""
@@ -124,6 +124,7 @@ class RunOptions:
     record_mb: float | None = None
     log_mb: float | None = None
     preload: bool | None = None
+    machine_per_server: bool = False
 
 
 def duration_of(text: str, what: str) -> int:
@@ -392,6 +393,7 @@ def build_trial(options: RunOptions) -> Trial:
             leader_region=options.leader_region,
             record_mb=options.record_mb,
             log_mb=options.log_mb,
+            machine_per_server=options.machine_per_server or None,
         ),
     )
     check_leader_region(trial, family)

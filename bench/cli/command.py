@@ -148,6 +148,7 @@ def _arguments(trial: Trial, typed: RunOptions | None) -> Iterable[str]:
         yield from ("--codec",) if trial.codec else ()
     else:
         yield from option("actor-nodes", trial.actor_nodes, usual.actor_nodes)
+        yield from ("--machine-per-server",) if trial.machine_per_server else ()
         yield from option("link", trial.link, usual.link)
         yield from option("restart", trial.restart, usual.restart)
         yield from option("generators", trial.generators, usual.generators)

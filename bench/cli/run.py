@@ -279,8 +279,14 @@ DISTRIBUTION = (
     type=int,
     help=(
         "Nodes per actor. A node still crashes alone; the target host:n3 is n3's whole process.  [default: 1 up to "
-        "ten nodes, else 10]"
+        "ten nodes, else as few as the cluster's CPUs allow, at most 10]"
     ),
+)
+@option(
+    "Cluster",
+    "--machine-per-server",
+    is_flag=True,
+    help="Give each server a machine of its own, so that an autoscaler adds machines. Fails if there are too few.",
 )
 @option(
     "Cluster",

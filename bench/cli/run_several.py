@@ -11,6 +11,7 @@ from rich.text import Text
 from ..errors import UsageError, worst_exit
 from ..metrics.longest_outage import outages_text
 from ..metrics.waits import writes_back
+from ..report import sharing
 from ..report.schedule import remarks
 from ..report.setup import differing_loads, placements
 from ..results.table import Cell, Column, Table
@@ -92,6 +93,7 @@ def run_beside(
     if any(map(is_program, names)):
         out.print(programs.ALIKE)
     said = (*placements(wanted), *input_notes(given), *differing_loads(wanted))
+    said += tuple(sharing.cautions([(subject(result.spec), [result]) for result, _ in results]))
     for sentence in (*said, *remarks([result for result, _ in results])):
         out.print(sentence, markup=False, soft_wrap=True)
     if any(result.latency_s.p99 is None for result, _ in results):

@@ -18,6 +18,7 @@ from ..metrics.catalog import LATENCIES, METRICS
 from ..metrics.fault_end import after_fault_text
 from ..metrics.longest_outage import outages_text
 from ..metrics.terms import KEPT_CONNECTING
+from ..report import sharing
 from ..report.logs import LOGS
 from ..report.protocol_metrics import beyond_clock_bound, matters
 from ..report.schedule import remarks
@@ -204,6 +205,7 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
         yield "round trip", round_trips(result.spec.distance, [result.spec])
         for note in notes(result.spec, load_family(result.protocol, result.mutant)):
             yield "", note
+    yield from (("placement", each) for each in sharing.cautions([("", [result])]))
     if result.spec.workload.preloaded:
         yield "preloaded", f"{plural(result.spec.workload.keys, 'key')} before the load; these writes are not measured"
     counts = result.operations

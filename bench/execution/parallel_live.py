@@ -21,13 +21,14 @@ from ..bundle.contents import Bundle
 from ..errors import HarnessError, UsageError
 from ..runtime import gcs, receiving
 from ..trial import Floor, Trial
+from ..trial.demand import NOTHING, Demand
 from .executor import RETRIES, Answer, Done, Executor, Lost, Tag
 from .live import LiveTrials, needs_ray, run_granted
 from .pools import Here, _no_main
 from .worker import ENTRY, bundle_of, run_one, signed, start_worker
 
 if TYPE_CHECKING:
-    from ..runtime.ray.driver.reserving import Demand, Reservation
+    from ..runtime.ray.driver.reserving import Reservation
     from ..runtime.ray.driver.session import RaySession
 
 WAITING = 3
@@ -106,7 +107,7 @@ def _joined(way: Way) -> RaySession:
 class _Job:
     tag: Tag
     trial: Trial
-    demand: Demand = ()
+    demand: Demand = NOTHING
     reservation: Reservation | None = None
 
 
@@ -153,7 +154,9 @@ class Lanes(Executor):
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Executor`. Trials start in :meth:`collect`."""
         decoded = msgspec.json.decode(trial, type=Trial)
-        self._waiting.append(_Job(tag, decoded, () if self._trials is None else self._trials.session.demand(decoded)))
+        self._waiting.append(
+            _Job(tag, decoded, NOTHING if self._trials is None else self._trials.session.demand(decoded))
+        )
 
     def _hand_out(self) -> None:
         following = self._waiting[: self._most - self._busy]

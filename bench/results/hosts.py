@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..trial import MachineBias, Result
+from ..trial import ALONE_UP_TO, NODES_PER_ACTOR, MachineBias, Result
 
 DRIVER = "the driver's host"
 
@@ -21,6 +21,16 @@ def hosts_of(result: Result) -> tuple[MachineBias, ...]:
     if result.runtime == "sim" or result.timeline is None or result.spec.existing is not None:
         return ()
     return (MachineBias(name=DRIVER, nodes=("g1", *(f"n{at + 1}" for at in range(result.nodes)))),)
+
+
+def nodes_per_process(result: Result) -> int:
+    """The most nodes that one process of a live trial held."""
+    if result.cpus is not None and result.cpus.nodes_per_process:
+        return result.cpus.nodes_per_process
+    if result.member_hosts or result.bias is None or not result.bias.machines:  # it ran no actors
+        return 1
+    # Up to release 0.3.0, this did not depend on the cluster.
+    return min(result.nodes, result.spec.actor_nodes) or (1 if result.nodes <= ALONE_UP_TO else NODES_PER_ACTOR)
 
 
 def columns(result: Result) -> dict[str, int | str | None]:

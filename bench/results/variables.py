@@ -23,7 +23,7 @@ SETTINGS = ("protocol", "mutant", "nodes", "leader_region")
 TIMES = ("duration", "warmup", "liveness", "default_liveness", "clock_offset")
 ONLY_IN = {
     "sim": ("service", "clock_offset", "clock_drift_ppm", "invariants", "codec"),
-    "ray": ("actor_nodes", "restart", "link", "generators"),
+    "ray": ("actor_nodes", "restart", "link", "generators", "machine_per_server"),
 }
 """Fields that have an effect in one runtime only."""
 RENAMED = {"kind": "workload", "regions": "network", "service": "service_times"}

@@ -237,7 +237,7 @@ RULES: Mapping[str, tuple[str, Rule]] = {
 """Field -> its name for the user, and when it has no effect. The fields of ``params`` are those of a program."""
 APPLIED = frozenset({
     "protocol", "runtime", "nodes", "seed", "duration", "warmup", "liveness", "default_liveness", "nemesis", "trace",
-    "link", "check_budget_s", "measure", "connect", "leader_region", "host_round_trip",
+    "link", "check_budget_s", "measure", "connect", "leader_region", "host_round_trip", "machine_per_server",
     "network.fifo", "network.by_message",
     "workload.clients", "workload.threads", "workload.rate", "workload.kind", "workload.script",
     "workload.conflict_share", "workload.preload",

@@ -75,8 +75,10 @@ METRICS_VERSION = 2
 """Raised when the same history would get other numbers; see :attr:`Result.metrics_version`."""
 LIVENESS = 10_000_000_000
 """The default of :attr:`Trial.liveness`, in ns."""
+ALONE_UP_TO = 10
+"""Servers up to which each has a process of its own on any cluster, unless :attr:`Trial.actor_nodes` says otherwise."""
 NODES_PER_ACTOR = 10
-"""In a large live cluster, unless :attr:`Trial.actor_nodes` says otherwise."""
+"""The most that share a process for lack of CPUs."""
 
 
 def check_nodes(nodes: int) -> None:
@@ -136,8 +138,9 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         invariants: (sim) check global state after each turn.
         trace: (sim) record every step, for diagrams; (ray) record spans, see :mod:`bench.history.spans`.
         codec: (sim) encode and decode every message, to prove that it survives the wire.
-        actor_nodes: (ray) nodes per actor; 0 chooses: one for up to ten nodes, ten above. Nodes that share an actor
-            crash one by one (*logically*) unless a fault takes all of them; see :mod:`bench.faults.spec`.
+        actor_nodes: (ray) nodes per actor; 0 chooses: one for up to ten nodes, and above that as few as the cluster's
+            CPUs allow, at most ten. Nodes that share an actor crash one by one (*logically*) unless a fault takes all
+            of them; see :mod:`bench.faults.spec`.
         restart: (ray) who starts a process that a fault has killed: the supervisor, when the schedule says so; or Ray,
             which does it at once, so that the fault's down time does not apply.
         link: (ray) what carries messages between actors: TCP streams, or Ray's actor calls. Of a real system,
@@ -154,6 +157,8 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
             count it with the injected latency. It is no part of the key. Below 2 ms, the field is left out.
         record_mb, log_mb: (ray) megabytes of messages that each process records, and of each program's log that are
             kept. Without them, only a single run records messages, and only it keeps more than 1 MB of a log.
+        machine_per_server: (ray) no two servers share a machine, that is, a Ray node. With too few machines, the trial
+            is refused. Other trials are encoded without this field.
     """
 
     protocol: str
@@ -189,6 +194,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
     host_round_trip: int | msgspec.UnsetType = msgspec.UNSET
     record_mb: float | msgspec.UnsetType = msgspec.UNSET
     log_mb: float | msgspec.UnsetType = msgspec.UNSET
+    machine_per_server: bool | msgspec.UnsetType = msgspec.UNSET
 
     @property
     def record_bytes(self) -> int:
@@ -251,6 +257,8 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         for flag, megabytes in (("--record-mb", self.record_mb), ("--log-mb", self.log_mb)):
             if megabytes is not msgspec.UNSET and not 0 <= megabytes <= limits.MOST_MB:
                 raise UsageError(f"{flag} {megabytes:g} is out of range: 0 to {limits.MOST_MB} megabytes")
+        if self.machine_per_server and self.actor_nodes > 1:
+            raise UsageError(f"--machine-per-server contradicts --actor-nodes {self.actor_nodes}: leave one out")
         self.network.validate()
         self.workload.validate()
         check_load_changes(self.faults, self.workload.rate, script=bool(self.workload.script))
@@ -281,7 +289,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
             limits.FAULTS.check_total(self.duration // max(1, self.nemesis.interval), parts)
         if self.runtime == "ray":
             limits.PROCESSES.check(self.generators, "generators")
-            each = max(0, self.actor_nodes) or NODES_PER_ACTOR
+            each = 1 if self.machine_per_server else max(0, self.actor_nodes) or NODES_PER_ACTOR
             limits.PROCESSES.check_total(-(-self.nodes // each), f"{self.nodes:,} live nodes with {each} per actor")
 
     def key(self, code_version: str) -> str:

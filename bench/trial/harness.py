@@ -204,11 +204,13 @@ class Cpus(msgspec.Struct, frozen=True, kw_only=True):
         processes: of its nodes and its load; it asked for one CPU each.
         reserved: fewer if the cluster was too small, so that processes shared cores; 0 if other work held the CPUs.
         side_by_side: whether other trials of its sweep could run at the same time, on other CPUs.
+        nodes_per_process: the most nodes in one process; 0 in results up to release 0.3.0.
     """
 
     processes: int
     reserved: int
     side_by_side: bool = False
+    nodes_per_process: int = 0
 
 
 class Projection(msgspec.Struct, frozen=True, kw_only=True):

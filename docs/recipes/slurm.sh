@@ -6,10 +6,10 @@
 # The same command resumes the sweep after the time limit. The job's exit code is the sweep's, or 1 if Ray did not start.
 #
 # It needs at least two nodes. They must be exclusive, because other jobs would disturb the timing.
+# Ray gets all of their CPUs. With --machine-per-server, ask for one node per server, and one more for the load.
 #SBATCH --job-name=quorumbench
 #SBATCH --nodes=4
 #SBATCH --ntasks-per-node=1
-#SBATCH --cpus-per-task=8
 #SBATCH --exclusive
 #SBATCH --time=02:00:00
 set -euo pipefail
@@ -28,9 +28,11 @@ port=6379
 
 # Ray runs in job steps, which Slurm ends with the job. `ray symmetric-run` is not used: it exits with 0 if Ray fails.
 steps=()
+# Each node fills in its own number of CPUs.
+# shellcheck disable=SC2016
+ray_start=(sh -c 'exec ray start --num-cpus="$SLURM_CPUS_ON_NODE" "$@"' sh)
 start_ray() {
-    srun --cpus-per-task="$SLURM_CPUS_PER_TASK" --kill-on-bad-exit=0 --wait=0 "$@" \
-        --block --num-cpus="$SLURM_CPUS_PER_TASK" &
+    srun --whole --kill-on-bad-exit=0 --wait=0 "$@" --block &
     steps+=($!)
 }
 all_steps_run() {
@@ -55,9 +57,9 @@ all_have_joined() {
 }
 
 start_ray --nodes=1 --ntasks=1 --nodelist="$here" \
-    ray start --head --node-ip-address="$head" --port="$port" --include-dashboard=false
+    "${ray_start[@]}" --head --node-ip-address="$head" --port="$port" --include-dashboard=false
 wait_until head_listens
-start_ray --nodes="$others" --ntasks="$others" --exclude="$here" ray start --address="$head:$port"
+start_ray --nodes="$others" --ntasks="$others" --exclude="$here" "${ray_start[@]}" --address="$head:$port"
 wait_until all_have_joined
 
 bench sweep "$@" --address "$head:$port"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 import sys
 from pathlib import Path
@@ -67,3 +68,22 @@ def test_simulated_trials_use_workers_that_join_later(tmp_path: Path) -> None:
 def test_without_a_worker_the_wait_ends(tmp_path: Path, runtime: str, code: int) -> None:
     done = run(tmp_path, "--runtime", runtime, "--wait", "0")
     assert done.returncode == code and "no machine of the cluster has a CPU after 0 s" in done.stderr
+
+
+def test_a_machine_per_server_makes_the_cluster_grow(tmp_path: Path) -> None:
+    """The CPUs of this trial would fit on two workers."""
+    command = "python -m bench run null --runtime ray --address auto --rate 50 --duration 1 --no-floor --no-store"
+    words = [
+        sys.executable,
+        autoscaled.__file__,
+        *command.split(),
+        "--nodes=3",
+        "--machine-per-server",
+        "--json=r.json",
+    ]
+    done = subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+    assert "for 3 machines: the cluster has no worker yet" in done.stderr
+    result = json.loads((tmp_path / "r.json").read_text())
+    assert len({each["ray_node"] for each in result["provenance"]["workers"][:3]}) == 3
+    assert result["cpus"]["reserved"] == 4

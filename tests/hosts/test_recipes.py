@@ -59,3 +59,17 @@ def test_a_client_sweeps_from_another_machine(hosts: Hosts) -> None:
         command = (f"HEAD={hosts.head.ip}", f"OUT={s3.uri('client')}", "sh", "-ec", recipe("ray://"))
         user.output(installed, *command, cwd=user.receive(*PROJECT.glob("*.py")))
         check(s3.load("client"))
+
+
+def test_a_client_without_a_route_to_a_worker_is_pointed_to_jobs(hosts: Hosts) -> None:
+    user, hidden = hosts.workers
+    installed = f"PYTHONPATH={user.receive(ROOT / 'bench', ROOT / 'protocols')}:{user.environment['PYTHONPATH']}"
+    user.output("ip", "route", "add", "unreachable", hidden.ip)
+    try:
+        address = f"ray://{hosts.head.ip}:10001"
+        done = user.run(installed, "python", "-m", "bench", "run", "raft", "--runtime", "ray", "--address", address)
+    finally:
+        user.output("ip", "route", "del", "unreachable", hidden.ip)
+    said = " ".join(done.stderr.split())
+    assert done.returncode == 2 and f"need a route from this machine to every worker, and {hidden.ip}" in said, said
+    assert "ray job submit" in said and "is gone" not in said

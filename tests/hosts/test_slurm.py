@@ -34,7 +34,7 @@ def hosts(namespaces: None, tmp_path_factory: pytest.TempPathFactory) -> Iterato
 
 def submit(head: Host, out: str, *variables: str) -> tuple[int, str]:
     """The exit code and the output of the job."""
-    size = ("--nodes=3", f"--cpus-per-task={slurm.CPUS}", "--time=10")
+    size = ("--nodes=3", "--time=10")
     recipe = ROOT / "docs" / "recipes" / "slurm.sh"
     done = head.run(*variables, "sbatch", "--wait", f"--output={out}.txt", *size, recipe, *SWEEP, "--out", out)
     assert "Submitted" in done.stdout, done.stderr
@@ -47,6 +47,7 @@ def test_a_job_sweeps_on_all_of_its_nodes_and_leaves_no_ray_behind(hosts: tuple[
     (row,) = SweepResult.load(hosts[0].folder / "swept").rows
     assert row.result.verdict == "valid" and row.result.bias is not None, output
     assert {machine.name for machine in row.result.bias.machines} == set(ADDRESSES.values())
+    assert row.result.cpus is not None and row.result.cpus.reserved == 4, "Ray has more than one CPU of each node"
     deadline = time.monotonic() + 60
     while left := [host.name for host in hosts if host.run("ps", "-C", "raylet,gcs_server", "-o", "pid=").stdout]:
         assert time.monotonic() < deadline, f"Ray still runs on {left}"

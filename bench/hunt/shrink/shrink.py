@@ -81,7 +81,8 @@ def exported(trial: Trial, result: Result, history: History | None) -> Trial:
         raise UsageError("the operations of a live run are in its history, which was not kept")
     record = RunRecord(history=history, faults=list(result.faults), load_end=round(result.duration_s * 1e9))
     _, both = explicit(trial, record)
-    return msgspec.structs.replace(both, runtime="sim", link="tcp", restart="supervisor", actor_nodes=0, generators=0)
+    unplaced = msgspec.structs.replace(both, actor_nodes=0, generators=0, machine_per_server=msgspec.UNSET)
+    return msgspec.structs.replace(unplaced, runtime="sim", link="tcp", restart="supervisor")
 
 
 SEEDS = 20

@@ -17,7 +17,7 @@ from ...summary.metrics import overloaded, stalled
 from ...trial import Result, Trial
 from ...trial.programs import is_program
 from ...units import plural
-from .. import live, model, single_trial
+from .. import live, model, sharing, single_trial
 from ..differences import differences
 from ..schedule import remarks
 from ..setup import differing_loads, faults_text, network_text, operations_text, placements
@@ -52,6 +52,7 @@ def cautions(result: SweepResult, groups: Sequence[Group], measures: Sequence[Me
     # One for each line of the protocol, although the values that they quote differ between trials.
     warnings = {each.partition(": ")[0]: each for row in result.rows for each in row.result.warnings}
     said = [*(f"Warning: {each}." for each in warnings.values()), *disturbance.cautions(result, measures)]
+    said += sharing.cautions([(group.name, group.trials) for group in groups])
     if repeated := sum(row.result.reruns > 0 for row in result.rows):
         said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
     if idle := sum(_cut_nothing(row.result) for row in result.rows):

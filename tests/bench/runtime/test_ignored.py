@@ -42,7 +42,7 @@ OPTIONS: dict[str, dict[str, Any]] = {
             "link": "ray", "restart": "ray", "generators": 2, "service": "calibrated", "check_budget": 1,
             "torture": True, "spans": True, "extremes": "size", "bin": "sh", "args": "a", "env": "A=1", "files": NODE,
             "write_share": 0.5, "conflict_share": 0.5, "leader_region": "virginia", "runtime": "sim",
-            "record_mb": 1, "log_mb": 1, "preload": True,
+            "record_mb": 1, "log_mb": 1, "preload": True, "machine_per_server": True,
         }.items()
     },
     "arrival": {"rate": 7, "arrival": "constant"},

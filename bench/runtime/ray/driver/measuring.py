@@ -20,6 +20,7 @@ from typing import TYPE_CHECKING, Any, Literal
 import msgspec
 
 from ....trial import DelayError, Floor, Trial
+from ....trial.demand import anywhere
 from ....workload.spec import PRESETS, Workload
 from ..links.raylink import dump_handle
 from ..probes.actor_calls import IN_FLIGHT, LineOrder
@@ -108,12 +109,14 @@ def measure(
 def _on_one_host(session: RaySession) -> Iterator[int]:
     """A context in which all processes run on one host; yields the number of CPUs that are reserved there."""
     pool = session.pool
-    with session.holding((None,) * PROCESSES):
+    # A trial's CPUs are spread over the machines, so on a large cluster it has only one on each.
+    with session.holding(anywhere(PROCESSES)), session.reservations.packed(PROCESSES, pool.reserved) as more:
         everywhere = pool.reserved
-        node = pool.main_host()
-        cores = max(1, len(everywhere) if session.cluster.embedded else everywhere.count(node))
-        pool.reserved = (node,) * cores
         try:
+            pool.reserved = (*everywhere, *more)
+            node = pool.main_host()
+            cores = max(1, len(pool.reserved) if session.cluster.embedded else pool.reserved.count(node))
+            pool.reserved = (node,) * cores
             yield cores
         finally:
             pool.reserved = everywhere

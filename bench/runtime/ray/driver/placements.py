@@ -7,15 +7,15 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
 from ....faults.targets import zones_of
-from ....trial import NODES_PER_ACTOR, Trial
+from ....limits import PROCESSES
+from ....plugins import protocol_names
+from ....trial import ALONE_UP_TO, NODES_PER_ACTOR, Trial
+from ....trial.demand import Demand, Layout, Zones
 from ....trial.programs import is_program, server_names
 from ....workload.generator import Part, split
 from ...maelstrom.lines import SERVICES
 from ..orders import Conditions
 from ..workers.worker import Worker
-
-ALONE_UP_TO = 10
-"""Servers up to which each has a process of its own, if the trial does not say."""
 
 
 class Placement:
@@ -82,12 +82,15 @@ class Placement:
         return not (self.generator or self.relays) and set(nodes).issuperset(self.nodes)
 
 
-def placements_of(trial: Trial) -> dict[str, Placement]:
-    """The processes of a trial by name: those of its servers, that of any services, then those of its load."""
+def placements_of(trial: Trial, nodes_per_process: int = 0) -> dict[str, Placement]:
+    """The processes of a trial by name: those of its servers, that of any services, then those of its load.
+
+    Without ``nodes_per_process``, they are those that it gets on a cluster that is large enough.
+    """
     servers, program = server_names(trial), is_program(trial.protocol)
     clients = [f"c{number + 1}" for number in range(trial.workload.clients)]
     found: dict[str, Placement] = {}
-    per_host = trial.actor_nodes or (1 if trial.nodes <= ALONE_UP_TO else NODES_PER_ACTOR)
+    per_host = nodes_per_process or _sharing(trial)[0]
     for first in range(0, trial.nodes, per_host):
         name = f"h{len(found) + 1}"
         found[name] = Placement(name, servers[first : first + per_host], generator=False, relays=program)
@@ -99,9 +102,24 @@ def placements_of(trial: Trial) -> dict[str, Placement]:
     return found
 
 
-def demand_of(trial: Trial) -> tuple[str | None, ...]:
-    """The zone of each of these processes, or None."""
-    placements = placements_of(trial).values()
+def _sharing(trial: Trial) -> Sequence[int]:
+    """The numbers of nodes per process that the trial accepts, in ascending order."""
+    real_system = not is_program(trial.protocol) and trial.protocol not in protocol_names()
+    if real_system or trial.machine_per_server:
+        return (1,)
+    if trial.actor_nodes or trial.nodes <= ALONE_UP_TO:
+        return (min(trial.actor_nodes, trial.nodes) or 1,)
+    return range(min(-(-trial.nodes // PROCESSES.most), NODES_PER_ACTOR), NODES_PER_ACTOR + 1)
+
+
+def demand_of(trial: Trial) -> Demand:
+    """What the trial needs of a cluster."""
+    layouts = (Layout(process_zones(trial, placements_of(trial, each).values()), each) for each in _sharing(trial))
+    return Demand(tuple(layouts), trial.nodes if trial.machine_per_server else 0)
+
+
+def process_zones(trial: Trial, placements: Collection[Placement]) -> Zones:
+    """The zone of each of the trial's processes, or None."""
     servers = [node for each in placements if not each.generator for node in each.nodes]
     clients = [node for each in placements if each.generator for node in each.nodes]
     zones = zones_of(trial.network, servers, clients)

@@ -10,21 +10,20 @@ import sys
 import threading
 import time
 from collections import Counter
-from collections.abc import Collection, Sequence
-from contextlib import suppress
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import contextmanager, suppress
 from functools import cached_property
 from typing import Any
 from uuid import uuid4
 
 from ....errors import UsageError
+from ....trial.demand import Demand
 from ....units import plural
-from ....waiting import Limits, limits, no_worker
+from ....waiting import Limits, limits, no_worker, too_few_machines
 from ... import gcs
-from ..workers.shipping import ZONE, Place, machines, real_zones
+from ..workers.shipping import ZONE, machines
+from .fitting import Fit, Request, fit, ways_to_pack
 from .watch import raylet_pid
-
-Demand = tuple[str | None, ...]
-"""The zone of each process of a trial; None for one that may run anywhere."""
 
 PLACING_S = 2.5
 """Seconds in which Ray places a group that fits. It takes one if a group on the same CPUs was just removed."""
@@ -36,16 +35,23 @@ IDLE_S = 1.0
 class Reservation:
     """One placement group, which is pending until Ray has found all of its CPUs."""
 
-    def __init__(self, name: str, demand: Demand, besides: Collection[str]) -> None:
+    def __init__(self, name: str, request: Request, besides: Collection[str]) -> None:
         from ray.util.placement_group import placement_group
 
         gcs.require()
-        self.demand = demand
+        self.request = request
         self.asked_at = time.monotonic()
-        bundles = [{"CPU": 1.0} | ({} if zone is None else {ZONE + zone: 0.001}) for zone in demand]
-        elsewhere = [{"ray.io/node-id": f"!in({','.join(sorted(besides))})"}] * len(demand) if besides else None
+        bundles = [
+            {"CPU": float(each.cpus)} | ({} if each.zone is None else {ZONE + each.zone: 0.001})
+            for each in request.bundles
+        ]
+        elsewhere = f"!in({','.join(sorted(besides))})" if besides else ""
+        nodes = [each.node or elsewhere for each in request.bundles]
         self._group = placement_group(
-            bundles, strategy="SPREAD", name=f"{name}-{uuid4().hex[:8]}", bundle_label_selector=elsewhere
+            bundles,
+            strategy=request.strategy,
+            name=f"{name}-{uuid4().hex[:8]}",
+            bundle_label_selector=[{"ray.io/node-id": node} for node in nodes] if all(nodes) else None,
         )
 
     def machines(self, timeout_s: float = 0.0) -> tuple[str, ...]:
@@ -59,11 +65,8 @@ class Reservation:
                 return ()
             time.sleep(POLL_S)
             gcs.require()
-        return tuple(state["bundles_to_node_id"].values())
-
-    def covers(self, demand: Demand) -> bool:
-        """Whether it has a CPU for each of these processes."""
-        return not Counter(demand) - Counter(self.demand)
+        nodes = state["bundles_to_node_id"]
+        return tuple(nodes[at] for at, bundle in enumerate(self.request.bundles) for _ in range(bundle.cpus))
 
     def release(self) -> None:
         """Give the CPUs back, or withdraw the request."""
@@ -100,41 +103,43 @@ class Reservations:
     def wait(self, demand: Demand) -> tuple[Reservation, tuple[str, ...]]:
         """CPUs for a trial, and the Ray node of each. Pass the reservation to :meth:`give_back` afterwards.
 
-        There are fewer CPUs than processes if the cluster stays too small, and none if other work keeps them. Each of
+        There are fewer CPUs than it wants if the cluster stays too small, and none if other work keeps them. Each of
         these waits times out only once: later trials take what there is.
 
         Raises:
-            UsageError: the cluster has no worker, or a zone has no machine.
+            UsageError: the cluster has no worker, too few machines, or none in a zone.
         """
         with self._lock:
             self._stay()
             began, size, grown, said = time.monotonic(), -1, False, ""
             while True:
                 hosts = machines(self.lost)
-                whole = real_zones(hosts, demand)
-                fitting = what_fits(whole, hosts)
-                if len(fitting) > size >= 0:  # the autoscaler is at work
+                offer, cpus = fit(demand, hosts), sum(host.cpus for host in hosts)
+                if cpus > size >= 0:  # the autoscaler is at work
                     began, grown = time.monotonic(), True
-                size, waited = len(fitting), time.monotonic() - began
-                too_small = fitting != whole
-                to_grow = self._limits.busy_s if grown else self._limits.small_s
-                if too_small and hosts and waited >= to_grow:
+                size, waited = cpus, time.monotonic() - began
+                request, too_small = offer.wanted, offer.possible != offer.wanted
+                limit = offer.patience_s(self._limits._replace(small_s=self._limits.busy_s) if grown else self._limits)
+                if too_small and offer.possible is not None and waited >= limit:
                     if said and self._limits.small_s:
-                        _say(f"The cluster has {plural(size, 'CPU')} for {len(whole)} processes, which share them.")
+                        _say(_shortage(offer))
                     self._limits = self._limits._replace(small_s=0.0)
-                    whole, too_small = fitting, False
-                reservation = self._covering(whole)
+                    request, too_small = offer.possible, False
+                reservation = self._covering(request)
                 placing = time.monotonic() - reservation.asked_at < PLACING_S
                 found = reservation.machines(LOOK_S if placing or said else 0.0)
+                if found and offer.possible is None and demand.machines:
+                    continue  # the machines have just joined, and this request has no CPU for the load
                 if found:
                     break
-                if not hosts:
-                    limit, why = self._limits.empty_s, "the cluster has no worker yet"
+                needed = plural(request.cpus, "machine" if offer.possible is None and demand.machines else "CPU")
+                if too_small:
+                    why = f"the cluster has only {offer.offered}" if hosts else "the cluster has no worker yet"
                     if waited >= limit:
                         self.request([])
-                        raise UsageError(no_worker(limit))
-                elif too_small:
-                    limit, why = to_grow, f"the cluster has only {size}"
+                        raise UsageError(
+                            too_few_machines(demand.machines, offer.offered, limit) if hosts else no_worker(limit)
+                        )
                 else:
                     limit, why = self._limits.busy_s, "other work is using them"
                     if placing:
@@ -148,7 +153,7 @@ class Reservations:
                         break
                 if why != said:
                     said = why
-                    _say(f"Waiting up to {limit:g} s (--wait) for {plural(len(whole), 'CPU')}: {why}.")
+                    _say(f"Waiting up to {limit:g} s (--wait) for {needed}: {why}.")
             return self._lend(reservation), found
 
     def _ray_is_behind(self) -> bool:
@@ -165,13 +170,13 @@ class Reservations:
         self._idle.remove(reservation)
         return reservation
 
-    def _covering(self, demand: Demand) -> Reservation:
+    def _covering(self, request: Request) -> Reservation:
         """One that has these CPUs, or else the only request, so that no other of ours takes them first."""
         self._drop_lost()
         for each in self._idle:
-            if each.covers(demand) and each.machines():
+            if each.request.covers(request) and each.machines():
                 return each
-        self._keep([demand])
+        self._keep([request])
         return self._idle[0]
 
     def request(self, demands: Sequence[Demand]) -> None:
@@ -180,19 +185,19 @@ class Reservations:
             self._stay()
             self._drop_lost()
             hosts = machines(self.lost) if demands else []
-            self._keep([real_zones(hosts, demand) for demand in demands])
+            self._keep([fit(demand, hosts).wanted for demand in demands])
 
-    def _keep(self, demands: Sequence[Demand]) -> None:
-        missing, kept = Counter(demands), []
+    def _keep(self, requests: Sequence[Request]) -> None:
+        missing, kept = Counter(requests), []
         for each in sorted(self._idle, key=lambda each: not each.machines()):
-            if missing[each.demand] > 0:
-                missing[each.demand] -= 1
+            if missing[each.request] > 0:
+                missing[each.request] -= 1
                 kept.append(each)
             else:
                 each.release()
         self._idle = kept
-        for demand in missing.elements():  # one by one, so that an interrupt leaves none unknown
-            self._idle.append(Reservation(self.name, demand, self.lost))
+        for request in missing.elements():  # one by one, so that an interrupt leaves none unknown
+            self._idle.append(Reservation(self.name, request, self.lost))
 
     def _drop_lost(self) -> None:
         for each in [each for each in self._idle if self.lost and self.lost.intersection(each.machines())]:
@@ -202,9 +207,9 @@ class Reservations:
     def take(self, demand: Demand) -> tuple[Reservation, tuple[str, ...]] | None:
         """As :meth:`wait`, but None unless a request for all of these CPUs has been granted."""
         with self._lock:
-            whole = real_zones(machines(self.lost), demand)
+            offer = fit(demand, machines(self.lost))
             for each in self._idle:
-                if each.demand == whole and (found := each.machines()):
+                if each.request == offer.wanted == offer.possible and (found := each.machines()):
                     return self._lend(each), found
             return None
 
@@ -221,11 +226,30 @@ class Reservations:
                 self._lent.discard(own)
                 self._idle.append(own)
                 if len(found) >= len(demand):
-                    self.request([own.demand] * count)
+                    self._keep([own.request] * count)
                     fresh = time.monotonic() - self._idle[1].asked_at < LOOK_S
                     if fresh and sum(host.cpus for host in machines(self.lost)) >= 2 * len(found):
                         self._idle[1].machines(LOOK_S)
             return self.granted() >= 2
+
+    @contextmanager
+    def packed(self, count: int, reserved: Sequence[str]) -> Iterator[tuple[str, ...]]:
+        """A context with ``count`` CPUs on one machine; yields the Ray node of each that it adds to the reserved ones.
+
+        It does not wait for other work, and gets fewer CPUs if no machine has so many.
+        """
+        for request in ways_to_pack(count, machines(self.lost), reserved):
+            with self._lock:
+                self._keep([request])  # those of the next trials may fill the cluster
+                reservation = self._lend(self._idle[0])
+            try:
+                if found := reservation.machines(PLACING_S):
+                    yield found
+                    return
+            finally:
+                reservation.release()
+                self._lent.discard(reservation)
+        yield ()
 
     def give_back(self, reservation: Reservation) -> None:
         """Keep it for the next trial, if that comes soon."""
@@ -265,19 +289,10 @@ class Reservations:
             self._idle.pop().release()
 
 
-def what_fits(demand: Demand, hosts: Collection[Place]) -> Demand:
-    """The processes for which these machines have a CPU."""
-    left: Counter[str | None] = Counter()
-    for host in hosts:
-        left.update(dict.fromkeys((None, *host.zones), host.cpus))
-    # Each zone gets its first CPU before any gets a second, and processes that may run anywhere come last.
-    rank = [(zone is None, demand[:index].count(zone)) for index, zone in enumerate(demand)]
-    chosen = set()
-    for index in sorted(range(len(demand)), key=rank.__getitem__):
-        if left[None] > 0 and left[demand[index]] > 0:
-            left.subtract({None, demand[index]})
-            chosen.add(index)
-    return tuple(zone for index, zone in enumerate(demand) if index in chosen)
+def _shortage(offer: Fit) -> str:
+    has = f"The cluster has {plural(offer.offered, 'CPU')} for {offer.wanted.cpus} processes"
+    most = offer.layout.nodes_per_process
+    return f"{has}, so up to {most} nodes share a process." if most > 1 else f"{has}, which share them."
 
 
 def _limits(wait_s: float | None) -> Limits:

@@ -8,10 +8,13 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from types import TracebackType
 
+import msgspec
+
 from ....errors import HarnessError
 from ....history import History
 from ....platforms import require_linux
 from ....trial import Floor, Trial
+from ....trial.demand import Demand, Layout
 from ....trial.harness import DISTURBING_LOAD, FLOOR_CLIENTS, Cpus
 from ....trial.mutation import load_family
 from ....trial.params import build_configs
@@ -19,15 +22,17 @@ from ....trial.record import RunRecord
 from ....trial.timing import timing_of, with_timeouts
 from ....workload.loads import REGISTER, kind_of
 from ..workers.cluster import Cluster
+from ..workers.shipping import Place, machines, require_route
 from . import keptfloor
 from .distance import Distances
+from .fitting import fit, held
 from .following import Follower
 from .gauge import present_load
 from .liverun import LiveRun, rescue
 from .placements import demand_of, placements_of
 from .pool import Pool
 from .programrun import ProgramRun
-from .reserving import Demand, Reservations
+from .reserving import Reservations
 from .supervisor import Supervisor
 from .watch import ray_processes
 
@@ -67,7 +72,7 @@ class RaySession:
             embedded: see :class:`..workers.cluster.Cluster`.
 
         Raises:
-            UsageError: no cluster answers at the address.
+            UsageError: no cluster answers at the address, or there is no route to its workers.
             HarnessError: Ray does not start.
         """
         require_linux("the Ray runtime")
@@ -76,7 +81,7 @@ class RaySession:
         if self.cluster.embedded:
             self.cluster.started_ray(ray_processes())
         self.pool = Pool(self.cluster, self.reservations.lost, name)
-        self._holding = False
+        self._held: list[Place] | None = None
         self._distances = Distances()
         self.pids: dict[str, list[int]] = {}
         self.recovered: dict[str, int] = {}
@@ -85,6 +90,11 @@ class RaySession:
         self._leaving_s: float | None = None
         self._floors: dict[int, Floor] = {}
         self._recalled: set[int] = set()
+        if not self.cluster.embedded:  # here, a sweep is refused as a whole instead of trial by trial
+            with ExitStack() as stack:
+                stack.callback(self.close)
+                require_route(machines(besides))
+                stack.pop_all()
 
     def __enter__(self) -> RaySession:
         return self
@@ -112,39 +122,51 @@ class RaySession:
     def prepare_for(self, trial: Trial) -> None:
         """As :meth:`prepare`, on the machines of this trial and under the names of its nodes."""
         if trial.restart != "ray":
-            roles = [placement.role for placement in placements_of(trial).values()]
-            self.pool.ensure(self.pool.plan(demand_of(trial)), roles=roles)
+            layout = self._layout(demand_of(trial))
+            roles = [placement.role for placement in placements_of(trial, layout.nodes_per_process).values()]
+            self.pool.ensure(self.pool.plan(layout.zones), roles=roles)
+
+    def _layout(self, demand: Demand) -> Layout:
+        """The processes of a trial on the CPUs that are held. A machine that joins meanwhile does not change them."""
+        return fit(demand, machines(self.pool.lost) if self._held is None else self._held).layout
 
     @contextmanager
     def holding(self, demand: Demand, granted: Sequence[str] | None = None) -> Iterator[Cpus]:
         """A context in which processes run on CPUs that are reserved for them. Inside another, it changes nothing.
 
         Args:
-            demand: the zone of each process; see :meth:`demand`.
+            demand: see :meth:`demand`.
             granted: the Ray node of each CPU, if another process has reserved them for this one.
 
         Raises:
             UsageError: see :meth:`.reserving.Reservations.wait`.
         """
         with ExitStack() as stack:
-            if not self._holding:
+            if self._held is None:
                 if granted is None:
                     reservation, granted = self.reservations.wait(demand)
                     stack.callback(self.reservations.give_back, reservation)
-                self._holding, self.pool.reserved = True, granted
+                self._held, self.pool.reserved = held(machines(self.pool.lost), granted), granted
                 stack.callback(self._let_go)
-            yield Cpus(processes=len(demand), reserved=min(len(demand), len(self.pool.reserved)))
+            zones, nodes_per_process = self._layout(demand)
+            reserved = min(len(zones), len(self.pool.reserved))
+            yield Cpus(processes=len(zones), reserved=reserved, nodes_per_process=nodes_per_process)
 
     def _let_go(self) -> None:
-        self._holding, self.pool.reserved = False, ()
+        self._held, self.pool.reserved = None, ()
 
     def located(self, trial: Trial) -> Trial:
         """The trial with the round trip to the hosts that it may use now, from which its timeouts are derived.
 
         Raises:
-            UsageError, HarnessError: the cluster has no usable machine, or one does not answer.
+            UsageError, HarnessError: the cluster has too few usable machines, or one does not answer.
         """
-        return trial.at_distance(self._distances.farthest(self.pool.places.values()))
+        places = self.pool.places.values()
+        if trial.machine_per_server:  # the reservation ensures it, unless a machine was lost since
+            used = set(self.pool.plan(self._layout(demand_of(trial)).zones[: trial.nodes]))
+            if len(used) < trial.nodes:
+                raise HarnessError(f"--machine-per-server has only {len(used)} of {trial.nodes} machines left")
+        return trial.at_distance(self._distances.farthest(places))
 
     def run(
         self,
@@ -189,7 +211,8 @@ class RaySession:
         family = load_family(trial.protocol, trial.mutant)
         server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
         self.partial_history = None
-        shipped = with_timeouts(trial, family)
+        sharing = self._layout(demand_of(trial)).nodes_per_process
+        shipped = msgspec.structs.replace(with_timeouts(trial, family), actor_nodes=sharing)
         supervisor = Supervisor(shipped, family, self.pool, early=early, unchecked=unchecked, corrected=corrected)
         say = progress or (lambda text: None)
         promised = family.models(server_config, client_config, trial.nodes, kind_of(trial.workload, family).name)

@@ -29,7 +29,7 @@ from .crew import Crew
 from .delivery import deliver
 from .effects import ANSWER_S as ANSWER_S
 from .effects import Order
-from .placements import Hit, Placement, apart, demand_of, enumeration
+from .placements import Hit, Placement, apart, enumeration, process_zones
 from .pool import CREATE_S, Pool
 from .recorders import Recorders
 
@@ -86,7 +86,7 @@ class Supervisor(Crew):
         self._spares = 0 if self.runs_programs else spares
         # the spares too: creating one during the load would disturb what is measured
         trial = self.trial
-        machines = self.pool.plan(demand_of(trial))
+        machines = self.pool.plan(process_zones(trial, self.placements.values()))
         if len(self.pool.reserved) < len(machines):  # else each process stays on its reserved CPU
             machines = apart(machines, len(self.generators), self.pool.places)
         roles = [placement.role for placement in self.placements.values()]

@@ -122,11 +122,31 @@ def require_reachable(places: Iterable[Place], timeout_s: float = PROBE_S) -> No
             raise HarnessError(f"the machine {place.name} does not answer at port {place.port}: it is gone, or cut off")
 
 
+def require_route(places: Collection[Place]) -> None:
+    """Raise :class:`UsageError` if, through Ray Client, a machine answers to Ray but not to this process.
+
+    The driver itself measures the distance to each machine, notices its loss, and sends the load of real systems.
+    """
+    from ray.util.client import ray as client
+
+    if not client.is_connected():  # type: ignore[no-untyped-call]
+        return
+    silent = next((place for place in places if not answers_http2(place.ip, place.port)), None)
+    if silent is None:
+        return
+    if everywhere(bootstrap.machine_id, [silent.node], {silent.node: silent.name}, (), "who it is", strict=False):
+        raise UsageError(
+            f"live trials through Ray Client need a route from this machine to every worker, and {silent.name} is "
+            f"running but cannot be reached at port {silent.port}: run the command on the head as a Ray job, with "
+            "'ray job submit --address http://HEAD:8265 --working-dir . -- bench ... --address auto'"
+        )
+
+
 def survey(places: Collection[Place]) -> dict[str, Place]:
     """Inspect these :func:`machines` and bring the code there; returns them by Ray node, with all that is known.
 
     Raises:
-        UsageError: a machine lacks packages.
+        UsageError: a machine lacks packages, or see :func:`require_route`.
         HarnessError: a machine does not answer, or the code cannot be unpacked there.
     """
     import ray
@@ -134,6 +154,7 @@ def survey(places: Collection[Place]) -> dict[str, Place]:
     if not places:
         return {}
     names = {place.node: place.name for place in places}
+    require_route(places)
     require_reachable(places)
     code, _ = _own_sources()
     looks = everywhere(bootstrap.look, names, names, (PACKAGES, code), "to describe itself")

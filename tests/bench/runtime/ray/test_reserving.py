@@ -13,11 +13,13 @@ import pytest
 from bench import make_trial
 from bench.errors import UsageError
 from bench.run import open_session, run_trial
+from bench.runtime.ray.driver.fitting import what_fits
 from bench.runtime.ray.driver.placements import demand_of
-from bench.runtime.ray.driver.reserving import Reservations, what_fits
+from bench.runtime.ray.driver.reserving import Reservations
 from bench.runtime.ray.workers.shipping import Place, spread
 from bench.sweep import SweepResult
 from bench.trial import Trial
+from bench.trial.demand import anywhere
 
 
 def host(name: str, cpus: int, *zones: str) -> Place:
@@ -26,7 +28,8 @@ def host(name: str, cpus: int, *zones: str) -> Place:
 
 def test_a_trial_asks_for_one_cpu_per_process() -> None:
     assert len(demand_of(Trial(protocol="raft", nodes=5))) == 6
-    assert len(demand_of(Trial(protocol="raft", nodes=30))) == 4
+    assert len(demand_of(Trial(protocol="raft", nodes=30))) == 31
+    assert len(demand_of(Trial(protocol="raft", nodes=30, actor_nodes=10))) == 4
     assert len(demand_of(Trial(protocol="raft", nodes=4, actor_nodes=2, generators=3))) == 5
 
 
@@ -79,7 +82,7 @@ def test_closing_releases_what_an_interrupted_trial_kept(ray_session: Any) -> No
     import ray
 
     reservations = Reservations("interrupted")
-    reservations.wait((None,))
+    reservations.wait(anywhere(1))
     reservations.close()
     groups = ray.util.placement_group_table().values()
     assert [group["state"] for group in groups if group["name"].startswith("interrupted")] == ["REMOVED"]
