@@ -34,8 +34,9 @@ MOST_EVIDENCE_MB = 1e12
 EVIDENCE_MB = 500
 """The default size of the histories and logs that one sweep stores."""
 EVIDENCE_HELP = (
-    "Megabytes for the histories and logs of live trials. Past them, only those of flagged trials are stored: "
-    f"those that are not valid, did harm, did not recover or were disturbed. 0 stores none.  [default: {EVIDENCE_MB}]"
+    "Megabytes for the histories and logs of live trials. Past them, only those of violations are stored, and of ten "
+    "trials for each other flag, such as void, harmful, not recovered, or a kind of disturbance. 0 stores none.  "
+    f"[default: {EVIDENCE_MB}]"
 )
 RECORD_MB, LOG_MB, SWEEP_LOG_MB = 64, 64, 1
 """The defaults of ``--record-mb`` and ``--log-mb`` in a single run, and that of ``--log-mb`` elsewhere."""

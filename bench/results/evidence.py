@@ -7,6 +7,7 @@ They lie in ``evidence/KEY/`` of the run's folder, as ``history.parquet``, ``log
 from __future__ import annotations
 
 import shutil
+from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
@@ -23,6 +24,10 @@ from .grid import listed
 from .mirror import EVIDENCE as EVIDENCE
 
 HISTORY, LOGS = "history.parquet", "logs"
+OF_ALL_TRIALS = ("durable", "floor")
+"""Doubts about the machines, such as logs on a container's overlay. They are no reason to look at any one trial."""
+PAST_LIMIT = 10
+"""Trials that are stored past the limit for each flag. A noisy machine, or a harmful setting, flags every trial."""
 
 
 def folder_of(run: Path, key: str) -> Path:
@@ -73,6 +78,8 @@ def limit_in_bytes(megabytes: float | None) -> int:
 class EvidenceStore:
     """Writes the files of a sweep's live trials up to a limit, and past it only those of flagged trials.
 
+    Every violation is stored, because a live trial cannot be replayed. For the other flags, see :data:`PAST_LIMIT`.
+
     Args:
         run: the folder of the sweep. What it holds already counts towards the limit.
         megabytes: the limit; None takes the default, and 0 stores nothing.
@@ -84,6 +91,7 @@ class EvidenceStore:
         self._limit = limit_in_bytes(megabytes)
         self._used = mirror.size(run / EVIDENCE)
         self._full = False
+        self._past_limit: Counter[str] = Counter()
 
     def add(self, key: str, result: Result) -> Result:
         """Store the files that came with a result if there is room; the result then says where its history is."""
@@ -94,23 +102,33 @@ class EvidenceStore:
             self._full = True
             self._remark(
                 f"Histories and logs reached the limit of {self._limit / 1e6:g} MB, so from then on only those of "
-                "flagged trials were stored. --evidence-mb changes the limit."
+                f"violations and of {PAST_LIMIT} trials for each other flag were stored. "
+                "--evidence-mb changes the limit."
             )
-        if self._full and not flagged(result):
-            return result
+        if self._full and result.verdict != "invalid":
+            found = flags(result)
+            if all(self._past_limit[flag] >= PAST_LIMIT for flag in found):
+                return result
+            self._past_limit.update(found)
         folder = self._run / EVIDENCE / key
+        left_over = [file for file in folder.rglob("*") if file.is_file()]
         shutil.rmtree(folder, ignore_errors=True)  # of an attempt that was killed before its row was written
         for name, content in result.files.items():
             (folder / name).parent.mkdir(parents=True, exist_ok=True)
             (folder / name).write_bytes(content)
-        mirror.push(self._run)
+        mirror.push_files([*left_over, *(folder / name for name in result.files)])
         self._used += size
         return msgspec.structs.replace(result, history=f"{EVIDENCE}/{key}/{HISTORY}")
 
 
-def flagged(result: Result) -> bool:
-    """Whether a trial deserves a closer look: it is not valid, is void, overloaded or disturbed, or did harm."""
-    return bool(result.exit_code(fail_on_harm=True) or result.unavailable_censored or doubts(result))
+def flags(result: Result) -> set[str]:
+    """Why this trial deserves a closer look: it is not valid, is void, overloaded or disturbed, or did harm."""
+    found = {doubt.subject for doubt in doubts(result)}.difference(OF_ALL_TRIALS)
+    if code := result.exit_code(fail_on_harm=True):
+        found.add(f"exit code {code}")
+    if result.unavailable_censored:
+        found.add("not recovered")
+    return found
 
 
 def lacks(result: Result) -> list[str]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import posixpath
 import secrets
 import tempfile
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path, PurePosixPath
@@ -130,18 +130,31 @@ class Mirror:
             probe.unlink()
 
     def push(self) -> None:
-        """Send what has changed since the last push.
+        """Send all that has changed. This lists the whole copy, so it takes longer as the run grows.
 
         Raises:
             HarnessError: the URI cannot be written to any more.
         """
         now = self._state()
+        self._send({name: now[name] for name in now if now[name] != self._sent.get(name)}, self._sent.keys() - now)
+
+    def push_files(self, files: Iterable[Path]) -> None:
+        """As :meth:`push`, for these files only, each of which has been written or removed."""
+        named = {file.relative_to(self.folder).as_posix(): file for file in files}
+        written = {name: _stamp(file) for name, file in named.items() if file.exists()}
+        self._send(written, named.keys() - written)
+
+    def _send(self, written: dict[str, tuple[int, int, int]], removed: set[str]) -> None:
         try:
-            _each(self._upload, (name for name in now if now[name] != self._sent.get(name)))
-            _each(self._delete, self._sent.keys() - now.keys())
+            _each(self._upload, written)
+            _each(self._delete, removed)
         except OSError as error:
             raise HarnessError(f"{self.uri} could not be written to: {self._reason(error)}") from None
-        self._sent = now
+        self._sent |= written
+        for name in written:
+            self.deferred.pop(name, None)
+        for name in removed:
+            self._sent.pop(name, None)
 
     def _download(self, name: str) -> None:
         with self._remote.open_input_stream(f"{self._root}/{name}", compression=None) as source:
@@ -229,6 +242,16 @@ def push(path: Path) -> None:
     """
     if mirror := _of(path):
         mirror.push()
+
+
+def push_files(files: Sequence[Path]) -> None:
+    """Send only these files of one local copy, or remove them at its URI if they no longer exist.
+
+    Raises:
+        HarnessError: its URI cannot be written to any more.
+    """
+    if files and (mirror := _of(files[0])):
+        mirror.push_files(files)
 
 
 def fetch(folder: Path) -> None:

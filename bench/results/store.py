@@ -8,12 +8,10 @@ it returns.
 
 from __future__ import annotations
 
-import fcntl
 import functools
 import os
 import secrets
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -32,10 +30,10 @@ from ..stats.knee import Saturation
 from ..stats.looks import Precision
 from ..trial import Detection, Result, Trial
 from ..trial.capacity import CAPACITY, Capacity
-from ..uris import local_path
 from . import fault_phases, harmed, mirror
 from .files import report_damage
 from .grid import Point, frozen
+from .lock import alone as alone
 
 COMPACT_AT = 256
 """Parts beyond this number are merged into one: thousands of tiny files are slow to read and to copy."""
@@ -304,31 +302,6 @@ def _schema(columns: tuple[str, ...]) -> Any:
     return pa.schema([(name, kind(name)) for name in columns])
 
 
-@contextmanager
-def alone(folder: Path) -> Iterator[None]:
-    """Create the folder if need be, and lock it: two runs at once would overwrite each other's trials.
-
-    The kernel holds the lock, so a kill releases it too.
-
-    Raises:
-        UsageError: another process holds the lock, or the folder cannot be written to.
-    """
-    try:
-        local_path(folder).mkdir(parents=True, exist_ok=True)
-        held = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
-    except OSError as error:
-        raise UsageError(f"the folder {folder} cannot be written to: {error.strerror}") from None
-    try:
-        fcntl.flock(held, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    except BlockingIOError:
-        os.close(held)
-        raise UsageError(f"{folder} is in use: wait for the run in it, or give another folder with --out") from None
-    try:
-        yield
-    finally:
-        os.close(held)
-
-
 class RunFolder:
     """The files of one run of a sweep or a study."""
 
@@ -398,7 +371,7 @@ class RunFolder:
         beside = file.with_suffix(file.suffix + ".tmp")
         beside.write_bytes(content)
         os.replace(beside, file)
-        mirror.push(self.path)
+        mirror.push_files([file])
 
     # --- trials ------------------------------------------------------------------------------------------------------
 
@@ -425,7 +398,6 @@ class RunFolder:
         ]
         schema = _schema(tuple(listed[0]))
         self._unmerged.append(self._write(pa.Table.from_pylist(listed, schema=schema), small=True))
-        mirror.push(self.path)
         if len(self._unmerged) >= COMPACT_AT:  # only these: rewriting all would take ever longer as the sweep goes on
             self._compact(self._unmerged)
 
@@ -439,6 +411,7 @@ class RunFolder:
         kind = {"use_dictionary": False, "write_statistics": False} if small else {"compression": "zstd"}
         pq.write_table(table, beside, **kind)
         os.replace(beside, file)
+        mirror.push_files([file])
         return file
 
     def _compact(self, files: Sequence[Path]) -> None:
@@ -455,7 +428,7 @@ class RunFolder:
         self._write(merged if len(latest) == len(merged) else merged.take(sorted(latest.values())))
         for file in whole:
             file.unlink()
-        mirror.push(self.path)
+        mirror.push_files(list(whole))
 
     def compact(self) -> None:
         """Merge all parts into one."""

@@ -26,11 +26,12 @@ from ..provenance import provenance
 from ..report.libraries import imported_meanwhile
 from ..results.evidence import EvidenceStore
 from ..results.grid import Build, Cell, Point, describe, same
+from ..results.lock import alone
 from ..results.mirror import shown
 from ..results.repeats import key_of, superseded
 from ..results.result import Options, SweepResult
 from ..results.searches import asks_capacity, is_search, with_capacities
-from ..results.store import Description, Row, RunFolder, Search, alone
+from ..results.store import Description, Row, RunFolder, Search
 from ..runtime import gcs
 from ..stats.knee import Saturation
 from ..stats.looks import Precision

@@ -1,5 +1,5 @@
 # A sweep on Kubernetes with KubeRay. Not run: checked against KubeRay's schema, samples and source only.
-# It needs KubeRay 1.5.1 or later.
+# It needs KubeRay 1.5.1 or later, and a Kubernetes node for each worker.
 #
 # Replace the image and the bucket. The image needs Ray with its extra "default", and quorumbench:
 #     FROM rayproject/ray:2.61.0-py311
@@ -46,12 +46,28 @@ spec:
         rayStartParams: {}
         template:
           spec:
+            # One worker per Kubernetes node, so that what Ray takes for two machines does not share one.
+            affinity:
+              podAntiAffinity:
+                requiredDuringSchedulingIgnoredDuringExecution:
+                  - topologyKey: kubernetes.io/hostname
+                    labelSelector:
+                      matchLabels: {ray.io/group: trials}
+            # The nodes' logs go to the disk of the Kubernetes node, because a sync on overlayfs may not be durable.
+            volumes:
+              - name: disk
+                emptyDir: {}
             containers:
               - name: ray-worker
                 image: registry.example.com/quorumbench:latest
                 env:
                   - name: RAY_worker_niceness
                     value: "0"
+                  - name: QUORUMBENCH_DISK
+                    value: /mnt/disk
+                volumeMounts:
+                  - name: disk
+                    mountPath: /mnt/disk
                 # Whole CPUs, with requests equal to limits, get their own cores under the static CPU manager policy.
                 resources:
                   requests: {cpu: "2", memory: 4Gi}

@@ -15,8 +15,10 @@ from bench.results.evidence import EvidenceStore
 from bench.results.histories import history_of
 from bench.results.store import RunFolder
 from bench.run import run_trial
+from bench.stats.bias import doubts
 from bench.sweep import SweepResult
-from bench.trial import Result
+from bench.trial import Bias, Result
+from bench.trial.harness import MachineBias
 
 replace = msgspec.structs.replace
 
@@ -55,6 +57,35 @@ def test_past_the_limit_only_flagged_trials_are_stored_and_that_is_said(sent: Re
     assert not EvidenceStore(tmp_path, 0, said.append).add("d", replace(sent, verdict="invalid")).history
     with pytest.raises(UsageError, match="--evidence-mb -1 is out of range"):
         EvidenceStore(tmp_path, -1, said.append)
+
+
+def stored_of(results: list[Result], sent: Result, folder: Path) -> list[bool]:
+    store = EvidenceStore(folder, room_for_one(sent), lambda _: None)
+    return [bool(store.add(str(number), result).history) for number, result in enumerate(results)]
+
+
+def test_the_limit_holds_in_a_container(sent: Result, tmp_path: Path) -> None:
+    machine = MachineBias(name="pod", file_system="overlay")
+    contained = replace(sent, bias=Bias(machines=(machine,)))
+    assert [doubt.subject for doubt in doubts(contained)] == ["durable"]
+    assert stored_of([contained] * 3, sent, tmp_path) == [True, False, False]
+
+
+def test_a_flag_on_every_trial_neither_defeats_the_limit_nor_hides_a_rare_one(sent: Result, tmp_path: Path) -> None:
+    noisy = replace(sent, bias=Bias(steal=0.3))
+    assert sum(stored_of([noisy] * 20, sent, tmp_path / "a")) == 1 + evidence.PAST_LIMIT
+    rare = [replace(noisy, trial="void"), *[replace(noisy, verdict="invalid")] * 12]
+    assert all(stored_of([*[noisy] * 12, *rare], sent, tmp_path / "b")[12:])
+
+
+def test_storing_files_at_a_uri_does_not_list_the_run(
+    sent: Result, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    store = EvidenceStore(mirror.folder_for(tmp_path.as_uri()), None, print)
+    monkeypatch.delattr(mirror.Mirror, "_state")
+    store.add("a", sent)
+    store.add("a", replace(sent, files={evidence.HISTORY: b"again"}))
+    assert [file.read_bytes() for file in tmp_path.rglob("*") if file.is_file()] == [b"again"]
 
 
 def test_files_at_a_uri_count_on_resuming_and_are_downloaded_on_demand(sent: Result, tmp_path: Path) -> None:

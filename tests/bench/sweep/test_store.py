@@ -144,7 +144,7 @@ def test_a_folder_in_use_is_refused_and_is_free_again_afterwards(tmp_path: Path)
     with alone(tmp_path / "run"), pytest.raises(UsageError, match="is in use"), alone(tmp_path / "run"):
         raise AssertionError("two hold it")
     with alone(tmp_path / "run"):
-        assert list((tmp_path / "run").iterdir()) == []
+        assert [each.name for each in (tmp_path / "run").iterdir()] == [".lock"]
 
 
 @pytest.mark.parametrize("left", [0, 40])

@@ -427,7 +427,7 @@ def test_a_folder_in_which_another_sitting_runs_is_left_alone(tmp_path: Path) ->
     """Both would number their parts alike, and the later one of a name replaces the earlier one's trials."""
     with alone(tmp_path / "out"), pytest.raises(UsageError, match="is in use"):
         run(sweep(), tmp_path / "out")
-    assert list((tmp_path / "out").iterdir()) == []
+    assert [each.name for each in (tmp_path / "out").iterdir()] == [".lock"]
     assert len(run(sweep(), tmp_path / "out").rows) == 6
 
 

@@ -78,6 +78,13 @@ def test_a_kill_after_any_transfer_loses_no_finished_trial_and_counts_none_twice
         assert sorted(pq.read_table(left / "trials")["key"].to_pylist()) == sorted(finished)
 
 
+def test_storing_a_trial_does_not_list_the_run(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    folder = mirror.folder_for((place := tmp_path / "run").as_uri())
+    monkeypatch.delattr(mirror.Mirror, "_state")
+    SWEEP.run(Options(out=folder, jobs=1, plain=True))
+    assert len(store.RunFolder(place).keys()) == 5 and len([*place.glob("trials/*")]) == 1
+
+
 def test_two_drivers_do_not_overwrite_each_others_trials(tmp_path: Path) -> None:
     place = tmp_path / "run"
     first, second = (mirror.folder_for(place.as_uri()) for _ in range(2))
