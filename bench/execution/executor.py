@@ -55,6 +55,10 @@ class Executor(ABC):
         """How many trials it should hold at once."""
         return AHEAD * self.workers
 
+    def capacity(self) -> int:
+        """How many trials could run at once if it were given enough of them."""
+        return self.workers
+
     @abstractmethod
     def submit(self, tag: Tag, trial: bytes) -> None:
         """Take a trial; ``tag`` comes back with its answer."""

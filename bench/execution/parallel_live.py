@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import multiprocessing
+from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
@@ -23,6 +24,7 @@ from ..runtime import gcs, receiving
 from ..trial import Floor, Trial
 from ..trial.demand import NOTHING, Demand
 from .executor import RETRIES, Answer, Done, Executor, Lost, Tag
+from .lane_limit import limit_reached, most_lanes
 from .live import LiveTrials, needs_ray, run_granted
 from .pools import Here, _no_main
 from .worker import ENTRY, bundle_of, run_one, signed, start_worker
@@ -33,8 +35,10 @@ if TYPE_CHECKING:
 
 WAITING = 3
 """Trials that mostly wait, at once on one machine, where ``--jobs`` gives no other number."""
-MOST = 16
-"""Trials at once on Ray, where ``--jobs`` gives no other number. Their drivers all run on this machine."""
+CHOICE = 16
+"""So many trials wait at least if they differ in size, so that a lane usually finds one that suits its actors."""
+IDLE_ROUNDS = 4
+"""A lane ends, and its actors with it, once it has been idle while the lanes started so many trials each."""
 
 
 class Way(NamedTuple):
@@ -109,6 +113,7 @@ class _Job:
     trial: Trial
     demand: Demand = NOTHING
     reservation: Reservation | None = None
+    overtaken: int = 0
 
 
 @dataclass
@@ -116,6 +121,15 @@ class _Lane:
     process: Any
     job: _Job | None = None
     machines: tuple[str, ...] = ()
+    demand: Demand = NOTHING
+    passed_over: int = 0
+
+
+def _differences(one: Sequence[str], other: Sequence[str]) -> int:
+    """The number of CPUs that only one of two reservations has, by machine."""
+    counts = Counter(one)
+    counts.subtract(other)
+    return sum(map(abs, counts.values()))
 
 
 def _floor_key(trial: Trial) -> tuple[str, bool]:
@@ -124,7 +138,11 @@ def _floor_key(trial: Trial) -> tuple[str, bool]:
 
 
 class Lanes(Executor):
-    """Runs at most so many live trials at once."""
+    """Runs at most so many live trials at once.
+
+    Attributes:
+        held_back: whether a trial has had to wait for a lane, although the cluster had the CPUs for it.
+    """
 
     def __init__(
         self, most: int, entry: str = ENTRY, bundle: Bundle | None = None, trials: LiveTrials | None = None
@@ -132,13 +150,16 @@ class Lanes(Executor):
         """``trials`` has the connection to Ray. Without it, the lanes run real systems on this machine."""
         self.name = f"{most} live trials at once" if trials is None else "live trials side by side"
         self.workers = most if trials is None else min(most, max(1, trials.session.reservations.granted()))
+        self.held_back = False
         self._most = most
         self._trials = trials
         self._arguments = (None if trials is None else way_to(trials), entry, (bundle or bundle_of(entry)).packed)
         self._waiting: list[_Job] = []
+        self._demands: set[Demand] = set()  # of all trials so far
         self._lanes: dict[Connection, _Lane] = {}
         self._floors: dict[tuple[str, bool], Floor | None] = {}
         self._deaths = 0
+        self._ending: list[Any] = []  # the processes of lanes that were idle for too long
 
     def measure_floors(self, trials: Iterable[Trial]) -> None:
         """Have the floor of each of these trials. No lane may be busy, since it would disturb the measurement."""
@@ -146,20 +167,50 @@ class Lanes(Executor):
         for trial in trials:
             if _floor_key(trial) not in self._floors:
                 self._floors[_floor_key(trial)] = self._trials.floor(trial)
+        self._trials.session.pool.end_idle()
+
+    @property
+    def slots(self) -> int:
+        """See :class:`Executor`."""
+        return max(super().slots, self.workers + CHOICE * (len(self._demands) > 1))
 
     @property
     def _busy(self) -> int:
         return sum(lane.job is not None for lane in self._lanes.values())
 
+    def _is_held_back(self) -> bool:
+        if self._trials is None or not self._waiting or self._busy < self._most:
+            return False
+        used = sum(len(lane.machines) for lane in self._lanes.values() if lane.job is not None)
+        return self._trials.cpus() >= used + len(self._waiting[0].demand)
+
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Executor`. Trials start in :meth:`collect`."""
         decoded = msgspec.json.decode(trial, type=Trial)
-        self._waiting.append(
-            _Job(tag, decoded, NOTHING if self._trials is None else self._trials.session.demand(decoded))
-        )
+        demand = NOTHING if self._trials is None else self._trials.session.demand(decoded)
+        self._waiting.append(_Job(tag, decoded, demand))
+        self._demands.add(demand)
+
+    def _following(self) -> list[_Job]:
+        """The trials that may start now, first those of the size that an idle lane last ran.
+
+        Such a trial gets that lane's CPUs and actors, whereas another would be placed anew and have to start its own.
+        A trial that has often been overtaken goes before all others, so that the cells of a sweep still take turns.
+        """
+        if overdue := [job for job in self._waiting if job.overtaken >= 2 * max(CHOICE, self.workers)]:
+            return overdue[: self._most - self._busy]
+        free = Counter(lane.demand for lane in self._lanes.values() if lane.job is None)
+        first: list[_Job] = []
+        rest: list[_Job] = []
+        for job in self._waiting:
+            (first if free[job.demand] > 0 else rest).append(job)
+            free[job.demand] -= 1
+        return [*first, *rest][: self._most - self._busy]
 
     def _hand_out(self) -> None:
-        following = self._waiting[: self._most - self._busy]
+        if not self._waiting:  # the CPUs stay ours for a moment, so a study's next batch finds its actors
+            return
+        following = self._following()
         if self._trials is None:
             for job in following:
                 self._start(job)
@@ -172,20 +223,35 @@ class Lanes(Executor):
         reservations.request([job.demand for job in following])
         if any(lane.job and len(lane.machines) < len(lane.job.demand) for lane in self._lanes.values()):
             return  # a trial that lacks CPUs would use those of the next one, whose result would not say so
+        refused = set()  # asking again for each of a hundred trials would keep Ray's head busy
         for job in following:
-            if (granted := reservations.take(job.demand)) is not None:
+            if job.demand not in refused and (granted := reservations.take(job.demand)) is not None:
                 self._start(job, *granted)
+            else:
+                refused.add(job.demand)
         if following and not self._busy:  # no trial of ours will free any CPU
             self._start(following[0], *reservations.wait(following[0].demand))
-        self.workers = self._busy or self.workers
+        self.workers = self._busy if self._waiting else max(self._busy, self.workers)
+        self.held_back = self.held_back or self._is_held_back()
+        self._end_idle_lanes()
+
+    def _end_idle_lanes(self) -> None:
+        for pipe, lane in list(self._lanes.items()):
+            if lane.passed_over > IDLE_ROUNDS * len(self._lanes):
+                self._ending = [each for each in self._ending if each.is_alive()] + [self._lanes.pop(pipe).process]
+                pipe.close()
 
     def _start(self, job: _Job, reservation: Reservation | None = None, machines: tuple[str, ...] = ()) -> None:
-        idle = [pipe for pipe, lane in self._lanes.items() if lane.job is None]
+        idle = {pipe: lane for pipe, lane in self._lanes.items() if lane.job is None}
         # A lane that last ran on these machines has its actors there.
-        pipe = min(idle, key=lambda each: self._lanes[each].machines != machines) if idle else self._new_lane()
+        pipe = min(idle, key=lambda each: _differences(idle[each].machines, machines)) if idle else self._new_lane()
+        for lane in idle.values():
+            lane.passed_over += 1
+        for earlier in self._waiting[: self._waiting.index(job)]:
+            earlier.overtaken += 1
         self._waiting.remove(job)
         job.reservation = reservation
-        self._lanes[pipe].job, self._lanes[pipe].machines = job, machines
+        self._lanes[pipe] = _Lane(self._lanes[pipe].process, job, machines, job.demand)
         order = Order(job.trial)
         if self._trials is not None:
             lost = frozenset(self._trials.session.reservations.lost)
@@ -255,12 +321,13 @@ class Lanes(Executor):
             elif lane.job is not None:
                 lane.process.terminate()
             pipe.close()
-        for lane in self._lanes.values():
-            lane.process.join(15)
-            if lane.process.is_alive():
-                lane.process.kill()
-                lane.process.join(5)
+        for process in (*(lane.process for lane in self._lanes.values()), *self._ending):
+            process.join(15)
+            if process.is_alive():
+                process.kill()
+                process.join(5)
         self._lanes.clear()
+        self._ending.clear()
 
 
 class Live(Executor):
@@ -268,13 +335,14 @@ class Live(Executor):
 
     Args:
         trials: the session, which is closed with this executor.
-        most: trials at once.
+        most: trials at once; None for as many as this machine can drive.
         bundle: the code that lanes get.
         samples: trials like those that will come. Their floors are measured before the first lane starts.
     """
 
-    def __init__(self, trials: LiveTrials, most: int, bundle: Bundle, samples: Sequence[Trial]) -> None:
-        self._trials, self._most, self._bundle, self._samples = trials, most, bundle, samples
+    def __init__(self, trials: LiveTrials, most: int | None, bundle: Bundle, samples: Sequence[Trial]) -> None:
+        self._trials, self._most, self._bundle, self._samples = trials, most or most_lanes(), bundle, samples
+        self._explains_limit = not most
         self._now: Executor = trials
         self._open: set[Tag] = set()
         self.name = trials.name
@@ -283,6 +351,14 @@ class Live(Executor):
     def slots(self) -> int:
         """See :class:`Executor`."""
         return self._now.slots
+
+    def capacity(self) -> int:
+        """See :class:`Executor`. It counts the cluster's CPUs, also those that other work is using."""
+        session = self._trials.session
+        if not run.session_alive(session) or way_to(self._trials) is None:  # collect deals with a Ray that has died
+            return 1
+        smallest = min(len(session.demand(trial)) for trial in self._samples)
+        return max(1, min(self._most, self._trials.cpus() // smallest))
 
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Executor`."""
@@ -320,7 +396,11 @@ class Live(Executor):
 
     def remarks(self) -> list[str]:
         """See :class:`Executor`."""
-        return self._trials.remarks()
+        found = self._trials.remarks()
+        if self._explains_limit and isinstance(self._now, Lanes) and self._now.held_back:
+            self._explains_limit = False
+            found.append(limit_reached(self._most))
+        return found
 
     def close(self) -> None:
         """See :class:`Executor`."""
@@ -345,4 +425,4 @@ def choose_live(
     if not needs_ray(address, samples):
         return Here(entry)
     trials = LiveTrials(address, entry, name=name, wait_s=wait_s, floor=floor, progress=progress)
-    return Live(trials, jobs or MOST, bundle, samples)
+    return Live(trials, jobs, bundle, samples)

@@ -55,6 +55,7 @@ class Pool:
         self._free: list[Worker] = []
         self._taken: list[Worker] = []
         self._reborn: list[Worker] = []  # restarted by Ray; each belongs to the trial that killed its process
+        self._trials = self._largest = 0  # how many have begun, and the most processes that one of them took
         here = Place(disk=str(cluster.folder.parent), machine=self._machine)
         self._places: dict[str, Place] = {"": here} if cluster.embedded else {}
 
@@ -109,7 +110,11 @@ class Pool:
         actor = create_host(
             self.cluster.ip or "", code=place.code, restarts=restarts, name=name, **shipping.pinned(place)
         )
-        self._free.append(Worker(actor, place, restarts=restarts, role=role))
+        self._add_idle(Worker(actor, place, restarts=restarts, role=role))
+
+    def _add_idle(self, worker: Worker) -> None:
+        worker.last_trial = self._trials
+        self._free.append(worker)
 
     def _idle(self, restarts: bool) -> list[Worker]:
         """Idle processes of one kind."""
@@ -252,7 +257,29 @@ class Pool:
         for worker in workers:
             if worker in self._taken and worker.alive:
                 self._taken.remove(worker)
-                self._free.append(worker)
+                self._add_idle(worker)
+
+    def trim(self) -> None:
+        """End the idle processes that are unlikely to be needed again. Call it once a trial has taken its own.
+
+        Those of the previous trial stay, because two settings often alternate. Older ones stay only on the machines
+        of this trial, and no more of them than the largest trial took: a sweep over sizes comes back to those.
+        """
+        self._largest = max(self._largest, len(self._taken))
+        used = {worker.place.node for worker in self._taken}.union(self.reserved)
+        older = [worker for worker in reversed(self._free) if worker.last_trial < self._trials]
+        kept = [worker for worker in older if worker.place.node in used][: self._largest]
+        self._trials += 1
+        self._end([worker for worker in older if worker not in kept])
+
+    def end_idle(self) -> None:
+        """End all idle processes, because other sessions run the next trials."""
+        self._end(list(self._free))
+
+    def _end(self, workers: Iterable[Worker]) -> None:
+        for worker in workers:
+            self.kill(worker)
+        self.signals.close(besides={worker.place.node for worker in (*self._free, *self._taken, *self._reborn)})
 
     def kill(self, worker: Worker) -> None:
         """Get rid of a process for good, without waiting. Faults use :attr:`signals`, which dates them."""

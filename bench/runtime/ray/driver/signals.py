@@ -106,11 +106,11 @@ class Signals:
             with suppress(Exception):
                 self.agents[worker.place.node].do.remote("discard", [worker.pid])
 
-    def close(self) -> None:
-        """End the actors."""
+    def close(self, besides: Collection[str] = ()) -> None:
+        """End the actors, except those of these Ray nodes."""
         import ray
 
         for agents in (self.agents, self._starting):
-            while agents:
+            for node in [node for node in agents if node not in besides]:
                 with suppress(Exception):  # Ray may be gone
-                    ray.kill(agents.popitem()[1])
+                    ray.kill(agents.pop(node))

@@ -101,6 +101,7 @@ class Supervisor(Crew):
             workers += self.pool.take(machines[count:], roles=roles[count:])
         else:
             workers = self.pool.take([*machines, *self._spare_machines()], roles=roles)
+        self.pool.trim()
         warm = {
             f"process {worker.pid}": worker.actor.warm.remote(trial.protocol, trial.mutant or "", self._bundle)
             for worker in workers

@@ -24,6 +24,7 @@ class Worker:
         alive: whether we have not killed it.
         stopped, slowed: whether a fault has paused it, or lets it run only part of the time.
         restarts: whether Ray restarts the process when it dies; that is another worker of the same actor.
+        last_trial: the number of its pool's latest trial that used it, or after which it was created.
     """
 
     def __init__(self, actor: Any, place: Place, *, restarts: bool = False, last: int = 0, role: str = SPARE) -> None:
@@ -43,6 +44,7 @@ class Worker:
         self.alive = True
         self.stopped = False
         self.slowed = False
+        self.last_trial = 0
 
     @property
     def pid(self) -> int:
