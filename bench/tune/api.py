@@ -19,7 +19,8 @@ from ..literal import escaped_output
 from ..provenance import provenance
 from ..results import mirror
 from ..results.grid import axis_title, listed, show
-from ..results.store import RunFolder, alone
+from ..results.lock import alone
+from ..results.store import RunFolder
 from ..sweep.phases import stopped_before_report
 from ..sweep.preparing import default_folder, typed_name
 from ..sweep.race import BUDGET_S
@@ -43,6 +44,7 @@ from .study import LONG_S, Choice, Range, Study
 from .sustained import Sustaining, rate_parameter
 from .system_limits import to_paste
 from .tie_break import reserves
+from .width import Generations
 
 EXIT_INTERRUPTED = 130
 
@@ -135,6 +137,7 @@ class Tuning:
             stated=tuple(study.stated),
             command=study.command,
             raced=self.options.decide or (before is not None and before.raced),
+            generations=before.generations if before else (),
             resume=_resume(study, self.options, self.script),
             columns=tuple(each.figure for each in study.constraints if isinstance(each.figure, str) and each.figure),
         )
@@ -145,7 +148,10 @@ class Tuning:
         how = {"ray": " with live trials", "sim": " in the simulator"}.get(study.runtime, "")
         how += f", under {plural(len(study.across), 'condition')}" * bool(study.across)
         progress.phase(f"searching for the best {listed([*map(axis_title, study.parameters)])}{how}")
-        found = search.run(study, measuring.measure, progress.told)
+        # After an edit of the code every trial runs again, so the earlier sizes bind nothing.
+        sizes = self.header.generations if measuring.log.of_version(measuring.identity) else ()
+        generations = Generations(study, measuring.room, sizes, self._begin_generation)
+        found = search.run(study, measuring.measure, progress.told, generations, measuring.run_ahead)
         text = f"measuring the best candidates and the defaults again on {plural(study.confirm, 'fresh seed')}"
         more = [*reserves(found, study), *feasibility.runners_up(found, study), *search.best_ruled_out(found, study)]
         if study.frugal:
@@ -200,6 +206,12 @@ class Tuning:
             real=any(study.is_real(row.point) for row in rows),
         )
         return self._write(measuring, result)
+
+    def _begin_generation(self, sizes: tuple[int, ...]) -> None:
+        if sizes[-1] > max((self.study.generation, *sizes[:-1])):
+            self.progress.note(f"trying {sizes[-1]} candidates at a time instead of {self.study.generation}")
+        self.header = msgspec.structs.replace(self.header, generations=sizes)
+        self._save(self.header)
 
     def _raced(
         self, rows: list[Again], measuring: Measuring, sustained: Callable[[list[Again]], list[Again]]

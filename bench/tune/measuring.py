@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from itertools import islice
 from typing import Any
 
 import msgspec
@@ -12,7 +13,7 @@ from ..bundle import families, loading, programs
 from ..errors import UsageError, unknown_name
 from ..execution.cluster import check_live
 from ..execution.executor import Executor
-from ..execution.parallel_live import choose_live
+from ..execution.parallel_live import Live, choose_live
 from ..execution.plan import Job, Listed, Plan
 from ..execution.pools import choose, on_cluster
 from ..execution.recorder import Recorder
@@ -27,6 +28,7 @@ from ..trial import Result, Trial
 from .log import Log, Measurement, Number, written
 from .study import Point, Study
 from .versions import bundle_for, samples, script_hash
+from .width import Room, seeds_at_once
 from .worker import call_encoded, call_of, returned
 
 Wanted = tuple[Point, int]
@@ -91,6 +93,7 @@ class Measuring:
         )
         self._runner = Runner(recorder, self._stored, remark)
         self._executor: Executor | None = None
+        self._ahead: set[str] = set()  # keys of trials that ran before the search asked for them
         self.ran = 0
         self.looked_up = 0
 
@@ -131,9 +134,29 @@ class Measuring:
         for key, job in zip(keys, jobs, strict=True):
             if key not in self.log.kept:
                 todo.setdefault(key, job)  # two candidates may come to the same trial
-        self.looked_up += len(set(keys)) - len(todo)
+        self.looked_up += len(set(keys) - self._ahead) - len(todo)
+        self._ahead.difference_update(keys)
         self._runner.run(Listed(todo.values()), lambda: self._start([job.trial for job in todo.values()]))
         return self._found(jobs, keys, wanted)
+
+    def room(self) -> Room:
+        """How many trials can run at once. Only a cluster, or live trials, need their executor to tell."""
+        live = self.study.runtime == "ray"
+        if self._executor is None and not live and not on_cluster(self.address, self.jobs):
+            return Room(self.jobs or usable_cores())
+        if self._executor is None and live and next(samples(self.study), None) is None:
+            return Room()  # no corner is valid, so only its first batch shows what its trials need
+        executor = self._executor or self._start(())
+        return Room(executor.capacity(), (self.jobs or 0) if isinstance(executor, Live) else 0)
+
+    def run_ahead(self, now: Sequence[Wanted], later: Iterable[Wanted]) -> None:
+        """If the trials that are wanted now leave CPUs idle, run them together with as many later ones as fit."""
+        if not any(job.trial.key(self.identity) not in self.log.kept for each in now for job in self._jobs([each])):
+            return
+        if (spare := seeds_at_once(self.study, self.room().trials) - len(now)) > 0:
+            jobs = self.missing([*now, *islice(later, spare)])
+            self._ahead.update(job.trial.key(self.identity) for job in jobs)
+            self._runner.run(Listed(jobs), lambda: self._start([job.trial for job in jobs]))
 
     def stored(self, wanted: Sequence[Wanted]) -> list[Measurement]:
         """As :meth:`measure`, for trials that have all been measured."""
@@ -175,7 +198,7 @@ class Measuring:
         return [msgspec.structs.replace(each, condition=at // len(wanted)) for at, each in enumerate(found)]
 
     def _start(self, first: Sequence[Trial]) -> Executor:
-        """The executor for all batches, of which this is the first."""
+        """The executor for all batches, of which this is the first. It is empty if its size depends on the executor."""
         if self._executor is not None:
             return self._executor
         study = self.study
@@ -185,7 +208,7 @@ class Measuring:
             # Local calls are too short to start a Ray for, which a given number of jobs prevents.
             jobs = self.jobs if on_cluster(self.address, self.jobs) else self.jobs or usable_cores()
             self._executor = choose(len(first) if len(first) <= 2 else None, jobs=jobs, work=call_encoded, **where)
-        elif first[0].runtime == "ray":
+        elif self._repeats_live or study.runtime == "ray" or any(trial.runtime == "ray" for trial in first[:1]):
             like = [*first, *(() if self._repeats_live else samples(study))]
             check_live(self.address, like)
             self._executor = choose_live(

@@ -232,6 +232,8 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         columns: those of a sweep's frame that its constraints bound; ``ranked_by``: that its objectives name.
         lead: how many lines of the answer the first screen shows; 0: its first two sentences.
         across: the conditions under which every candidate ran. Each estimate is that of its worst one.
+        generations: the candidates that each generation had room for. A large cluster gets more than the study
+            declares, and a resumed study repeats these sizes on any machine.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -290,6 +292,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     form: Form | None = None
     raced: bool = False
     resume: str = ""
+    generations: tuple[int, ...] = ()
 
     @property
     def ranked(self) -> list[Finalist]:

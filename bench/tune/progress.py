@@ -111,8 +111,8 @@ class Lines:
 
     def count(self, search: Search) -> None:
         """Count the candidates. After the first ones, say so if the study waits for a metric that no trial has."""
-        complete = [one for each in search.candidates for one in each.found if one.trial == "complete"]
-        if complete and not self.tried:
+        first = () if self.tried else search.candidates
+        if complete := [one for each in first for one in each.found if one.trial == "complete"]:
             for name in self.study.figures:
                 if not sample(complete, name) and not name.endswith(SEEN):
                     self.note(f"no trial so far could measure '{name}'; without it nothing can be recommended")

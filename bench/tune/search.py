@@ -1,8 +1,8 @@
 """The search: Optuna proposes candidates, a generation at a time, and each gets seeds for as long as it is worth them.
 
-Everything here is a function of the study, its seed and the measurements: candidates of a generation are all proposed
-before any of them is measured, by a sampler seeded with the generation's number, and told in order. So the search
-finds the same on one core and on a hundred, and running it again after a kill goes through the same candidates.
+Everything here is a function of the study, its seed, the sizes of its generations (:mod:`.width`) and the measurements:
+candidates of a generation are all proposed before any of them is measured, by a sampler seeded with the generation's
+number, and told in order. So running it again after a kill goes through the same candidates.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from __future__ import annotations
 import math
 import time
 import warnings
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import cycle
 from typing import TYPE_CHECKING, Any, Literal
@@ -25,8 +25,9 @@ from .conditions import by_condition
 from .log import Measurement, same_point
 from .measuring import Wanted
 from .rates import beyond_doubt, over, rate_of
-from .starts import halfway, rounded, starts
+from .starts import between, rounded, starts
 from .study import Choice, Constraint, Objective, Point, Study, Whole
+from .width import Generations
 
 if TYPE_CHECKING:
     import optuna
@@ -45,6 +46,7 @@ NOISE = 0.1
 """Trials of a candidate that differ by more than this share of an objective make it noisy."""
 
 Fate = Literal["measured", "broken", "beaten"]
+Ahead = Callable[[Sequence[Wanted], Iterable[Wanted]], None]
 
 
 @dataclass(frozen=True)
@@ -256,6 +258,8 @@ def run(
     study: Study,
     measure: Callable[[Sequence[Wanted]], list[Measurement]],
     told: Callable[[Search], None] = lambda _: None,
+    generations: Generations | None = None,
+    ahead: Ahead = lambda now, later: None,
 ) -> Search:
     """Try candidates until there are as many as the study asks for.
 
@@ -263,6 +267,8 @@ def run(
         study: with its settings.
         measure: a measurement for each (candidate, seed), under one condition after the other.
         told: called after each generation.
+        generations: their sizes; by default as the study declares them.
+        ahead: is told what will be measured now, and what may follow, in the order of its turn.
     """
     import optuna
 
@@ -277,18 +283,21 @@ def run(
     for point in first:
         optimiser.enqueue_trial(point)
     total = study.candidates if points is None else len(points)
+    generations = generations or Generations(study)
     generation = 0
-    while len(search.candidates) < total:
+    while (done := len(search.candidates)) < total:
+        size = min(generations.size(generation, max(0, len(first) - done), total - len(first)), total - done)
         began = time.thread_time()
         optimiser.sampler = make_sampler(study, generation)
-        if study.frugal and len(search.candidates) >= len(first) and (edge := _towards_bound(search, study)):
-            optimiser.enqueue_trial(edge)
-        asked = [optimiser.ask(ranges) for _ in range(min(study.generation, total - len(search.candidates)))]
+        if study.frugal and done >= len(first):
+            for edge in _towards_bound(search, study, max(1, size // study.generation)):
+                optimiser.enqueue_trial(edge)
+        asked = [optimiser.ask(ranges) for _ in range(size)]
         search.optuna_s += time.thread_time() - began
         proposed = [dict(each.params) for each in asked]
         if study.frugal or study.command:
             proposed = [point if point in first else rounded(study, point) for point in proposed]
-        measured = _looks(study, proposed, measure, search.candidates)
+        measured = _looks(study, proposed, measure, search.candidates, ahead)
         search.candidates = with_aside([*search.candidates, *measured])
         began = time.thread_time()
         for trial, candidate in zip(asked, search.candidates[-len(asked) :], strict=True):
@@ -299,8 +308,8 @@ def run(
     return search
 
 
-def _towards_bound(search: Search, study: Study) -> Point | None:
-    """Halfway from the best candidate to the nearest that is better but ruled out; None if that is nothing new.
+def _towards_bound(search: Search, study: Study, count: int) -> list[Point]:
+    """Up to so many new points, evenly between the best candidate and the nearest that is better but ruled out.
 
     The optimum is often where a constraint just holds, and the sampler needs many more candidates to find that.
     """
@@ -308,10 +317,10 @@ def _towards_bound(search: Search, study: Study) -> Point | None:
     feasible = [each for each in search.candidates if each.feasible]
     best = min(feasible, key=lambda each: sign * each.values[0], default=None)
     if best is None:
-        return None
+        return []
     better = [each.point for each in search.candidates if sign * each.values[0] < sign * best.values[0]]
-    point = halfway(study, best.point, better) if better else None
-    return None if any(each.point == point for each in search.candidates) else point
+    points = between(study, best.point, better, count) if better else []
+    return [point for point in points if all(each.point != point for each in search.candidates)]
 
 
 def _tell(optimiser: optuna.Study, trial: optuna.Trial, candidate: Candidate, study: Study) -> None:
@@ -330,6 +339,7 @@ def _looks(
     points: Sequence[Point],
     measure: Callable[[Sequence[Wanted]], list[Measurement]],
     before: Sequence[Candidate],
+    ahead: Ahead,
 ) -> list[Candidate]:
     """Measure the points of a generation, look by look, each as long as it is worth it."""
     found: list[list[Measurement]] = [[] for _ in points]
@@ -338,7 +348,9 @@ def _looks(
     seeds = 0
     for number, look in enumerate(study.looks):
         wanted = [(i, seed) for seed in range(seeds + 1, look + 1) for i in alive]
-        for (i, _), one in zip(cycle(wanted), measure([(points[i], seed) for i, seed in wanted])):
+        now = [(points[i], seed) for i, seed in wanted]
+        ahead(now, ((points[i], seed) for seed in range(look + 1, study.looks[-1] + 1) for i in alive))
+        for (i, _), one in zip(cycle(wanted), measure(now)):
             found[i].append(one)
         seeds = look
         if number == len(study.looks) - 1:

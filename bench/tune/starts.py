@@ -59,19 +59,25 @@ def _even(study: Study, count: int) -> list[Point]:
     return [rounded(study, dict(zip(study.parameters, row, strict=True))) for row in zip(*columns, strict=True)]
 
 
-def halfway(study: Study, point: Point, others: list[Point]) -> Point:
-    """The middle between a point and the nearest of the others. It has the choices of the first."""
+def between(study: Study, point: Point, others: list[Point], count: int) -> list[Point]:
+    """Up to so many points, evenly between a point and the nearest of the others. They have the first's choices."""
     ranges = {name: each for name, each in study.parameters.items() if not isinstance(each, Choice)}
 
     def distance(other: Point) -> float:
         choices = sum(other[name] != point[name] for name in point if name not in ranges)
         return float(choices + sum(abs(other[name] - point[name]) / (r.high - r.low) for name, r in ranges.items()))
 
-    nearest, middle = min(others, key=distance), dict(point)
-    for name, each in ranges.items():
-        value = math.sqrt(point[name] * nearest[name]) if each.log else (point[name] + nearest[name]) / 2
-        middle[name] = value if isinstance(each, Real) else round(value)
-    return rounded(study, middle)
+    nearest = min(others, key=distance)
+    found: list[Point] = []
+    for step in range(1, count + 1):
+        share, inside = step / (count + 1), dict(point)
+        for name, each in ranges.items():
+            a, b = point[name], nearest[name]
+            value = a ** (1 - share) * b**share if each.log else a * (1 - share) + b * share
+            inside[name] = value if isinstance(each, Real) else round(value)
+        if (inside := rounded(study, inside)) not in found:
+            found.append(inside)
+    return found
 
 
 def rounded(study: Study, point: Point) -> Point:

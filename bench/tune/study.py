@@ -202,7 +202,8 @@ class Study:
         candidates: how many to try.
         looks: seeds after which a candidate is judged: one that has broken a constraint by then, or that is beaten
             whatever its further seeds bring, gets no more.
-        generation: candidates chosen at a time, before any of them is measured.
+        generation: candidates chosen at a time, before any of them is measured. It is raised where all their seeds
+            would not fill the cluster.
         confirm: fresh seeds on which the best and the defaults are measured again.
         finalists: at most so many candidates are measured again.
         sampler: ``tpe`` (tree-structured Parzen estimator), ``nsga2`` (genetic) or ``random``. Where the parameters
