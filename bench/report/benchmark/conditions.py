@@ -52,7 +52,8 @@ def cautions(result: SweepResult, groups: Sequence[Group], measures: Sequence[Me
     # One for each line of the protocol, although the values that they quote differ between trials.
     warnings = {each.partition(": ")[0]: each for row in result.rows for each in row.result.warnings}
     said = [*(f"Warning: {each}." for each in warnings.values()), *disturbance.cautions(result, measures)]
-    said += sharing.cautions([(group.name, group.trials) for group in groups])
+    cells = [(group.name, group.trials) for group in groups]  # a single run has none
+    said += sharing.cautions(cells or [("", [row.result for row in result.rows])])
     if repeated := sum(row.result.reruns > 0 for row in result.rows):
         said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
     if idle := sum(_cut_nothing(row.result) for row in result.rows):

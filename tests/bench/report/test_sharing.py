@@ -11,6 +11,7 @@ from rich.console import Console
 
 from bench.cli.summary import print_summary
 from bench.report.first_screen import opening
+from bench.report.render import single
 from bench.sweep import Description, Row, SweepResult
 from bench.trial import Bias, MachineBias, Result, Trial
 from bench.trial.harness import Cpus
@@ -63,6 +64,11 @@ def test_a_single_run_says_it_also_if_the_user_asked_for_it() -> None:
     print_summary(Console(file=out, width=300), ran(4, per_process=2, actor_nodes=2), None)
     assert "Nodes shared a process (up to 2 per process)" in out.getvalue()
     assert "To avoid that, give --actor-nodes 1." in out.getvalue()
+
+
+def test_the_page_of_a_single_run_says_it() -> None:
+    (said,) = opening(single(ran(21, per_process=3), Path("run")), "", None).cautions
+    assert said.startswith("Nodes shared a process (up to 3 per process).")
 
 
 def test_an_older_result_had_ten_nodes_per_process_above_ten() -> None:

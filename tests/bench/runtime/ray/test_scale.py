@@ -84,6 +84,7 @@ def test_fifty_nodes_gossip_through_a_logical_crash_and_a_killed_process(gossipi
         protocol=gossip.NAME,
         runtime="ray",
         nodes=50,
+        actor_nodes=10,
         duration=5000 * MS,
         workload=Workload(clients=4, rate=15, mix=(("write", 1.0),)),
         faults=(Crash(at=1000 * MS, target="n7", down=800 * MS), Crash(at=1500 * MS, target="host:n23", down=800 * MS)),
