@@ -5,11 +5,15 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 import msgspec
 
 from .bootstrap import mount_point
 
+FEWEST_CORES = 2
+"""Steal time is a share of the time of at least so many cores. A nearly idle machine runs for only a few ticks, and
+one stolen tick would be a large share of those."""
 _VOLATILE = ("tmpfs", "ramfs", "devtmpfs")
 _UNCLEAR = ("overlay", "aufs", "9p", "virtiofs", "nfs", "nfs4", "cifs", "ceph", "vboxsf")
 
@@ -31,7 +35,7 @@ class MachineReport(msgspec.Struct, frozen=True):
     Attributes:
         machine: the same for processes of one machine; ``ip``: its address.
         cores: number that the process may use.
-        steal: (ticks that the hypervisor took, all ticks); None where the kernel does not say, as for
+        steal: see :func:`steal_between`; None where the kernel does not say, as for
         throttled: (periods in which the CPU quota ran out, ns withheld).
         disk: under the nodes' folders.
     """
@@ -44,13 +48,38 @@ class MachineReport(msgspec.Struct, frozen=True):
     disk: Disk | None
 
 
-def steal_ticks(stat: Path = Path("/proc/stat")) -> tuple[int, int] | None:
-    """(ticks that the hypervisor took, all ticks) of this machine since it started."""
+class Ticks(NamedTuple):
+    """The CPU time of all cores of a machine since it started.
+
+    Attributes:
+        stolen: a core wanted to run, and the hypervisor did not let it.
+        wanted: a core ran or wanted to.
+        total: idle time included.
+    """
+
+    stolen: int
+    wanted: int
+    total: int
+    cores: int
+
+
+def cpu_ticks(stat: Path = Path("/proc/stat")) -> Ticks | None:
+    """The ticks of this machine; None if the kernel does not count steal time."""
     try:
-        ticks = [int(word) for word in stat.read_text().split("\n", 1)[0].split()[1:]]
+        whole, *others = stat.read_text().splitlines()
+        user, nice, system, idle, iowait, irq, softirq, stolen = map(int, whole.split()[1:9])
     except (OSError, ValueError):
         return None
-    return (ticks[7], sum(ticks[:8])) if len(ticks) > 7 else None
+    wanted = user + nice + system + irq + softirq + stolen
+    return Ticks(stolen, wanted, wanted + idle + iowait, max(1, sum(line.startswith("cpu") for line in others)))
+
+
+def steal_between(before: Ticks | None, after: Ticks | None) -> tuple[int, int] | None:
+    """(ticks that the hypervisor took, ticks of which they are a share). Idle cores do not dilute that share."""
+    if before is None or after is None:
+        return None
+    least = (after.total - before.total) * min(FEWEST_CORES, after.cores) // after.cores
+    return after.stolen - before.stolen, max(after.wanted - before.wanted, least)
 
 
 def throttled(root: Path = Path("/sys/fs/cgroup"), own: Path = Path("/proc/self/cgroup")) -> tuple[int, int] | None:
@@ -136,9 +165,9 @@ class Sensor:
     """A measurement of the machine from the beginning of the load to its end."""
 
     def __init__(self) -> None:
-        self._steal = steal_ticks()
+        self._ticks = cpu_ticks()
         self._throttled = throttled()
-        self._steal_end: tuple[int, int] | None = None
+        self._ticks_end: Ticks | None = None
         self._throttled_end: tuple[int, int] | None = None
         self.ended = False
 
@@ -146,7 +175,7 @@ class Sensor:
         """Note that the load is over. Can be called again."""
         if not self.ended:
             self.ended = True
-            self._steal_end, self._throttled_end = steal_ticks(), throttled()
+            self._ticks_end, self._throttled_end = cpu_ticks(), throttled()
 
     def report(self, machine: str, ip: str, folder: Path) -> MachineReport:
         """The measurements in between, until now if the load is not over."""
@@ -155,7 +184,7 @@ class Sensor:
             machine=machine,
             ip=ip,
             cores=len(os.sched_getaffinity(0)),
-            steal=_difference(self._steal, self._steal_end),
+            steal=steal_between(self._ticks, self._ticks_end),
             throttled=_difference(self._throttled, self._throttled_end),
             disk=disk_under(folder),
         )

@@ -8,17 +8,39 @@ from pathlib import Path
 import pytest
 
 from bench.runtime.ray.machine.bootstrap import file_system
-from bench.runtime.ray.machine.sensors import Disk, Sensor, disk_under, steal_ticks, throttled
+from bench.runtime.ray.machine.sensors import Disk, Sensor, Ticks, cpu_ticks, disk_under, steal_between, throttled
+from bench.stats.bias import STEAL
 
 
 def test_steal_is_the_eighth_figure(tmp_path: Path) -> None:
     stat = tmp_path / "stat"
     stat.write_text("cpu  100 1 20 800 5 0 2 72 0 0\ncpu0 1 1 1 1 1 1 1 1\n")
-    assert steal_ticks(stat) == (72, 1000)
+    assert cpu_ticks(stat) == Ticks(stolen=72, wanted=195, total=1000, cores=1)
     stat.write_text("cpu  100 1 20 800\n")
-    assert steal_ticks(stat) is None
-    assert steal_ticks(tmp_path / "none") is None
-    assert steal_ticks() is not None
+    assert cpu_ticks(stat) is None
+    assert cpu_ticks(tmp_path / "none") is None
+    assert cpu_ticks() is not None
+
+
+def steal_in_two_seconds(stat: Path, cores: int, ran: int, stolen: int) -> float:
+    def ticks(user: int, idle: int, steal: int) -> Ticks | None:
+        each = "".join(f"cpu{number} 0 0 0 0 0 0 0 0\n" for number in range(cores))
+        stat.write_text(f"cpu  {user} 0 0 {idle} 0 0 0 {steal} 0 0\n{each}intr 0\n")
+        return cpu_ticks(stat)
+
+    found = steal_between(ticks(500, 9000, 70), ticks(500 + ran, 9000 + 200 * cores - ran - stolen, 70 + stolen))
+    assert found is not None
+    return found[0] / found[1]
+
+
+@pytest.mark.parametrize(("cores", "busy"), [(1, 1), (2, 2), (64, 2), (64, 40), (448, 3)])
+def test_idle_cores_do_not_hide_what_busy_ones_lose(tmp_path: Path, cores: int, busy: int) -> None:
+    assert steal_in_two_seconds(tmp_path / "stat", cores, ran=140 * busy, stolen=60 * busy) == pytest.approx(0.3)
+
+
+@pytest.mark.parametrize("cores", [2, 64])
+def test_a_few_stolen_ticks_do_not_disturb_a_nearly_idle_machine(tmp_path: Path, cores: int) -> None:
+    assert steal_in_two_seconds(tmp_path / "stat", cores, ran=12, stolen=3) < STEAL
 
 
 def cgroups(tmp_path: Path, own: str, files: dict[str, str]) -> tuple[int, int] | None:
