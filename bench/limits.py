@@ -178,6 +178,12 @@ DATA_BYTES: Final = Limit(
     "data_bytes", 16 * GIB, "bytes",
     "Value size times all threads of a closed loop, the writes of a simulated open loop, or the preloaded keys.",
 )  # fmt: skip
+IN_FLIGHT_BYTES: Final = Limit(
+    "in_flight_bytes", 2 * GIB, "bytes",
+    "Memory of one load generator for requests in flight, at 4 KiB and two values each. Requests beyond it are shed "
+    "with a warning, but 10,000 are always allowed. Within it, an open loop may have half a second of its load in "
+    "flight, plus eight round trips and its stated service time. With faults, it may have at least 10 s more.",
+)  # fmt: skip
 RATE: Final = Limit(
     "rate", 10_000_000, "operations per second", "Rate of an open loop.",
     fixed="arrival times are whole nanoseconds, so higher rates would be inexact",
@@ -195,7 +201,10 @@ PROCESSES: Final = Limit("processes", 1_024, "processes", "`--jobs`, load genera
 
 GROUPS: Final = {
     "Files": (FILE_BYTES, CONFIGURATION_BYTES, REVIEWED, CASES, LINE_BYTES, LINES, NESTING, TABLE_BYTES, OPERATIONS),
-    "Trials": (NODES, CLIENTS, LINKS, THREADS, KEYS, VALUE_BYTES, DATA_BYTES, RATE, DURATION, FAULTS, PROGRAM_BYTES),
+    "Trials": (
+        *(NODES, CLIENTS, LINKS, THREADS, KEYS, VALUE_BYTES, DATA_BYTES, IN_FLIGHT_BYTES),
+        *(RATE, DURATION, FAULTS, PROGRAM_BYTES),
+    ),
     "Sweeps and studies": (CELLS, COMBINATIONS, CANDIDATES, TRIALS, PROCESSES),
 }
 """Every limit, under its heading in the reference."""

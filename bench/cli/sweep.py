@@ -38,6 +38,10 @@ Where processes share cores, it varies with the machine's speed from one minute 
 row, and the one at capacity has the column capacity_ops_s. Overloaded probes do not affect the exit code, but a
 violation does, and ends its search. {seed} in --param stands for each trial's seed, as in token_seed={seed}.
 
+If the load generators limit a live probe, rate=max repeats it with up to twice as many, unless --generators is given.
+Each needs a client and a CPU of its own; those of real servers run on the sweep's machine. If none can be added, the
+capacity is a lower bound, and the answer says why.
+
 With --bin, your own program is swept. arg.NAME=V1,V2 replaces {NAME} in its --args, or else adds --NAME=V1, and
 env.NAME=V1,V2 sets an environment variable.
 

@@ -17,17 +17,26 @@ NOTE = (
 
 def limit_text(trials: Iterable[Result]) -> str:
     """What limited most of a cell's searches. Which node leads depends on the seed, so all of those are named."""
-    limits = [each.capacity.limit for each in trials if each.capacity]
-    if not limits:
+    found = [each.capacity for each in trials if each.capacity]
+    if not found:
         return "-"
+    limits, generators = [each.limit for each in found], max(each.generators for each in found)
     ((kind, _),) = Counter(each.partition(" of ")[0] for each in limits).most_common(1)
     owners = sorted({each.partition(" of ")[2] for each in limits if each.startswith(f"{kind} of ")})
-    return f"{kind} of {' or '.join(owners)}" if owners else kind
+    text = f"{kind} of {' or '.join(owners)}" if owners else kind
+    return f"{text}, with {generators} generators" if generators > 1 else text
 
 
 def method(result: SweepResult) -> list[str]:
-    """A sentence on the probes of a sweep with ``rate=max``; none for any other sweep."""
+    """Sentences on the probes and the load of a sweep with ``rate=max``; none for any other sweep."""
     if (searches := result.description.searches) is None:
         return []
     count = "1 search" if len(searches) == 1 else f"{len(searches)} searches"
-    return [f"{count} took {plural(len(result.rows), 'probe')}, and only the probes at capacity are counted here."]
+    said = [f"{count} took {plural(len(result.rows), 'probe')}, and only the probes at capacity are counted here."]
+    live = sorted({each.capacity.generators for each in searches if each.capacity and each.runtime == "ray"})
+    if live:
+        said.append(f"The load came from {f'{live[0]} to ' * (len(live) > 1)}{plural(live[-1], 'generator')}.")
+    bounds = (each.capacity for each in searches if each.capacity and each.capacity.reason)
+    for limit, reason in dict.fromkeys((each.limit, each.reason) for each in bounds):
+        said.append(f"A capacity that is limited by the {limit} is only a lower bound: {reason}.")
+    return said

@@ -74,7 +74,7 @@ def floor_table(rows: Sequence[Row]) -> Table | None:
             Column("its sync, p50", "of the bare log's leader"),
             *[load] * loads,
             Column("trials"),
-            Column("bounded by the harness", "at 90% of the null protocol's messages/s or above"),
+            Column("bounded by the harness", "one process reached 90% of the null protocol's rate"),
         ]
     )
     seen: dict[tuple[int, str, float], list[Result]] = {}
@@ -181,7 +181,7 @@ def bound_sentence(rows: Sequence[Row]) -> str:
         return ""
     which = "The live trial is" if len(found) == 1 else f"{bound} of {len(found)} live trials are"
     return (
-        f"{which} bounded by the harness, with at least 90% of the messages/s of the null protocol within one host: "
+        f"{which} bounded by the harness, with one process at 90% or more of the null protocol's rate within one host: "
         "where a plot or a row shows the rate or response time, it shows the harness, not the protocol."
     )
 

@@ -102,7 +102,7 @@ def key_figures(result: Result) -> Table:
     """A single trial's figures, one a row, so that they are read on a phone too."""
     table = Table([Column("figure", numeric=False), Column("value"), Column("what it is", numeric=False)])
     counted, latency, recovery = result.operations, result.latency_s, result.recovery_s
-    bound = "; at 90% of the null protocol or above: the harness bounds it" if result.harness_bound else ""
+    bound = "; one process reached 90% of the null protocol, so the harness bounds it" if result.harness_bound else ""
     mark = " ▲" if result.harness_bound else ""
     outcomes = f"{counted.ok:,} ok, {counted.fail:,} fail, {counted.info:,} info"
     rate = f"{number_text(result.throughput_ops_s)} ops/s{mark}"

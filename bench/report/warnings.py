@@ -31,8 +31,8 @@ def _throttled(result: Result, bias: Bias) -> float | None:
 
 
 def _cpu(result: Result, bias: Bias) -> float | None:
-    used, cores = look.cpu_used(result), sum(machine.cores for machine in bias.machines)
-    return used / cores if used is not None and cores else None
+    busiest = look.fullest(bias, result.costs)
+    return None if busiest is None else busiest.share
 
 
 def _steal(result: Result, bias: Bias) -> float | None:
@@ -78,8 +78,8 @@ BIASES: tuple[tuple[str, str, Callable[[Result, Bias], float | None], Text, str,
         "cpu",
         _cpu,
         share_text,
-        f"above {look.SATURATED:.0%} of all cores",
-        "on a shared machine their sum is the limit, on separate ones the busiest node",
+        f"above {look.SATURATED:.0%} of a machine's cores",
+        "on the machine that they used most",
     ),
     ("CPU steal", "steal", _steal, share_text, f"above {look.STEAL:.0%}", "time the hypervisor gave to others"),
     (

@@ -1,7 +1,8 @@
 """The searches of a sweep with ``rate=max``, and the trials by which its cells are judged.
 
 Every probe is a row, stored under its rate. A cell's closed-loop trial, which gives the first rate, is stored under
-``max``. Most probes only show the way, so a cell is judged by the one with which each of its searches ended.
+``max``. Most probes only show the way, so a cell is judged by the one with which each of its searches ended. The
+``attempt`` of a probe is the number of load generators that its search had added, so a repeat with more replaces it.
 """
 
 from __future__ import annotations
@@ -26,16 +27,16 @@ def is_search(command: str, points: Iterable[Mapping[str, Any]]) -> bool:
     return bool(command) and any(map(asks_capacity, points))
 
 
-def _identity(point: Mapping[str, Any], runtime: str, seed: int) -> str:
-    return repr((sorted(point.items()), runtime, seed))
+def _identity(point: Mapping[str, Any], runtime: str, seed: int, attempt: int = 0) -> str:
+    return repr((sorted(point.items()), runtime, seed, attempt))
 
 
-def _of_row(row: Row, **changed: Any) -> str:
-    return _identity(row.point | changed, row.result.runtime, row.result.seed)
+def _of_row(row: Row) -> str:
+    return _identity(row.point, row.result.runtime, row.result.seed, row.attempt)
 
 
 def _by_last_probe(searches: Iterable[Search]) -> dict[str, Search]:
-    return {_identity(each.point, each.runtime, each.seed): each for each in searches}
+    return {_identity(each.point, each.runtime, each.seed, each.attempt): each for each in searches}
 
 
 def with_capacities(rows: Sequence[Row], searches: Iterable[Search]) -> tuple[Row, ...]:
@@ -55,12 +56,12 @@ def deciding(rows: Sequence[Row], searches: Iterable[Search]) -> tuple[Row, ...]
     last = _by_last_probe(searches)
     probes: dict[str, list[Row]] = {}
     for row in rows:
-        probes.setdefault(_of_row(row, rate=MAX), []).append(row)
+        probes.setdefault(_identity(row.point | {RATE: MAX}, row.result.runtime, row.result.seed), []).append(row)
     found = []
     for search in probes.values():
         listed = [row for row in search if _of_row(row) in last or row.result.verdict == "invalid" or row.result.error]
         unlisted = [row.result.harm for row in search if row not in listed]
         for row in listed:
             harm = harms.total([row.result.harm, *unlisted]) if _of_row(row) in last else row.result.harm
-            found.append(replace(row, point=row.point | {RATE: MAX}, result=replace(row.result, harm=harm)))
+            found.append(replace(row, point=row.point | {RATE: MAX}, result=replace(row.result, harm=harm), attempt=0))
     return tuple(found)

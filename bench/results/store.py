@@ -81,7 +81,7 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
     """A search for a cell's capacity that has ended.
 
     Attributes:
-        point, runtime, seed: of the probe by which it is judged.
+        point, runtime, seed, attempt: of the probe by which it is judged.
         capacity: None if no rate held, or a violation or a failure ended the search.
     """
 
@@ -89,6 +89,7 @@ class Search(msgspec.Struct, frozen=True, kw_only=True):
     runtime: str
     seed: int
     capacity: Capacity | None
+    attempt: int = 0
 
 
 class Description(msgspec.Struct, frozen=True, kw_only=True):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Literal
@@ -42,6 +43,7 @@ from ..trial.claims import allowed_because, excused, stated, withdrawn
 from ..trial.claims import promised as promised
 from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
+from ..trial.in_flight import in_flight
 from ..trial.leader_region import leader_changes, misplaced_leader
 from ..trial.programs import is_program
 from ..trial.record import RunRecord, events_of
@@ -59,6 +61,8 @@ Check = Callable[[History, float], Verdict]
 
 HARNESS_BOUND = 0.9
 """Share of the null protocol's message rate above which a result measures the harness."""
+NULL_MESSAGES = 2
+"""Messages per operation of the null protocol: a request and its answer."""
 
 
 def assess(
@@ -173,10 +177,6 @@ def assess(
         harm=harm,
         harm_reason="" if word == "invalid" else allowed_because(trial, family, harm, happened),
         happened=happened,
-        floor=record.floor,
-        harness_bound=harness_bound(
-            rate, _all_messages(record, acknowledged), record.floor, trial.link, trial.workload.clients
-        ),
         trace_hash=record.trace_hash,
         events=record.events,
         leader_changes=leader_changes(trial, leaders),
@@ -189,7 +189,7 @@ def assess(
         | figures(history, kind_of(trial.workload, family)),
         metrics=metrics,
         stated=stated(trial, family),
-        warnings=record.warnings,
+        warnings=(*record.warnings, in_flight(trial, family).warning) if record.shed else record.warnings,
         faults=faults,
         costs=record.costs,
         projection=project(record.costs),
@@ -206,7 +206,8 @@ def assess(
         spec=trial,
         provenance=provenance,
     )
-    return msgspec.structs.replace(result, metrics=metrics | until_fault_end(result, gap))
+    result = msgspec.structs.replace(result, metrics=metrics | until_fault_end(result, gap))
+    return result if record.floor is None else with_floor(result, record.floor)
 
 
 def _steady(history: History, until: int) -> float | None:
@@ -314,11 +315,6 @@ def _verdict(verdicts: Iterable[Verdict], *, unproven: bool) -> Word:
     return "unknown" if unproven and merged == "valid" else merged
 
 
-def _all_messages(record: RunRecord, acknowledged: int) -> float | None:
-    """Messages of any kind per acknowledged operation."""
-    return (record.messages_server + record.messages_client) / acknowledged if acknowledged else None
-
-
 def harness_bound(
     throughput: float,
     per_operation: float | None,
@@ -326,14 +322,14 @@ def harness_bound(
     link: Literal["tcp", "ray", "packets"] = "tcp",
     clients: int | None = None,
 ) -> bool:
-    """Whether a trial exchanged messages at 90% or more of the null protocol's rate within one host.
+    """Whether a closed loop exchanged messages at 90% or more of the null protocol's rate within one host.
 
-    Like with like: both count every message, between servers as well as with clients, over the same kind of links, and
-    at the same number of clients. A trial that waits for a network stays far below that rate.
+    Both have one generator, the same kind of links and the same number of clients. A trial that waits for a network
+    stays far below that rate.
 
     Args:
         throughput: acknowledged operations/s.
-        per_operation: messages of any kind per acknowledged operation; None without any operation.
+        per_operation: messages per acknowledged operation; None without any operation.
         floor: of the trial's hosts.
         link: the kind of link that carried the trial's messages.
         clients: of the trial; None for as many as the floor was measured with.
@@ -345,9 +341,16 @@ def harness_bound(
 
 
 def with_floor(result: Result, floor: Floor) -> Result:
-    """A result with a floor that was measured beside it."""
-    acknowledged = result.operations.ok
-    counted = result.messages.server + result.messages.client
-    per_operation = counted / acknowledged if acknowledged else None
-    bound = harness_bound(result.throughput_ops_s, per_operation, floor, result.spec.link, result.spec.workload.clients)
+    """A result with a floor that was measured beside it, and marked if the harness bounds it.
+
+    The null protocol has one server and one generator, so it is compared with single processes, never with their sum.
+    The harness bounds a trial whose busiest process handled 90% of the null protocol's peak rate of messages. It also
+    bounds a closed loop that completed 90% as many operations per generator as the null protocol with as many loops.
+    """
+    trial, peak = result.spec, floor.null_peak(result.spec.link)
+    bound = result.bias is not None and 0 < HARNESS_BOUND * peak <= result.bias.busiest_messages_s
+    if trial.workload.closed and not bound:
+        generators = trial.generators or 1
+        loops = math.ceil(trial.workload.clients / generators) * trial.workload.threads
+        bound = harness_bound(result.throughput_ops_s / generators, NULL_MESSAGES, floor, trial.link, loops)
     return msgspec.structs.replace(result, floor=floor, harness_bound=bound)

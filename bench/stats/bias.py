@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
-from ..trial import Bias, NodeCost, Projection, Result
+from ..trial import Bias, MachineBias, NodeCost, Projection, Result
 from ..trial.harness import GENERATOR_BUSY
 from ..trial.programs import UNSENT
 from ..units import plural, were
@@ -22,7 +22,7 @@ PAUSED = 0.01
 RECORDING = 0.02
 """Share of a core that may go into recording messages."""
 SATURATED = 0.8
-"""Share of the cores of all machines, used by the trial's own processes."""
+"""Share of the cores of one machine, used by the trial's own processes."""
 MOST_UNSENT = 0.1
 """Share of the requests that may find no free client before the rate counts as not sustained."""
 ROUGH = 0.2
@@ -87,7 +87,7 @@ def _of_bias(result: Result, bias: Bias) -> Iterator[Doubt]:
 
 def _of_machines(result: Result, bias: Bias) -> Iterator[Doubt]:
     if bias.steal > STEAL:
-        yield Doubt("steal", f"the hypervisor took {bias.steal:.1%} of a machine's time")
+        yield Doubt("steal", f"the hypervisor took {bias.steal:.1%} of a machine's CPU time")
     for machine in bias.machines:
         if machine.throttled_periods:
             text = f"a CPU quota stopped {machine.name} {plural(machine.throttled_periods, 'time')}"
@@ -95,15 +95,33 @@ def _of_machines(result: Result, bias: Bias) -> Iterator[Doubt]:
         if machine.file_system and machine.durable is not True:
             means = "is not durable there" if machine.durable is False else "is only as durable as the layer below"
             yield Doubt("durable", f"the logs of {machine.name} are on {machine.file_system}: a sync {means}")
-    used, cores = cpu_used(result), sum(machine.cores for machine in bias.machines)
-    if used is not None and cores and used > SATURATED * cores:
-        yield Doubt("cpu", f"nodes and generator together used {used:.2f} of {cores} cores: the machine was the limit")
+    if (busiest := fullest(bias, result.costs)) is not None and busiest.share > SATURATED:
+        yield Doubt("cpu", f"nodes and generator together used {busiest.text}: the machine was the limit")
 
 
-def cpu_used(result: Result) -> float | None:
-    """Cores that the nodes and the generator used during the load, together; None where that was not measured."""
-    shares = [cost.load_cpu for cost in result.costs.values() if cost.load_cpu is not None]
-    return sum(shares) + result.bias.generator_cpu if shares and result.bias is not None else None
+class Usage(NamedTuple):
+    """The share of a machine's cores that a trial used, and the same in words."""
+
+    share: float
+    text: str
+
+
+def fullest(bias: Bias, costs: Mapping[str, NodeCost]) -> Usage | None:
+    """The machine whose cores the trial used most; None if none reported its cores. Idle ones do not relieve it."""
+    found = []
+    for machine in bias.machines:
+        if machine.cores:
+            used, where = cpu_on(machine, bias, costs), f" on {machine.name}" * (len(bias.machines) > 1)
+            found.append(Usage(used / machine.cores, f"{used:.2f} of {machine.cores} cores{where}"))
+    return max(found, default=None)
+
+
+def cpu_on(machine: MachineBias, bias: Bias, costs: Mapping[str, NodeCost]) -> float:
+    """Cores that nodes and generators used on a machine during the load. One that names none of them had them all."""
+    cpu = {name: cost.load_cpu or 0.0 for name, cost in costs.items()}
+    cpu |= {f"g{number}": share for number, share in enumerate(bias.generator_cpus or [bias.generator_cpu], 1)}
+    # Older results have only the CPU time of the busiest generator.
+    return sum(cpu.get(name, bias.generator_cpu * name.startswith("g")) for name in machine.nodes or cpu)
 
 
 def project(costs: dict[str, NodeCost]) -> Projection | None:

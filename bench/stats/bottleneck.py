@@ -4,21 +4,34 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ..trial import Result
+from ..trial import MachineBias, Result
+from ..trial.durations import durations
 from ..trial.harness import GENERATOR_BUSY
-from ..workload.generator import MAX_OPEN
-from .bias import SATURATED, TIMER_S, cpu_used
+from ..trial.in_flight import in_flight
+from ..trial.mutation import load_family
+from ..trial.programs import is_program
+from ..trial.timing import work_s
+from .bias import GENERATOR_CPU, SATURATED, TIMER_S, cpu_on
 
 GENERATOR, SHARED_CORES, ROUND_TRIP, UNKNOWN = "load generator", "shared cores", "round trip", "not identified"
+IN_FLIGHT, SERVICE_TIME = "requests in flight", "service time of the busiest node"
+OF_THE_LOAD = (GENERATOR, IN_FLIGHT)
+"""Limits that say nothing about the system, which may sustain any higher rate."""
 BUSY = 0.85
 """The share of the time from which a core or a disk counts as saturated."""
+COLLAPSING = 0.5
+"""The mean utilization from which a stated service time explains an overload that no CPU does. Clients that retry can
+swamp such a node so late in a trial that its mean stays far below saturation."""
+ONE_CORE = 1.15
+"""A server that used more cores than this has more than one busy thread."""
 
 
 def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) -> str:
     """The name of what limits a system.
 
-    A disk with group commit is always busy, and a round trip is never measured as busy, so each is named only if
-    nothing before it explains the overload.
+    The load is tested first, because a system that was not given its load has not shown its limit. A disk with group
+    commit is always busy, and a round trip is never measured as busy, so each is named only if nothing before it
+    explains the overload.
 
     Args:
         failed: the trial at the lowest rate that was not sustained.
@@ -26,25 +39,59 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
         round_trip_s: as it was injected.
         cores: of the machine, for real servers beside the sweep, which do not report theirs.
     """
-    cpu = {name: cost.load_cpu for name, cost in failed.costs.items() if cost.load_cpu is not None}
-    shared = _cores_saturated(failed, cores)
-    if failed.metrics.get("busiest_node_utilization", 0.0) >= BUSY:
-        return "service time of the busiest node"
-    # A real server has several threads, so a whole core need not be its limit.
-    if (node := _saturated(cpu)) and not (shared and cpu[node] > 1):
-        return f"CPU of {node}"
-    if _generator_saturated(failed, held):
+    trial = failed.spec
+    family = load_family(trial.protocol, trial.mutant)
+    if generator_saturated(failed):
         return GENERATOR
-    if shared or _waited_for_a_core(failed):
+    if (trial.workload.rate or 0.0) * (held.served_s.p50 or 0.0) >= BUSY * in_flight(trial, family).most:
+        return IN_FLIGHT
+    utilization = failed.metrics.get("busiest_node_utilization", 0.0)
+    if utilization >= BUSY:
+        return SERVICE_TIME
+    cpu, machines = _process_cpu(failed), machines_of(failed, cores)
+    node = _saturated({name: used / _usable_cores(failed, name, machines) for name, used in cpu.items()})
+    full = _full(failed, machines)
+    # A program may have several threads, so on a full machine a whole core need not be its limit.
+    if node and not (full and is_program(trial.protocol) and cpu[node] > 1):
+        return f"CPU of {node}" if _sharing(failed) == 1 else f"shared process of {node}"
+    if full:
+        return SHARED_CORES
+    stated_s = work_s(durations(trial, family, trial.params)) if utilization else 0.0
+    if utilization >= COLLAPSING and stated_s > _sync_s(failed):
+        return SERVICE_TIME
+    if _waited_for_a_core(failed):
         return SHARED_CORES
     if failed.void_cause == "generator":
         return GENERATOR
+    if stated_s > max(round_trip_s, _sync_s(failed)):
+        return SERVICE_TIME
     if round_trip_s > _sync_s(failed):
         return ROUND_TRIP
     if node := _saturated(_disks(failed)):
         return f"disk of {node}"
+    # A server with several threads may have one that all requests pass.
+    if (node := _saturated(cpu)) and cpu[node] <= ONE_CORE:
+        return f"CPU of {node}"
     # Requests wait in the clients if each of them has only one under way.
     return ROUND_TRIP if (failed.queue_s.p50 or 0.0) > (failed.service_s.p50 or float("inf")) else UNKNOWN
+
+
+def generator_saturated(trial: Result) -> bool:
+    """Whether a load generator ran out of CPU. Bursts of arrivals make one fall behind before its core is full."""
+    if trial.bias is not None:
+        behind = trial.void_cause == "generator"
+        return trial.bias.generator_cpu >= (GENERATOR_CPU if behind else GENERATOR_BUSY)
+    # A simulated client pays for each request, and for each message that it sends or receives.
+    spec = trial.spec
+    asked = (spec.workload.rate or 0.0) * spec.duration / 1e9
+    return (asked + trial.messages.client) * spec.service.message >= BUSY * spec.duration * spec.workload.clients
+
+
+def machines_of(trial: Result, cores: int) -> tuple[MachineBias, ...]:
+    """The machines of a live trial. Real servers that recorded none ran beside the sweep, on so many cores."""
+    if trial.bias is None:
+        return ()
+    return trial.bias.machines or (() if trial.member_hosts else (MachineBias(name="", cores=cores),))
 
 
 def _saturated(shares: Mapping[str, float]) -> str | None:
@@ -52,31 +99,31 @@ def _saturated(shares: Mapping[str, float]) -> str | None:
     return max((name for name in shares if shares[name] >= BUSY), key=shares.__getitem__, default=None)
 
 
-def _generator_saturated(failed: Result, held: Result) -> bool:
-    """Whether it ran out of CPU, or a healthy system would have had more requests under way than it allows."""
-    trial = failed.spec
-    if (trial.workload.rate or 0.0) * (held.served_s.p50 or 0.0) >= BUSY * MAX_OPEN:
-        return True
-    if failed.bias is not None:
-        return failed.bias.generator_cpu >= GENERATOR_BUSY
-    # A simulated client pays for each request, and for each message that it sends or receives.
-    asked = (trial.workload.rate or 0.0) * trial.duration / 1e9
-    return (asked + failed.messages.client) * trial.service.message >= BUSY * trial.duration * trial.workload.clients
+def _sharing(trial: Result) -> int:
+    """The number of nodes that share a process. Each program has its own."""
+    return 1 if trial.cpus is None or is_program(trial.protocol) else max(1, trial.cpus.nodes_per_process)
 
 
-def _cores_saturated(trial: Result, cores: int) -> bool:
+def _process_cpu(trial: Result) -> dict[str, float]:
+    """The cores that each process of servers used, by the name of its first node."""
+    cpu: dict[str, float] = {}
+    names, sharing = sorted(trial.costs, key=lambda name: (len(name), name)), _sharing(trial)
+    for first in range(0, len(names), sharing):
+        cpu[names[first]] = sum(trial.costs[name].load_cpu or 0.0 for name in names[first : first + sharing])
+    return cpu
+
+
+def _usable_cores(trial: Result, node: str, machines: tuple[MachineBias, ...]) -> float:
+    """The cores that a server can keep busy."""
+    if trial.bias is None or not trial.bias.multithreaded:
+        return 1
+    return next((each.cores for each in machines if node in each.nodes or not each.nodes), 0) or float("inf")
+
+
+def _full(trial: Result, machines: tuple[MachineBias, ...]) -> bool:
     """Whether the trial's own processes together used nearly all cores of a machine."""
-    if trial.bias is None or trial.member_hosts:
-        return False
-    if not trial.bias.machines:
-        return (cpu_used(trial) or 0.0) >= SATURATED * cores
-    shares = {name: cost.load_cpu or 0.0 for name, cost in trial.costs.items()}
-    generators = [(name, trial.bias.generator_cpu) for each in trial.bias.machines for name in each.nodes]
-    shares |= {name: share for name, share in generators if name.startswith("g") and name not in shares}
-    return any(
-        0 < SATURATED * machine.cores <= sum(shares.get(name, 0.0) for name in machine.nodes)
-        for machine in trial.bias.machines
-    )
+    bias = trial.bias
+    return bias is not None and any(0 < SATURATED * each.cores <= cpu_on(each, bias, trial.costs) for each in machines)
 
 
 def _waited_for_a_core(trial: Result) -> bool:

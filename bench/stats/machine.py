@@ -20,7 +20,7 @@ from ..trial.harness import GENERATOR_BUSY, GENERATOR_LATE
 from ..trial.promises import LIVENESS
 from ..trial.record import RunRecord
 from ..trial.void import VoidCause
-from .bias import SATURATED
+from .bias import SATURATED, fullest
 
 LATE_S = 0.1
 """A machine is starved if 1% of the requests or of the timers were this late. That is the order of the timeouts with
@@ -95,9 +95,8 @@ def _saturation(bias: Bias, costs: Mapping[str, NodeCost]) -> str:
     """What shows that the trial's own processes needed more CPU time than there was."""
     if bias.generator_cpu >= GENERATOR_BUSY:
         return f"the load generator used {bias.generator_cpu:.0%} of one core"
-    used = bias.generator_cpu + sum(cost.load_cpu or 0.0 for cost in costs.values())
-    cores = sum(machine.cores for machine in bias.machines)
-    return f"the trial used {used:.2f} of {cores} cores" if cores and used > SATURATED * cores else ""
+    busiest = fullest(bias, costs)
+    return f"the trial used {busiest.text}" if busiest is not None and busiest.share > SATURATED else ""
 
 
 def excuse(verdicts: Iterable[Verdict], cause: str) -> list[Verdict]:

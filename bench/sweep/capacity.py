@@ -1,7 +1,8 @@
 """The plan of ``rate=max``: for each cell and seed, a bisection for the highest rate that the system sustains.
 
 A short closed loop gives the first rate. A probe is too short to show a backlog that grows by a few percent, so the
-capacity is a rate somewhat below the highest that held, and it has to hold in a probe of its own.
+capacity is a rate somewhat below the highest that held, and it has to hold in a probe of its own. A probe
+that its load generators limited is repeated with more of them, which the rest of the search keeps.
 """
 
 from __future__ import annotations
@@ -14,12 +15,15 @@ import msgspec
 from ..platforms import usable_cores
 from ..results.grid import Cell, Point, listed, same
 from ..results.store import Search
-from ..stats.bottleneck import GENERATOR, bottleneck
+from ..stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, bottleneck, generator_saturated
 from ..stats.knee import KneeSearch, rounded
 from ..summary.goals import Goal
 from ..trial import Result
 from ..trial.capacity import MAX, RATE, Capacity
 from ..trial.durations import round_trip_s
+from ..trial.in_flight import in_flight
+from ..trial.mutation import load_family
+from .generators import Generators, more_generators, with_added
 from .plan import CellJob
 from .probes import bounds_of, sustained
 
@@ -57,22 +61,30 @@ class _Search:
         wants: the rate of the next probe; None while one runs, and after the end.
         highest: the highest rate that held, once the search has found a capacity.
         found: the outcome, once there is one.
+        added: the load generators beyond the first that its next probe gets.
     """
 
-    def __init__(self, cell: Cell, runtime: str, seed: int, goal: Goal, start: float | None) -> None:
+    def __init__(self, cell: Cell, runtime: str, seed: int, goal: Goal, start: float | None, added: int = 0) -> None:
         self.cell, self.runtime, self.seed, self._goal = cell, runtime, seed, goal
         self.highest: float | None = None
         self.found: Search | None = None
         self.probes: dict[float | str, Result] = {}
+        self.added = added
+        self._attempts: dict[float | str, int] = {}
         self._steps = self._run(start)
         self.wants: float | str | None = next(self._steps)
 
     def tell(self, rate: float | str, result: Result) -> None:
         """Take the result of the probe that ran. A violation or a failure of the harness ends the search."""
-        self.probes[rate] = result
+        self.probes[rate], self._attempts[rate] = result, self.added
         if result.verdict == "invalid" or result.error is not None:
             self.found = self._ending(rate)
             return
+        if generator_saturated(result) and (rate == MAX or not self.holds(result)):
+            more = self._more_generators(result)
+            if not more.reason:
+                self.added, self.wants = more.number - 1, rate
+                return
         try:
             self.wants = self._steps.send(result)
         except StopIteration as end:
@@ -82,8 +94,14 @@ class _Search:
         """Whether the system sustained a probe within the user's bounds."""
         return sustained(probe, self._goal) and not self._goal.missed_by([probe])
 
+    def _more_generators(self, probe: Result) -> Generators:
+        return more_generators(probe, usable_cores(), given=bool(self.cell.template.generators))
+
     def _ending(self, rate: float | str, capacity: Capacity | None = None) -> Search:
-        return Search(point=self.cell.point | {RATE: rate}, runtime=self.runtime, seed=self.seed, capacity=capacity)
+        point = self.cell.point | {RATE: rate}
+        return Search(
+            point=point, runtime=self.runtime, seed=self.seed, capacity=capacity, attempt=self._attempts[rate]
+        )
 
     def _run(self, start: float | None) -> Steps:
         step = FIRST_STEP if start is None else LATER_STEP
@@ -110,13 +128,26 @@ class _Search:
                 return self._ending(rate, self._capacity(rate, knee.above))
 
     def _capacity(self, rate: float, above: float | None) -> Capacity:
-        if above is None:
-            return Capacity(rate=rate, failed=None, limit="not reached")
-        failed = self.probes[above]
+        limit, reason = ("not reached", "") if above is None else self._limit(self.probes[above], self.probes[rate])
+        failed = None if limit in OF_THE_LOAD else above
+        generators = self.cell.template.generators or 1 + self.added
+        if (bias := self.probes[rate].bias) is not None and bias.one_generator:
+            generators = 1
+        return Capacity(rate=rate, failed=failed, limit=limit, generators=generators, reason=reason)
+
+    def _limit(self, failed: Result, held: Result) -> tuple[str, str]:
+        """What gave out, and if that was the load, why it stayed the limit."""
         if sustained(failed, self._goal):
-            return Capacity(rate=rate, failed=above, limit=listed(self._goal.missed_by([failed])))
-        limit = bottleneck(failed, self.probes[rate], round_trip_s(failed.spec), usable_cores())
-        return Capacity(rate=rate, failed=None if limit == GENERATOR else above, limit=limit)
+            return listed(self._goal.missed_by([failed])), ""
+        trial = failed.spec
+        limit = bottleneck(failed, held, round_trip_s(trial), usable_cores())
+        if limit == IN_FLIGHT:
+            allowed = in_flight(trial, load_family(trial.protocol, trial.mutant))
+            return limit, f"at most {allowed.most:,} may be in flight, {allowed.reason}"
+        if limit == GENERATOR:
+            saturated = generator_saturated(failed)
+            return limit, self._more_generators(failed).reason if saturated else "it sent its requests late"
+        return limit, ""
 
     @property
     def outcome(self) -> Result:
@@ -134,11 +165,13 @@ class Probed:
         job: the probe.
         held: whether the system sustained it; None for the closed loop.
         ended: the search that ended with it, and the trial by which that is judged; None if it goes on.
+        repeat_with: the number of load generators with which it runs again; 0 if it does not.
     """
 
     job: CellJob
     held: bool | None
     ended: tuple[Search, Result] | None
+    repeat_with: int = 0
 
 
 class Searching:
@@ -167,11 +200,12 @@ class Searching:
         self._ended = [each for each in ended if each.runtime == runtime]
         self._seeds, self._runtime, self._goal, self._at, self._told = seeds, runtime, bounds_of(goal), at, told
         self._open = {(1, cell.index): _Search(cell, runtime, 1, self._goal, None) for cell in cells}
-        self._starts: dict[int, float] = {}
+        self._starts: dict[int, tuple[float, int]] = {}  # the highest rate and the added generators of a first search
 
     def add(self, cell: Cell, seed: int) -> None:
         """One more search of a cell. It begins where the first ended, if that found a capacity."""
-        self._open[seed, cell.index] = _Search(cell, self._runtime, seed, self._goal, self._starts.get(cell.index))
+        start, added = self._starts.get(cell.index, (None, 0))
+        self._open[seed, cell.index] = _Search(cell, self._runtime, seed, self._goal, start, added)
 
     def take(self) -> CellJob | None:
         """See :class:`bench.execution.plan.Plan`. The cell of a job is the one that is searched."""
@@ -180,7 +214,8 @@ class Searching:
             return None
         rate, search.wants = search.wants, None
         probe = search.cell if rate == MAX else self._at(search.cell.point | {RATE: rate})
-        return CellJob(probe.trial(self._runtime, search.seed), probe.point, search.cell)
+        trial = with_added(probe.trial(self._runtime, search.seed), search.added)
+        return CellJob(trial, probe.point, search.cell, attempt=search.added)
 
     def tell(self, job: CellJob, result: Result) -> None:
         """See :class:`bench.execution.plan.Plan`."""
@@ -190,12 +225,13 @@ class Searching:
         if search.found is not None:
             del self._open[place]
         if search.seed == 1 and search.highest is not None:
-            self._starts[job.cell.index] = search.highest
+            self._starts[job.cell.index] = search.highest, search.added
             raced = (each.seed for each in self._ended if same(each.point | {RATE: MAX}, job.cell.point))
             for seed in range(2, max([self._seeds, *raced]) + 1):
                 self.add(job.cell, seed)
         held = None if rate == MAX else search.holds(result)
-        self._told(Probed(job, held, None if search.found is None else (search.found, search.outcome)))
+        ended = None if search.found is None else (search.found, search.outcome)
+        self._told(Probed(job, held, ended, 1 + search.added if search.added > job.attempt else 0))
 
     def wanted(self) -> int:
         """See :class:`bench.execution.plan.Plan`: an estimate."""

@@ -41,6 +41,7 @@ from ..trial.capacity import CAPACITY, MAX, RATE
 from ..trial.remedies import round_trips
 from ..units import plural
 from .capacity import Probed, Searching
+from .generators import with_added
 from .plan import CellJob, Fixed, Saturating, UntilNarrow
 from .preparing import default_folder
 from .progress import Board, Progress, make_progress
@@ -300,7 +301,8 @@ class Phases:
             if self.searches and not asks_capacity(row.point):
                 cell = self._cell_at(row.point)
             # A notebook's function, or a file of latencies, can give the same cell another trial.
-            if row.key != key_of(cell.trial(row.result.runtime, row.result.seed), self.code, row.attempt):
+            trial = cell.trial(row.result.runtime, row.result.seed)
+            if row.key != key_of(with_added(trial, row.attempt) if self.searches else trial, self.code, row.attempt):
                 outdated.append(row.key)
                 continue
             if row.result.error is not None:
@@ -530,6 +532,8 @@ class Phases:
             each_s = self.runner.expected_s(job.trial) / (1 if executor is None else executor.workers)
             self.board.remaining_s = plan.wanted() * each_s
             outcome = {None: "a closed loop gave the first rate", True: "held", False: "did not hold"}[probed.held]
+            if probed.repeat_with:
+                outcome = f"the load generator was the limit; repeating with {probed.repeat_with} generators"
             left = f" (about {plural(plan.wanted(), 'probe')} to go)" * bool(plan.wanted())
             self.progress.phase(f"{describe(job.point)}, seed {job.trial.seed}: {outcome}{left}")
         if probed.ended is not None:

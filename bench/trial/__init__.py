@@ -146,7 +146,7 @@ class Trial(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=Tru
         link: (ray) what carries messages between actors: TCP streams, or Ray's actor calls. Of a real system,
             ``packets`` puts each member into a network namespace and relays its IP packets, instead of a TCP proxy.
         generators: (ray) processes that drive the load, each with its share of the clients, on different machines where
-            there are several; 0 chooses: one.
+            there are several; 0 chooses: one, to which ``rate=max`` adds more while they are the limit.
         check_budget_s: time allowed to each checker before it says ``unknown``.
         measure: models (``bench check --help``) that the history is compared with although the protocol does not
             promise them: reported as ``Result.measured``, and no part of the verdict.
@@ -344,7 +344,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             they decide what is promised. None if nothing can be ruled out.
         events: (sim) turns executed.
         leader_changes: elections won after the first.
-        harness_bound: the floor, not the protocol, limited its messages; see :func:`bench.stats.assess.harness_bound`.
+        harness_bound: the floor, not the protocol, limited its messages; see :func:`bench.stats.assess.with_floor`.
         projection: (ray) where separate machines would saturate.
         detection: quality of failure detection over the load after the warm-up, of protocols whose servers suspect each
             other.
@@ -356,7 +356,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         metrics: the optional metrics that apply, such as ``needless_elections``.
         stated: sentences to show beside the numbers, such as an assumed service time.
         warnings: likely mistakes that did not stop the run: (sim) in a user's protocol, each with its line; settings
-            that have no effect on a program or a real system; a program's metrics that were left out.
+            that have no effect on a program or a real system; a program's metrics that were left out; the limit at
+            which requests were shed.
         clock: (ray) None if all processes shared the driver's clock.
         time_series: (second, ok operations, p99 s) from the start of the load.
         timeline: the load in at most 200 steps of at least 100 ms, or in up to 1,000 that show a shorter outage.

@@ -93,6 +93,12 @@ class Floor(msgspec.Struct, frozen=True, kw_only=True):
         """Whether the machine was busy during the measurement, so that its true rates are higher."""
         return self.load is not None and self.load > DISTURBING_LOAD
 
+    def null_peak(self, link: Literal["tcp", "ray", "packets"]) -> float:
+        """The highest messages/s of the null protocol over links of that kind; 0: not measured."""
+        if link == "ray":
+            return max([self.ray_null_messages_s, *(rate for _, rate in self.ray_null_clients)])
+        return max([self.null_messages_s, self.null_peak_messages_s, *(rate for _, rate in self.null_clients)])
+
     def null_over(self, link: Literal["tcp", "ray", "packets"], clients: int | None = None) -> float:
         """Messages/s of the null protocol over links of that kind; 0: not measured.
 
@@ -140,7 +146,8 @@ class MachineBias(msgspec.Struct, frozen=True, kw_only=True):
         name: its address.
         nodes: that ran there, the generator's process as ``g1``.
         cores: that the processes may use.
-        steal: share of its time that the hypervisor gave to others.
+        steal: share of the time in which its cores wanted to run that the hypervisor gave to others. That time counts
+            as at least that of two cores, so that a few ticks on an idle machine are no large share.
         throttled_periods, throttled_s: how often, and how long, the control group's CPU quota stopped the processes;
             None where the kernel does not say.
         file_system, device: under the write-ahead logs.
@@ -176,6 +183,10 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
         recording_cpu: the largest share of one core that a process spent on recording messages during the load.
         generator_cpus: the share of one core that each generator used, from ``g1`` on; empty if only that of the
             busiest, ``generator_cpu``, was recorded.
+        busiest_messages_s: the messages per second of the actor that sent the most during the load. Each counts twice,
+            for the one that it answers or that answers it, as in the rate of the null protocol.
+        multithreaded: whether each server can keep several cores busy, as most real servers can.
+        one_generator: why the load of this real system cannot have several generators; empty if it can.
     """
 
     generator_lateness_p50_s: float = 0.0
@@ -195,6 +206,9 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
     recording_cpu: float = 0.0
     generator_lateness_max_s: float = 0.0
     generator_cpus: tuple[float, ...] = ()
+    busiest_messages_s: float = 0.0
+    multithreaded: bool = False
+    one_generator: str = ""
 
 
 class Cpus(msgspec.Struct, frozen=True, kw_only=True):
@@ -205,12 +219,14 @@ class Cpus(msgspec.Struct, frozen=True, kw_only=True):
         reserved: fewer if the cluster was too small, so that processes shared cores; 0 if other work held the CPUs.
         side_by_side: whether other trials of its sweep could run at the same time, on other CPUs.
         nodes_per_process: the most nodes in one process; 0 in results up to release 0.3.0.
+        cluster: all CPUs that Ray had, in use or not; 0 in those results too.
     """
 
     processes: int
     reserved: int
     side_by_side: bool = False
     nodes_per_process: int = 0
+    cluster: int = 0
 
 
 class Projection(msgspec.Struct, frozen=True, kw_only=True):

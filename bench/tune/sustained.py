@@ -141,7 +141,13 @@ class Sustaining:
             highest = max(each.value for each in p99.readings)
             text += f", with a p99 of up to {seconds_text(highest)}" * math.isfinite(highest)
         failed = self._failed(point)
-        return [f"{text}; {min(failed):,g} requests/s did not." if failed else f"{text}."]
+        if not failed:
+            return [f"{text}."]
+        above = (each for _, found in self._tried for each in metrics.results(found))
+        if any(each.spec.workload.rate == min(failed) and each.void_cause == "generator" for each in above):
+            limit = f"At {min(failed):,g} requests/s the load generator was the limit"
+            return [f"{text}. {limit}, so the system may sustain more: raise --generators."]
+        return [f"{text}; {min(failed):,g} requests/s did not."]
 
 
 def _length(trial: Trial) -> str:

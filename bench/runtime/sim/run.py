@@ -25,6 +25,7 @@ from ...faults.skew import first_clocks
 from ...faults.spec import AnyFault, Idle, LoseDisk, Partition
 from ...faults.targets import zones_of
 from ...trial import Trial
+from ...trial.in_flight import in_flight
 from ...trial.leader_region import place_leader
 from ...trial.record import QUIET, RunRecord
 from ...trial.timing import timing_of
@@ -65,7 +66,8 @@ class Simulation:
         self.timing = timing_of(trial, family)
         self.worked: dict[str, int] = {}  # each server's ns of CPU time during the load
         self.started = 0
-        self.load = make_load(trial.workload, trial.seed, trial.duration, family, faults=trial.faults)
+        most = in_flight(trial, family).most
+        self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, faults=trial.faults)
         self.world = make_world(
             trial.seed,
             trial.network,

@@ -46,6 +46,8 @@ class Capabilities:
         power_loss: Each member keeps all its data in its data folder, which can then be a disk that loses power.
         generators: Clients need nothing of the cluster but its settings and the members' addresses, ports and secrets,
             so other processes can drive some of them (``--generators``). They do not see which members are alive.
+        single_threaded: One thread of a member serves all requests, so ``rate=max`` counts it as saturated at one core.
+            Other servers are compared with the cores of their machine.
     """
 
     member_links: bool = False
@@ -55,6 +57,7 @@ class Capabilities:
     packet_links: bool = False
     power_loss: bool = False
     generators: bool = False
+    single_threaded: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -54,6 +54,7 @@ def described(system: System | Description[Any]) -> Description[Any]:
             machines=hasattr(system, "machines"),
             power_loss=hasattr(system, "disks"),
             generators=hasattr(system, "for_generator"),
+            single_threaded=getattr(system, "single_threaded", False),
         ),
     )
 

@@ -19,7 +19,7 @@ from ...runtime.phases import liveness_verdict
 from ...runtime.ray.driver.liverun import bound_by_generator, whole_load
 from ...runtime.ray.driver.measured import bias_of
 from ...runtime.ray.orders import LoadReport
-from ...trial import Bias, MachineBias, NodeCost
+from ...trial import Bias, NodeCost
 from ...trial.record import KILLS, RunRecord
 from ...workload.preload import without_preload
 from ..declared.description import Description
@@ -68,7 +68,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
         run_end=run_end,
         rested=settled,
         bound_by_generator=bound_by_generator(load),
-        bias=_bias(load, tuple(each.cpu for each in loads), run.hosts),
+        bias=_bias(run, load, tuple(each.cpu for each in loads)),
         costs=_costs(
             {name: spent for name, spent in cpu_s.items() if name not in died},
             run.trial.duration / 1e9,
@@ -90,9 +90,15 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
     return record
 
 
-def _bias(load: LoadReport, cpus: tuple[float, ...], hosts: tuple[MachineBias, ...]) -> Bias:
-    steal = max((host.steal or 0.0 for host in hosts), default=0.0)
-    return msgspec.structs.replace(bias_of(load, {}), generator_cpus=cpus, machines=hosts, steal=steal)
+def _bias(run: SystemRun, load: LoadReport, cpus: tuple[float, ...]) -> Bias:
+    return msgspec.structs.replace(
+        bias_of(load, {}),
+        generator_cpus=cpus,
+        machines=run.hosts,
+        steal=max((host.steal or 0.0 for host in run.hosts), default=0.0),
+        multithreaded=not run.system.capabilities.single_threaded,
+        one_generator=run.one_generator,
+    )
 
 
 def _risks(run: SystemRun, faults: Sequence[FaultRecord]) -> tuple[str, ...]:

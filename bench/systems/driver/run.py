@@ -113,7 +113,8 @@ class SystemRun:
         self.between = between(trial, self.faults, system, far=far)
         self._disks = needs_disks(self.faults, self.servers, zones_of(trial.network, self.servers, self.clients))
         wanted = trial.generators or 1
-        if reason := why_one(trial, system, self.between, far=far) if wanted > 1 else "":
+        self.one_generator = why_one(trial, system, self.between, far=far)
+        if reason := self.one_generator if wanted > 1 else "":
             wanted = 1
             say(f"one load generator, not {trial.generators}: {reason}")
         self.warnings = warnings_for(Setup(trial, family, system, self.between.packets, reason))

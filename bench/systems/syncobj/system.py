@@ -32,6 +32,7 @@ class PySyncObj:
     about = "Raft as a Python library, with a journal that is not synced (PyPI: pysyncobj)"
     promises = "cas-register"
     values = "numbers"
+    single_threaded = True
     does_more = "log compaction by fork, batteries (replicated locks, queues, counters) and encryption"
     defaults: Mapping[str, float] = DEFAULTS
     explains: ClassVar[Mapping[str, str]] = {

@@ -160,8 +160,7 @@ def test_what_is_beyond_what_was_observed_is_said_in_words(bench, runs):
     shown = bench("run", "raft", "--no-store").stdout
     assert (
         "p50 1ms  p90 2ms; p99, p99.9, max, mean beyond what was observed "
-        "(4.30% of the operations were not acknowledged)"
-        in shown
+        "(4.30% of the operations were not acknowledged)" in shown
     )
     assert "350ms or more: it had not recovered when the load ended (resolution 12ms)" in shown
     runs.answer = lambda trial: outcome_of(trial, latency_s=Latency(censored=1.0))
@@ -181,7 +180,7 @@ def test_a_live_run_shows_its_floor_and_what_could_bias_it(bench, runs):
     assert "3 shed" in done.stdout
     assert "steal 25.0%" in done.stdout
     (twice,) = (line for line in done.stdout.splitlines() if line.strip().startswith("look twice"))
-    assert "the hypervisor took 25.0% of a machine's time" in twice
+    assert "the hypervisor took 25.0% of a machine's CPU time" in twice
     assert "3 operations were not started" in twice
     assert "generator late p99 4ms" in bench("run", "raft", "--runtime", "ray", "--rate", 100).stdout
 

@@ -16,6 +16,7 @@ from bench.history.history import CAS, READ, WRITE
 from bench.stats.assess import assess, failed, with_floor
 from bench.stats.bias import doubts
 from bench.trial import Bias, Floor, Result, Trial
+from bench.trial.mutation import load_family
 from bench.trial.record import Mark, RunRecord
 from bench.workload.spec import Workload
 from protocols.family import Family
@@ -177,7 +178,9 @@ def test_an_unanswered_and_a_shed_operation_are_in_the_tail_of_the_latency() -> 
     result = judge(run(history(rows)))
     assert (result.latency_s.p90, result.latency_s.p99) == (0.001, None)
     assert result.latency_s.censored == pytest.approx(10 / 409)
-    assert judge(run(history(steady(0, 4 * S, 10 * MS)), shed=8)).latency_s.censored == pytest.approx(8 / 408)
+    shed = assess(TRIAL, run(shed=8), load_family("raft"), {}, checks=[saying("valid")])
+    assert shed.latency_s.censored == pytest.approx(8 / 408)
+    assert shed.warnings == ("requests were shed at the limit on requests in flight: 10,000, or 100 s of load",)
 
 
 def test_whether_the_leader_was_hit_is_in_the_result() -> None:
@@ -254,30 +257,35 @@ def test_the_shortfall_is_not_judged_under_a_fault_that_never_ends() -> None:
     assert judge(run(offered=800, faults=[fault])).trial == "complete"
 
 
-@pytest.mark.parametrize(("null_rate", "bound"), [(330.0, True), (340.0, False)])
-def test_a_result_near_the_null_protocol_is_bound_by_the_harness(null_rate: float, bound: bool) -> None:
-    floor = Floor(link_rtt_s=1e-4, link_messages_s=1e5, null_messages_s=null_rate, log_ops_s=1e4)
-    assert judge(run(messages_server=1200, floor=floor)).harness_bound is bound
+@pytest.mark.parametrize(("peak", "bound"), [(330.0, True), (340.0, False)])
+def test_a_process_near_the_peak_of_the_null_protocol_is_bound_by_the_harness(peak: float, bound: bool) -> None:
+    floor = Floor(link_rtt_s=1e-4, link_messages_s=1e5, null_messages_s=80.0, null_peak_messages_s=peak, log_ops_s=1e4)
+    assert judge(run(bias=Bias(busiest_messages_s=300), floor=floor)).harness_bound is bound
+
+
+def test_the_messages_of_a_whole_cluster_are_not_compared_with_those_of_two_processes() -> None:
+    floor = Floor(link_rtt_s=1e-4, link_messages_s=1e5, null_messages_s=80.0, null_peak_messages_s=900, log_ops_s=1e4)
+    record = run(messages_server=40_000, messages_client=800, bias=Bias(busiest_messages_s=400), floor=floor)
+    assert not judge(record).harness_bound
 
 
 @pytest.mark.parametrize(("rate", "bound"), [(0.0, False), (330.0, True), (340.0, False)])
 def test_a_link_by_actor_calls_is_compared_with_the_null_protocol_over_such_a_link(rate: float, bound: bool) -> None:
-    trial = msgspec.structs.replace(TRIAL, link="ray")
+    trial, bias = msgspec.structs.replace(TRIAL, link="ray"), Bias(busiest_messages_s=300)
     floor = Floor(link_rtt_s=1e-4, link_messages_s=1e5, null_messages_s=330.0, log_ops_s=1e4, ray_null_messages_s=rate)
-    assert judge(run(messages_server=1200, floor=floor), trial).harness_bound is bound
-    without = judge(run(messages_server=1200), trial)
-    assert with_floor(without, floor).harness_bound is bound
+    assert judge(run(bias=bias, floor=floor), trial).harness_bound is bound
+    assert with_floor(judge(run(bias=bias), trial), floor).harness_bound is bound
 
 
 @pytest.mark.parametrize(("clients", "rate"), [(1, 100), (2, 175), (4, 280), (8, 400), (64, 500), (256, 500)])
-def test_one_floor_judges_trials_with_any_number_of_clients(clients: int, rate: float) -> None:
+def test_one_floor_judges_closed_loops_with_any_number_of_clients(clients: int, rate: float) -> None:
     measured = ((1, 100.0), (8, 400.0), (64, 500.0))
     floor = Floor(link_rtt_s=1e-4, link_messages_s=1e5, null_messages_s=400.0, log_ops_s=1e4, null_clients=measured)
     assert floor.null_over("tcp", clients) == pytest.approx(rate)
-    trial = msgspec.structs.replace(TRIAL, workload=Workload(rate=100.0, clients=clients))
-    bound = 0.9 * rate <= 300  # the trial's messages per second
-    assert judge(run(messages_server=1200, floor=floor), trial).harness_bound is bound
-    assert with_floor(judge(run(messages_server=1200), trial), floor).harness_bound is bound
+    trial = msgspec.structs.replace(TRIAL, workload=Workload(clients=clients))
+    bound = 0.9 * rate <= 200  # the trial's requests and answers per second
+    assert judge(run(floor=floor), trial).harness_bound is bound
+    assert with_floor(judge(run(), trial), floor).harness_bound is bound
 
 
 def test_a_trial_the_harness_could_not_finish_keeps_its_error() -> None:

@@ -333,6 +333,7 @@ class LiveRun:
         servers = [nodes[name] for name in supervisor.servers if name in nodes]
         senders = [*servers, *(nodes[name] for name in supervisor.services)]
         history = supervisor.recorders.merge(loads)
+        generator_cpus = tuple(loads[each.name].cpu for each in supervisor.generators if each.name in loads)
         record = RunRecord(
             history=history,
             marks=[mark for mark in marks if mark.name != POSITION],
@@ -358,7 +359,7 @@ class LiveRun:
             messages_overflowed=sum(node.overflowed for node in nodes.values()),
             events=sum(node.turns for node in nodes.values()),
             costs=node_costs(servers, acknowledged(history, load_end), load_end),
-            bias=bias_of(load, reports, load_end),
+            bias=msgspec.structs.replace(bias_of(load, reports, load_end), generator_cpus=generator_cpus),
             clock=clock_report(list(supervisor.placements.values()), supervisor.clocks, supervisor.recorders, load_end),
             bound_by_generator=next(filter(None, map(bound_by_generator, loads.values())), ""),
             workers=self.supervisor.workers(),

@@ -72,6 +72,7 @@ def bias_of(load: LoadReport, reports: Mapping[str, HostReport], length: int = 0
     """What may have distorted a run; ``reports`` by host, and ``length`` is that of the load in ns."""
     machines = machine_biases(reports)
     late = [ns for report in reports.values() for ns in report.timer_lateness]
+    sent = [sum(node.load.messages for node in report.nodes if node.load) for report in reports.values()]
     return Bias(
         generator_lateness_p50_s=quantile(load.lateness, 0.5),
         generator_lateness_p99_s=quantile(load.lateness, 0.99),
@@ -89,6 +90,7 @@ def bias_of(load: LoadReport, reports: Mapping[str, HostReport], length: int = 0
         refused=sum(report.refused for report in reports.values()),
         stale=sum(report.stale for report in reports.values()),
         recording_cpu=max((report.recording for report in reports.values()), default=0) / length if length else 0.0,
+        busiest_messages_s=2 * max(sent, default=0) / (length / 1e9) if length else 0.0,
     )
 
 

@@ -150,7 +150,8 @@ class RaySession:
                 stack.callback(self._let_go)
             zones, nodes_per_process = self._layout(demand)
             reserved = min(len(zones), len(self.pool.reserved))
-            yield Cpus(processes=len(zones), reserved=reserved, nodes_per_process=nodes_per_process)
+            cluster = sum(place.cpus for place in machines(self.pool.lost))
+            yield Cpus(processes=len(zones), reserved=reserved, nodes_per_process=nodes_per_process, cluster=cluster)
 
     def _let_go(self) -> None:
         self._held, self.pool.reserved = None, ()

@@ -16,10 +16,11 @@ from protocols.family import Family
 from protocols.node import Fail, Info, Ok, Outcome
 
 from ....trial import Trial
+from ....trial.in_flight import in_flight
 from ....workload import preload
 from ....workload.closed import ClosedLoad, Reply
 from ....workload.final import FinalRead, Order, Seen, final_read
-from ....workload.generator import MAX_OPEN, Part
+from ....workload.generator import Part
 from ....workload.loads import kind_of, make_load
 from ...phases import PROBES
 from ..machine.alarm import Alarm
@@ -51,7 +52,7 @@ class Generator:
         hand_over: HandOver,
         part: Part | None = None,
     ) -> None:
-        most = MAX_OPEN // (part.of if part is not None else 1)
+        most = in_flight(trial, family).of(part, trial.workload.clients)
         how: dict[str, Any] = {"max_open": most, "part": part, "ahead": True, "params": trial.params}
         self.load = make_load(trial.workload, trial.seed, trial.duration, family, faults=trial.faults, **how)
         self._ahead = self.load if isinstance(self.load, ClosedLoad) else None

@@ -1,0 +1,63 @@
+"""How many requests a trial's load may have in flight. An open loop sheds the requests that arrive beyond that."""
+
+from __future__ import annotations
+
+import math
+from typing import NamedTuple
+
+from protocols.family import Family
+
+from .. import limits
+from ..faults.load import Rates, injected
+from ..workload.generator import MAX_OPEN, Part
+from . import LIVENESS, Trial
+from .durations import durations, round_trip_s
+from .timing import ROUND_TRIPS, WAITS, timing_of, work_s
+
+QUEUE_S = 0.5
+"""Seconds of load that may queue without a fault. A longer queue only makes an overloaded trial slower and larger."""
+REQUEST_BYTES = 4096
+"""The memory that a request in flight takes in its generator, without its values."""
+
+
+class InFlight(NamedTuple):
+    """The most requests in flight of all generators together, and what sets that number, as a phrase."""
+
+    most: int
+    reason: str
+
+    def of(self, part: Part | None, clients: int) -> int:
+        """The share of one generator, which follows its share of the clients."""
+        return self.most if part is None else math.ceil(self.most * part.clients / clients)
+
+    @property
+    def warning(self) -> str:
+        """What to say if requests were shed."""
+        return f"requests were shed at the limit on requests in flight: {self.most:,}, {self.reason}"
+
+
+def in_flight(trial: Trial, family: Family) -> InFlight:
+    """The limit of a trial: what its rate needs, as far as memory allows, and at least :data:`MAX_OPEN`."""
+    load = trial.workload
+    if load.rate is None:
+        wanted = InFlight(load.clients * load.threads, "one for each closed loop")
+    else:
+        waits_s = _waits_s(trial, family)
+        wanted = InFlight(math.ceil(Rates(load.rate, trial.faults).peak * waits_s), f"or {waits_s:.3g} s of load")
+    memory = limits.IN_FLIGHT_BYTES
+    fitting = max(1, trial.generators) * memory.most // (REQUEST_BYTES + 2 * load.value_bytes)
+    if wanted.most > max(fitting, MAX_OPEN):
+        reason = f"for {memory.most / limits.MIB:,.0f} MiB of memory per generator, which {memory.variable} raises"
+        return InFlight(max(fitting, MAX_OPEN), reason)
+    if wanted.most < MAX_OPEN and load.rate:
+        return InFlight(MAX_OPEN, f"or {MAX_OPEN / load.rate:.3g} s of load")
+    return wanted._replace(most=max(wanted.most, MAX_OPEN))
+
+
+def _waits_s(trial: Trial, family: Family) -> float:
+    """Seconds that a request may have to wait although the system keeps up with its load."""
+    timing = timing_of(trial, family)
+    healthy_s = QUEUE_S + ROUND_TRIPS * round_trip_s(trial) + work_s(durations(trial, family, timing.params))
+    if trial.nemesis is None and not injected(trial.faults):
+        return healthy_s
+    return healthy_s + (LIVENESS + WAITS * timing.wait) / 1e9

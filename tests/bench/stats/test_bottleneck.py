@@ -1,0 +1,136 @@
+"""The diagnosis of a trial, given made-up measurements of machines of any size."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from random import Random
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+import bench
+from bench.stats.bias import doubts
+from bench.stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, SERVICE_TIME, SHARED_CORES, UNKNOWN, bottleneck
+from bench.stats.machine import hindrance
+from bench.sweep.generators import more_generators
+from bench.trial import Bias, Latency, MachineBias, NodeCost, Result, Trial, Workload
+from bench.trial.harness import Cpus
+from bench.trial.record import RunRecord
+
+from ..sweep.fake import result
+
+TRIAL = Trial(protocol="raft", runtime="ray", workload=Workload(rate=50_000.0, clients=64))
+
+
+def measured(cpu: Mapping[str, float], machines: Sequence[tuple[int, str]] = (), **more: Any) -> Result:
+    """A trial whose nodes and generators used so many cores, on machines given as (cores, names of processes)."""
+    generators = tuple(used for name, used in cpu.items() if name.startswith("g"))
+    bias = Bias(
+        generator_cpu=max(generators),
+        generator_cpus=generators,
+        machines=tuple(
+            MachineBias(name=f"10.0.0.{number}", cores=cores, nodes=tuple(names.split()))
+            for number, (cores, names) in enumerate(machines, 1)
+        ),
+        **more,
+    )
+    costs = {name: NodeCost(load_cpu=used) for name, used in cpu.items() if name.startswith("n")}
+    return result(replace(TRIAL, generators=len(generators)), bias=bias, costs=costs, faults=())
+
+
+def limit(trial: Result, cores: int = 0) -> str:
+    return bottleneck(trial, trial, 0.0, cores)
+
+
+@pytest.mark.parametrize("cores", [2, 8, 64, 448])
+def test_a_saturated_generator_is_the_limit_on_any_machine(cores: int) -> None:
+    cpu = {"n1": 1.3, "g1": 1.0}
+    assert limit(measured(cpu, multithreaded=True), cores) == GENERATOR
+    assert limit(measured(cpu, [(cores, "n1"), (cores, "g1")], multithreaded=True)) == GENERATOR
+    assert limit(measured({"n1": 0.9, "g1": 1.0}, [(cores, "n1 g1")])) == GENERATOR
+
+
+def test_a_generator_that_falls_behind_before_its_core_is_full_is_the_limit() -> None:
+    late = measured({"n1": 0.4, "g1": 0.8}, [(64, "n1 g1")], generator_lateness_p99_s=0.1)
+    assert limit(replace(late, void_cause="generator")) == GENERATOR
+
+
+@pytest.mark.parametrize(
+    ("used", "cores", "named"),
+    [(1.3, 2, SHARED_CORES), (1.3, 64, UNKNOWN), (20, 64, UNKNOWN), (58, 64, "CPU of n1"), (1.0, 64, "CPU of n1")],
+)
+def test_a_server_with_threads_is_compared_with_its_machine(used: float, cores: int, named: str) -> None:
+    cpu = {"n1": used, "g1": 0.5}
+    assert limit(measured(cpu, multithreaded=True), cores) == named
+    assert limit(measured(cpu, [(cores, "n1 g1"), (128, "n2")], multithreaded=True), 2) == named
+
+
+def test_a_single_threaded_server_saturates_at_one_core() -> None:
+    redis = measured({"n1": 1.2, "g1": 0.5}, [(64, "n1"), (64, "g1")])
+    assert bottleneck(redis, redis, 0.001, 64) == "CPU of n1"
+
+
+def test_nodes_that_share_a_process_saturate_it_together() -> None:
+    cpu = {f"n{number}": 0.03 if number <= 10 else 0.095 for number in range(1, 21)} | {"g1": 0.2}
+    shared = replace(measured(cpu), cpus=Cpus(processes=3, reserved=3, nodes_per_process=10))
+    assert limit(shared, 64) == "shared process of n11"
+
+
+def test_one_full_machine_is_not_relieved_by_idle_ones() -> None:
+    trial = measured({"n1": 0.6, "n2": 0.6, "n3": 0.6, "g1": 0.3}, [(2, "n1 n2 n3"), (64, "g1")])
+    assert limit(trial) == SHARED_CORES
+    assert [doubt.text for doubt in doubts(trial)] == [
+        "nodes and generator together used 1.80 of 2 cores on 10.0.0.1: the machine was the limit"
+    ]
+    record = RunRecord(history=None, bias=trial.bias, costs=trial.costs)  # type: ignore[arg-type]
+    assert "1.80 of 2 cores on 10.0.0.1" in hindrance(TRIAL, record).text
+
+
+def test_every_generator_counts_towards_its_machine() -> None:
+    cpu = {"n1": 0.5} | {f"g{number}": 0.5 for number in range(1, 7)}
+    assert limit(measured(cpu, multithreaded=True), 4) == SHARED_CORES
+
+
+def test_the_limit_on_requests_in_flight_is_named_only_where_the_rate_needs_more() -> None:
+    trial = measured({"n1": 0.4, "g1": 0.5})
+    assert limit(replace(trial, served_s=Latency(p50=0.2)), 64) == UNKNOWN
+    assert limit(replace(trial, served_s=Latency(p50=0.5)), 64) == IN_FLIGHT
+
+
+@pytest.mark.parametrize("round_trip_s", [0.0, 0.002, 0.1])
+def test_a_collapse_late_in_a_probe_is_charged_to_the_service_time(round_trip_s: float) -> None:
+    ring = bench.make_trial("ring", nodes=1, rate=34, param="work_s=20ms")
+    failed = result(ring, metrics={"busiest_node_utilization": 0.74})
+    assert bottleneck(failed, failed, round_trip_s, 2) == SERVICE_TIME
+
+
+def test_more_cpus_or_machines_never_give_a_worse_diagnosis() -> None:
+    rng, seen = Random(1), set()
+    for _ in range(150):
+        threads = rng.random() < 0.5
+        cpu = {f"n{number + 1}": rng.random() * (3 if threads else 1) for number in range(rng.randint(1, 5))}
+        cpu |= {f"g{number + 1}": rng.uniform(0.1, 1) for number in range(rng.randint(1, 3))}
+        count, cores = rng.randint(1, 3), rng.choice([1, 2, 4, 8])
+        small = [(cores, [*cpu][first::count]) for first in range(count)]
+        # Each machine gains cores, and hands some of its processes to a new one.
+        large = [
+            (cores * rng.choice([1, 2, 32]), part)
+            for _, names in small
+            for cut in [rng.randint(0, len(names))]
+            for part in (names[:cut], names[cut:])
+        ]
+        before, after = (
+            replace(
+                measured(cpu, [(size, " ".join(names)) for size, names in cluster if names], multithreaded=threads),
+                cpus=Cpus(processes=len(cpu), reserved=len(cpu), cluster=sum(size for size, _ in cluster)),
+            )
+            for cluster in (small, large)
+        )
+        old, new = limit(before), limit(after)
+        seen.add((old, new))
+        assert (old in OF_THE_LOAD) == (new in OF_THE_LOAD), "a lower bound stays one, and no capacity becomes one"
+        assert new != SHARED_CORES or "cpu" in {each.subject for each in doubts(before)}
+        assert {each.subject for each in doubts(after)} <= {each.subject for each in doubts(before)}
+        assert more_generators(after, 0, given=False).number >= more_generators(before, 0, given=False).number
+    assert {(GENERATOR, GENERATOR), (SHARED_CORES, SHARED_CORES), (SHARED_CORES, UNKNOWN)} <= seen
