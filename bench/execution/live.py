@@ -116,12 +116,6 @@ class LiveTrials(Here):
         found, self._remarks = self._remarks, []
         return found
 
-    def cpus(self) -> int:
-        """The number of CPUs that the cluster has now."""
-        from ..runtime.ray.workers.shipping import machines
-
-        return sum(host.cpus for host in machines(self.session.reservations.lost))
-
     def _attempt(self, trial: Trial) -> Result:
         try:
             return self._reserved(trial)

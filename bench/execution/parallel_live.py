@@ -182,7 +182,7 @@ class Lanes(Executor):
         if self._trials is None or not self._waiting or self._busy < self._most:
             return False
         used = sum(len(lane.machines) for lane in self._lanes.values() if lane.job is not None)
-        return self._trials.cpus() >= used + len(self._waiting[0].demand)
+        return self._trials.session.reservations.cpus() >= used + len(self._waiting[0].demand)
 
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Executor`. Trials start in :meth:`collect`."""
@@ -358,7 +358,7 @@ class Live(Executor):
         if not run.session_alive(session) or way_to(self._trials) is None:  # collect deals with a Ray that has died
             return 1
         smallest = min(len(session.demand(trial)) for trial in self._samples)
-        return max(1, min(self._most, self._trials.cpus() // smallest))
+        return max(1, min(self._most, session.reservations.cpus() // smallest))
 
     def submit(self, tag: Tag, trial: bytes) -> None:
         """See :class:`Executor`."""

@@ -213,6 +213,10 @@ class Reservations:
                     return self._lend(each), found
             return None
 
+    def cpus(self) -> int:
+        """The number of CPUs that the cluster has now, whether free or not."""
+        return sum(host.cpus for host in machines(self.lost))
+
     def granted(self) -> int:
         """The number of requests that have been granted and are not in use."""
         with self._lock:
@@ -228,7 +232,7 @@ class Reservations:
                 if len(found) >= len(demand):
                     self._keep([own.request] * count)
                     fresh = time.monotonic() - self._idle[1].asked_at < LOOK_S
-                    if fresh and sum(host.cpus for host in machines(self.lost)) >= 2 * len(found):
+                    if fresh and self.cpus() >= 2 * len(found):
                         self._idle[1].machines(LOOK_S)
             return self.granted() >= 2
 
