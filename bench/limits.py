@@ -181,7 +181,7 @@ DATA_BYTES: Final = Limit(
 IN_FLIGHT_BYTES: Final = Limit(
     "in_flight_bytes", 2 * GIB, "bytes",
     "Memory of one load generator for requests in flight, at 4 KiB and two values each. Requests beyond it are shed "
-    "with a warning, but 10,000 are always allowed. Within it, an open loop may have half a second of its load in "
+    "with a warning, but 10,000 are always allowed. Within it, an open loop may have 0.2 s of its load in "
     "flight, plus eight round trips and its stated service time. With faults, it may have at least 10 s more.",
 )  # fmt: skip
 RATE: Final = Limit(

@@ -14,7 +14,7 @@ from . import LIVENESS, Trial
 from .durations import durations, round_trip_s
 from .timing import ROUND_TRIPS, WAITS, timing_of, work_s
 
-QUEUE_S = 0.5
+QUEUE_S = 0.2
 """Seconds of load that may queue without a fault. A longer queue only makes an overloaded trial slower and larger."""
 REQUEST_BYTES = 4096
 """The memory that a request in flight takes in its generator, without its values."""

@@ -46,8 +46,6 @@ class Capabilities:
         power_loss: Each member keeps all its data in its data folder, which can then be a disk that loses power.
         generators: Clients need nothing of the cluster but its settings and the members' addresses, ports and secrets,
             so other processes can drive some of them (``--generators``). They do not see which members are alive.
-        single_threaded: One thread of a member serves all requests, so ``rate=max`` counts it as saturated at one core.
-            Other servers are compared with the cores of their machine.
     """
 
     member_links: bool = False
@@ -57,7 +55,6 @@ class Capabilities:
     packet_links: bool = False
     power_loss: bool = False
     generators: bool = False
-    single_threaded: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -213,6 +210,8 @@ class Description(ABC, Generic[S]):
             liveness is derived from the others by their names (:mod:`bench.trial.durations`).
         values: Whether its clients write all bytes of a register's value, or only the number in the first eight. A
             trial that sets ``value_bytes`` gets a warning unless it is ``bytes``.
+        single_threaded: One thread of a member serves all requests, so ``rate=max`` counts it as saturated at one core.
+            Other servers are compared with the cores of their machine.
     """
 
     name: str
@@ -233,6 +232,7 @@ class Description(ABC, Generic[S]):
     capabilities: Capabilities = Capabilities()
     background: tuple[str, ...] = ()
     values: Literal["bytes", "numbers", "unknown"] = "unknown"
+    single_threaded: bool = False
 
     @property
     @abstractmethod

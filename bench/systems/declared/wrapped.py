@@ -47,6 +47,7 @@ def described(system: System | Description[Any]) -> Description[Any]:
         failover_s=getattr(system, "failover_s", lambda settings: 0.0),
         settles=getattr(system, "settles", None),
         values=getattr(system, "values", "unknown"),
+        single_threaded=getattr(system, "single_threaded", False),
         capabilities=Capabilities(
             member_links=hasattr(system, "links"),
             no_member_links=getattr(system, "no_links", ""),
@@ -54,7 +55,6 @@ def described(system: System | Description[Any]) -> Description[Any]:
             machines=hasattr(system, "machines"),
             power_loss=hasattr(system, "disks"),
             generators=hasattr(system, "for_generator"),
-            single_threaded=getattr(system, "single_threaded", False),
         ),
     )
 

@@ -96,7 +96,7 @@ def _bias(run: SystemRun, load: LoadReport, cpus: tuple[float, ...]) -> Bias:
         generator_cpus=cpus,
         machines=run.hosts,
         steal=max((host.steal or 0.0 for host in run.hosts), default=0.0),
-        multithreaded=not run.system.capabilities.single_threaded,
+        multithreaded=not run.system.single_threaded,
         one_generator=run.one_generator,
     )
 

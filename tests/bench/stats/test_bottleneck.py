@@ -93,9 +93,9 @@ def test_every_generator_counts_towards_its_machine() -> None:
 
 
 def test_the_limit_on_requests_in_flight_is_named_only_where_the_rate_needs_more() -> None:
-    trial = measured({"n1": 0.4, "g1": 0.5})
-    assert limit(replace(trial, served_s=Latency(p50=0.2)), 64) == UNKNOWN
-    assert limit(replace(trial, served_s=Latency(p50=0.5)), 64) == IN_FLIGHT
+    trial = replace(measured({"n1": 0.4, "g1": 0.5}), spec=replace(TRIAL, workload=Workload(rate=200_000.0)))
+    assert limit(replace(trial, served_s=Latency(p50=0.1)), 64) == UNKNOWN
+    assert limit(replace(trial, served_s=Latency(p50=0.2)), 64) == IN_FLIGHT
 
 
 @pytest.mark.parametrize("round_trip_s", [0.0, 0.002, 0.1])

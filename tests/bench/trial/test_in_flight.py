@@ -20,7 +20,7 @@ def limit_of(**options: Any) -> InFlight:
     return in_flight(bench.make_trial("raft", runtime="ray", duration="5s", **options), load_family("raft"))
 
 
-@pytest.mark.parametrize("options", [{}, {"rate": 15_000}, {"rate": 900, "fault": CRASH}, {"value_bytes": 2**20}])
+@pytest.mark.parametrize("options", [{}, {"rate": 50_000}, {"rate": 900, "fault": CRASH}, {"value_bytes": 2**20}])
 def test_a_light_load_keeps_ten_thousand(options: dict[str, Any]) -> None:
     assert limit_of(**options).most == MAX_OPEN
 
@@ -38,8 +38,8 @@ def test_a_failover_a_long_round_trip_a_surge_and_many_closed_loops_fit(options:
     assert limit_of(**options).most >= needed
 
 
-def test_an_overloaded_trial_without_faults_queues_only_half_a_second() -> None:
-    assert limit_of(rate=200_000).warning.endswith("in flight: 100,000, or 0.5 s of load")
+def test_an_overloaded_trial_without_faults_queues_only_briefly() -> None:
+    assert limit_of(rate=200_000).warning.endswith("in flight: 40,000, or 0.2 s of load")
 
 
 def test_memory_limits_each_generator_and_the_warning_names_its_variable(monkeypatch: pytest.MonkeyPatch) -> None:
