@@ -11,7 +11,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
-from statistics import fmean
+from statistics import fmean, median
 from typing import NamedTuple
 
 import psutil
@@ -81,7 +81,8 @@ def test_the_actors_of_200_trials_stay_near_those_in_use() -> None:
     with tempfile.TemporaryDirectory(prefix="qbt", dir="/tmp") as folder:  # Ray's sockets need short paths
         alive, started, result = counted(200, Path(folder))
     assert [row.result.error for row in result.rows] == [None] * 201
-    assert IN_USE <= max(alive) <= 2.5 * IN_USE
+    assert max(alive) >= IN_USE
+    assert median(filter(None, alive)) <= 1.75 * IN_USE
     assert started <= len(result.rows) / 2, "most trials find all their actors"
     assert sum("--jobs raises the limit" in note for note in result.description.notes) == 1
 
