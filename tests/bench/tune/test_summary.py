@@ -152,6 +152,18 @@ def test_the_rate_is_lowered_until_it_holds_in_a_longer_trial(tmp_path: Path, mo
     assert set(run.frame()["phase"]) == {"search", "confirm", "sustain"}
 
 
+def test_a_rate_that_the_generator_limits_is_a_lower_bound(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def run_trial(trial: Trial, **_: Any) -> tuple[Result, None]:
+        rate = trial.workload.rate or 0.0
+        void = {"trial": "void", "void_cause": "generator"} if rate > 100 and trial.duration >= 10**10 else {}
+        return result(trial, throughput_ops_s=rate, **void), None
+
+    study = of_rates(monkeypatch, 100)
+    monkeypatch.setattr(fake, "run_trial", run_trial)
+    run = StudyRun(*tune(study, TuneOptions(out=tmp_path, jobs=1, plain=True)))
+    assert "the system may sustain more: raise --generators" in text(run) and "did not." not in text(run)
+
+
 @pytest.mark.long
 def test_no_rate_is_recommended_if_none_holds(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     run = StudyRun(*tune(of_rates(monkeypatch, 48), TuneOptions(out=tmp_path, jobs=1, plain=True)))
