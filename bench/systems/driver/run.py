@@ -40,6 +40,7 @@ from ..declared.description import Description, Started, Surroundings
 from ..declared.wrapped import described
 from ..interface import System
 from ..processes.enclosure import enclosed
+from ..processes.environment import allow_open_files
 from ..processes.namespaces import Namespaces
 from ..proxy.packets import Relay
 from .beliefs import all_trusted
@@ -135,6 +136,7 @@ class SystemRun:
             HarnessError: a server did not start, or did not restart.
         """
         began = time.monotonic()
+        allow_open_files()
         verb = "starting" if self.trial.existing is None else "connecting to"
         self.say(f"{verb} {self.trial.nodes} server{'s' * (self.trial.nodes > 1)} of {self.system.name}")
         self._loop = uvloop.new_event_loop()

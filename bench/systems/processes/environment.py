@@ -1,9 +1,10 @@
-"""What a server process inherits: a few environment variables, and a user other than root where it needs one."""
+"""What a server process inherits: a few environment variables, a limit on open files, and perhaps another user."""
 
 from __future__ import annotations
 
 import os
 import pwd
+import resource
 import stat
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -15,6 +16,19 @@ INHERITED = (
 """The only variables of the user that reach a server; they say where programs and libraries are.
 
 Servers take any setting from the environment: with ``ETCD_CONFIG_FILE``, etcd would start on the user's own data."""
+
+OPEN_FILES = 2**18
+"""More than all clients of a trial need. A hard limit can be a billion, and some programs close that many files."""
+
+
+def allow_open_files() -> None:
+    """Raise the limit on open files of this process and its later children, as far as the system allows.
+
+    Each client has a connection, or three through a proxy. At the common default of 1,024, a larger load would fail
+    to connect, and that would look like the server's refusal.
+    """
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, min(hard, OPEN_FILES)), hard))
 
 
 def server_environment(more: Mapping[str, str]) -> dict[str, str]:

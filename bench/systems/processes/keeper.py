@@ -8,6 +8,7 @@ from typing import Any
 from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.machine.sensors import MachineReport, Sensor
 from ...runtime.ray.machine.turns import Turns
+from .environment import allow_open_files
 from .servers import Servers
 
 
@@ -15,6 +16,7 @@ class Keeper:
     """The owner of one machine's :class:`.servers.Servers`. If it dies, its janitor ends them."""
 
     def __init__(self, what: str, address: str) -> None:
+        allow_open_files()
         self._servers = Servers(what, address, apart=True)
         self._turns = Turns()
         self._address = address

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import resource
 from pathlib import Path
 from typing import Any
 
@@ -130,3 +131,14 @@ def test_an_exception_on_the_short_path_ends_the_trial(monkeypatch: pytest.Monke
     monkeypatch.setattr(RedisClient, "send", lambda *arguments: 1 / 0)
     with pytest.raises(ZeroDivisionError):
         run_trial(trial("redis", rate=50))
+
+
+def test_the_soft_limit_on_open_files_does_not_limit_the_clients() -> None:
+    before = resource.getrlimit(resource.RLIMIT_NOFILE)
+    many = msgspec.structs.replace(trial("redis", generators=2), workload=Workload(clients=600, rate=200))
+    resource.setrlimit(resource.RLIMIT_NOFILE, (256, before[1]))
+    try:
+        result, record = run_trial(many)
+    finally:
+        resource.setrlimit(resource.RLIMIT_NOFILE, before)
+    assert result.verdict == "valid" and not record.failures
