@@ -110,6 +110,19 @@ def test_a_real_server_is_silent_from_the_start_of_a_fault(hosts: Hosts, tmp_pat
         assert_silenced(record, fault, 400 * MS)
 
 
+@pytest.mark.external
+@pytest.mark.skipif(shutil.which("redis-server") is None, reason="redis-server is not installed")
+def test_several_generators_load_a_real_server_and_find_the_writes_that_it_loses(hosts: Hosts, tmp_path: Path) -> None:
+    load = {"nodes": 1, "clients": 3, "generators": 3, "rate": 300, "duration": 2, "fault": ["crash n1 at 1s for 50ms"]}
+    both = [make_trial("redis", runtime="ray", param={"persistence": each}, **load) for each in ("always", "none")]
+    (durable, record), (forgetful, _) = trials.run(hosts, tmp_path, both, on=hosts.workers[1:])
+    assert durable.verdict == "valid" and forgetful.measured == {"cas-register": "invalid"}
+    assert set(record.history.client[record.history.outcome == OK].tolist()) == {0, 1, 2}
+    assert len(durable.bias.generator_cpus) == 3 and all(durable.bias.generator_cpus)
+    machines = {machine.name: machine.nodes for machine in durable.bias.machines if machine.cores}
+    assert machines == {hosts.head.ip: ("g1", "g2", "g3"), hosts.workers[1].ip: ("n1",)}
+
+
 def stopped_on(host: Host) -> list[psutil.Process]:
     found = []
     for process in psutil.Process(host.pid).children(recursive=True):

@@ -58,6 +58,12 @@ def test_random_faults_are_those_that_all_can_be_given() -> None:
     assert kinds("redis", "raft") == [()] * 2
 
 
+def test_a_real_server_takes_generators_and_a_machine_per_server(bench: Bench, runs: Runs) -> None:
+    done = bench("run", "redis", "--generators", "3", "--machine-per-server")
+    assert done.exit_code == 0, done.stderr
+    assert (runs.calls[0].generators, runs.calls[0].machine_per_server) == (3, True)
+
+
 def test_a_violation_comes_with_the_command_that_runs_it_again(bench: Bench, runs: Runs) -> None:
     runs.answer = lambda trial: outcome_of(trial, "invalid")  # type: ignore[assignment]
     words = ("redis", "--param", "persistence=always", "--fault", "crash n1 at 1s for 100ms", "--keys", "3")

@@ -153,7 +153,7 @@ def test_a_report_claims_no_size_for_the_values_of_a_program() -> None:
 def test_the_result_of_a_real_system_has_the_warnings() -> None:
     if reason := description_of("etcd").missing():
         pytest.skip(reason)
-    trial = trial_of("etcd", nodes=1, rate=50, duration=1, value_bytes=4096, generators=2, client_latency="1ms")
+    trial = trial_of("etcd", nodes=1, rate=50, duration=1, value_bytes=4096, generators=2, workload="lock", clients=2)
     assert [each.split()[0] for each in run_trial(trial)[0].warnings] == ["--generators", "--value-bytes"]
 
 

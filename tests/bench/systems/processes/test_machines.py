@@ -105,14 +105,6 @@ def test_a_server_lets_in_who_has_the_password_and_is_itself_again_after_a_pause
     assert place["machine"] == machines.addresses[1], "the load has the first for itself"
 
 
-@present("redis")
-def test_writes_that_a_crash_loses_are_found_in_the_history_of_several_generators(machines: Machines) -> None:
-    load = ("--duration", "2", "--rate", "500", "--generators", "3", "--param", "persistence=none")
-    found = result(machines, "redis", *load, "--fault", "crash n1 at 1s for 100ms")
-    assert len(found["bias"]["generator_cpus"]) == 3
-    assert found["measured"] == {"cas-register": "invalid"}
-
-
 def processes(machines: Machines, number: int) -> dict[int, str]:
     """Those on a machine, by pid, with their commands."""
     listed = subprocess.run(
