@@ -17,7 +17,7 @@ from typing import Any
 
 import xxhash
 
-from .platforms import usable_cores
+from .platforms import visible_cores
 from .uris import redacted
 from .version import __version__
 
@@ -108,7 +108,7 @@ def machine() -> dict[str, Any]:
 
     described: dict[str, Any] = {
         "cpu": _cpu_model(),
-        "cores": usable_cores(),
+        "cores": visible_cores(),
         "memory_gib": round(psutil.virtual_memory().total / 2**30, 1),
         "system": platform.system(),
         "kernel": platform.release(),

@@ -26,7 +26,7 @@ Examples:
 Live nodes that share a process (--actor-nodes) crash and pause one by one, within it; the target host:n3, or any that
 includes all nodes of a process, kills or stops the process. With --restart ray, a fault's down time does not apply to
 killed processes: Ray starts them again at once, which takes a second or two. The supervisor keeps up to six spare
-processes, so it restarts a killed node on schedule.
+processes, and one more for each node beyond ten, so it restarts a killed node on schedule.
 
 A --fault may also change the rate of an open loop, as in "surge by 4x at 2s for 3s" or "ramp to 5000 at 1s for 10s".
 With 'every', a fault repeats: "crash leader at 1s for 500ms every 2s".

@@ -7,8 +7,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+import psutil
 import pytest
 
+from bench import platforms
 from bench.execution.pools import WORTH_RAY
 from bench.provenance import ROOT
 
@@ -80,3 +82,24 @@ def test_what_needs_linux_is_refused_in_one_sentence(command: str, tmp_path: Pat
     (sentence,) = done.stderr.splitlines()
     assert "needs Linux" in sentence and "--runtime sim" in sentence
     assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(
+    ("own", "files", "cores", "megabytes"),
+    [
+        ("0::/", {"cpu.max": "max 100000", "memory.max": "max"}, 96, None),
+        ("0::/pod/app", {"pod/cpu.max": "150000 100000", "pod/app/memory.max": "3000000"}, 2, 3),
+        ("2:cpu,cpuacct:/", {"cpu/cpu.cfs_quota_us": "-1", "cpu/cpu.cfs_period_us": "100000"}, 96, None),
+        ("2:cpu,cpuacct:/", {"cpu/cpu.cfs_quota_us": "400000", "cpu/cpu.cfs_period_us": "100000"}, 4, None),
+        ("3:memory:/", {"memory/memory.limit_in_bytes": "5000000"}, 96, 5),
+    ],
+)
+def test_a_container_on_a_large_machine_counts_with_its_own_limits(tmp_path, monkeypatch, own, files, cores, megabytes):
+    for name, text in {"own": own, **files}.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text + "\n")
+    monkeypatch.setattr(platforms, "CGROUPS", tmp_path)
+    monkeypatch.setattr(platforms, "OWN_CGROUPS", tmp_path / "own")
+    monkeypatch.setattr(platforms, "visible_cores", lambda: 96)
+    assert platforms.usable_cores() == cores
+    assert platforms.usable_memory() == (megabytes * 10**6 if megabytes else psutil.virtual_memory().total)

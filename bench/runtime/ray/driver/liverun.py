@@ -23,7 +23,7 @@ from ....faults.targets import HOST, largest_minority, zones_of
 from ....history import History, spans
 from ....history.emitted import Emitted
 from ....network.replay import Replays
-from ....trial import Trial
+from ....trial import ALONE_UP_TO, Trial
 from ....trial.harness import GENERATOR_BUSY, GENERATOR_LATE
 from ....trial.leader_region import place_leader
 from ....trial.record import Mark, RunRecord, spans_of
@@ -62,7 +62,7 @@ LEAD_NS = 15_000_000
 TRACE_LEAD_NS = 200_000_000
 """The same if all hosts have to be told first."""
 MOST_SPARES = 6
-"""Spare processes for restarts when a trial begins, at most; each takes some 60 MB."""
+"""Spare processes for restarts when a trial of up to ten processes begins, at most; each takes some 60 MB."""
 PROBE_MARGIN_S = 5.0
 LOOK = 5_000_000
 """ns between two checks whether all have answered."""
@@ -126,10 +126,10 @@ class LiveRun:
     def start(self) -> None:
         """Boot the nodes."""
         hosts = len(self.supervisor.placements) - len(self.supervisor.generators)
-        spares = 0 if self.supervisor.by_ray else sum(kills(fault, self.trial.nodes, hosts) for fault in self.faults)
+        spares = 0 if self.supervisor.by_ray else spares_for(self.faults, self.trial.nodes, hosts)
         self.progress("starting nodes")
         self.watch.enter("starting nodes", CREATE_S + 3 * ANSWER_S)
-        self.supervisor.start(min(spares, MOST_SPARES))
+        self.supervisor.start(spares)
         if where := self.supervisor.whereabouts():
             self.progress(where)
 
@@ -436,6 +436,12 @@ def kills(fault: Any, servers: int, hosts: int) -> int:
         }
         return servers if fault.target.startswith("zone:") else sizes.get(fault.target, 1)
     return 0
+
+
+def spares_for(faults: Iterable[spec.AnyFault], nodes: int, processes: int) -> int:
+    """The spare processes that a trial starts with. A large trial gets enough to restart a majority on schedule."""
+    most = MOST_SPARES + max(0, processes - ALONE_UP_TO)
+    return min(most, sum(kills(fault, nodes, processes) for fault in faults))
 
 
 def whole_load(loads: Iterable[LoadReport]) -> LoadReport:

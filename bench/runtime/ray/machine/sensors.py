@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
 import msgspec
 
+from ....platforms import CGROUPS, OWN_CGROUPS, control_groups, usable_cores
 from .bootstrap import mount_point
 
 FEWEST_CORES = 2
@@ -82,36 +82,13 @@ def steal_between(before: Ticks | None, after: Ticks | None) -> tuple[int, int] 
     return after.stolen - before.stolen, max(after.wanted - before.wanted, least)
 
 
-def throttled(root: Path = Path("/sys/fs/cgroup"), own: Path = Path("/proc/self/cgroup")) -> tuple[int, int] | None:
+def throttled(root: Path = CGROUPS, own: Path = OWN_CGROUPS) -> tuple[int, int] | None:
     """(periods, ns) in which this process' control group, or one above it, had used up its CPU quota.
 
     If there are several groups, the one that was throttled most often counts. None if no group has a CPU controller.
     """
-    found = [counted for folder in _groups(root, own) if (counted := _read_throttled(folder / "cpu.stat")) is not None]
-    return max(found, default=None)
-
-
-def _groups(root: Path, own: Path) -> Iterator[Path]:
-    """Folders of this process' groups with all above them, of control groups' version 2 and 1."""
-    try:
-        lines = own.read_text().splitlines()
-    except OSError:
-        return
-    for line in lines:
-        number, _, rest = line.partition(":")
-        controllers, _, path = rest.partition(":")
-        if number == "0" and not controllers:
-            mounts = [root, root / "unified"]
-        elif "cpu" in controllers.split(","):
-            mounts = [root / controllers, root / "cpu"]
-        else:
-            continue
-        for mount in mounts:
-            folder = mount / path.lstrip("/")
-            while folder != mount:
-                yield folder
-                folder = folder.parent
-            yield mount
+    found = (_read_throttled(folder / "cpu.stat") for folder in control_groups("cpu", root, own))
+    return max((counted for counted in found if counted is not None), default=None)
 
 
 def _read_throttled(file: Path) -> tuple[int, int] | None:
@@ -183,7 +160,7 @@ class Sensor:
         return MachineReport(
             machine=machine,
             ip=ip,
-            cores=len(os.sched_getaffinity(0)),
+            cores=usable_cores(),
             steal=steal_between(self._ticks, self._ticks_end),
             throttled=_difference(self._throttled, self._throttled_end),
             disk=disk_under(folder),
