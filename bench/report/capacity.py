@@ -33,7 +33,7 @@ def method(result: SweepResult) -> list[str]:
         return []
     count = "1 search" if len(searches) == 1 else f"{len(searches)} searches"
     said = [f"{count} took {plural(len(result.rows), 'probe')}, and only the probes at capacity are counted here."]
-    live = sorted({each.capacity.generators for each in searches if each.capacity and each.runtime == "ray"})
+    live = sorted({each.capacity.generators for each in searches if each.capacity and each.runtime == "ray"} - {0})
     if live:
         said.append(f"The load came from {f'{live[0]} to ' * (len(live) > 1)}{plural(live[-1], 'generator')}.")
     bounds = (each.capacity for each in searches if each.capacity and each.capacity.reason)

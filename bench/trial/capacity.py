@@ -17,14 +17,14 @@ class Capacity(msgspec.Struct, frozen=True, kw_only=True):
         rate: operations/s that the system sustained with headroom.
         failed: the lowest rate that it did not sustain; None if the search did not reach the system's own limit.
         limit: what gave out at the next rate, such as ``CPU of n1``.
-        generators: the load generators that the search ended with.
+        generators: the load generators that the search ended with; 0 in sweeps up to release 0.3.0.
         reason: if the load was the limit, why the search could not raise that limit.
     """
 
     rate: float
     failed: float | None
     limit: str
-    generators: int = 1
+    generators: int = 0
     reason: str = ""
 
     @property
