@@ -1,4 +1,4 @@
-"""Runs one trial in its world and judges it."""
+"""Runs one trial, in the simulator, on Ray actors or against real servers, and judges the result."""
 
 from __future__ import annotations
 
@@ -46,10 +46,12 @@ if TYPE_CHECKING:
 
 
 def prepare(trial: Trial) -> tuple[Family, Any, Any]:
-    """The protocol (mutated if the trial says so) and its validated parameters, derived timeouts included.
+    """Validate a trial, and return its protocol with the configurations of its servers and its clients.
+
+    The protocol is mutated if the trial names a mutant. The configurations include the derived timeouts.
 
     Raises:
-        UsageError: the trial cannot be; nothing has been started or written.
+        UsageError: the trial is invalid. Nothing has been started or written.
     """
     trial.validate()
     family = load_family(trial.protocol, trial.mutant)
@@ -82,7 +84,7 @@ def prepare(trial: Trial) -> tuple[Family, Any, Any]:
 def check_schedule(trial: Trial, faults: Sequence[AnyFault], remedy: str) -> None:
     """Raise :class:`UsageError` for the first of these faults that could not happen in the trial.
 
-    ``remedy`` says what to do about one that comes after the load.
+    ``remedy`` is the advice in the error for a fault that is scheduled after the end of the load.
     """
     family = load_family(trial.protocol, trial.mutant)
     servers = server_names(trial)
@@ -103,8 +105,8 @@ def check_schedule(trial: Trial, faults: Sequence[AnyFault], remedy: str) -> Non
 
 
 def real_system(name: str) -> System | None:
-    """The adapter of a real system; None if that is the name of a protocol."""
-    if name in protocol_names():  # without importing the adapters of all systems
+    """Return the adapter of the real system of that name, or None if there is none."""
+    if name in protocol_names():  # checked first, to avoid importing the adapters of all systems
         return None
     from .systems.registry import system_named, system_names
 
@@ -119,14 +121,14 @@ def open_session(
     name: str = "session",
     embedded: bool = False,
 ) -> RaySession:
-    """A context manager that keeps node actors between live trials; pass it to :func:`run_trial`.
+    """Return a context manager that reuses node actors between live trials. Pass it to :func:`run_trial`.
 
     Args:
-        address: of a running cluster; None starts an embedded local one.
+        address: the address of a running cluster. None starts an embedded local one.
         besides: Ray nodes of that cluster that are not to be used.
         wait: seconds to wait for the cluster's CPUs before processes share cores.
-        name: begins the names of its actors and placement groups.
-        embedded: the address is that of the embedded Ray of another session.
+        name: the prefix of the names of its actors and placement groups.
+        embedded: whether the address is that of another session's embedded Ray.
     """
     from .runtime.ray.driver.session import RaySession
 
@@ -134,10 +136,10 @@ def open_session(
 
 
 @contextmanager
-def _reserved(
+def _session_with_cpus(
     trial: Trial, session: RaySession | None, address: str | None, wait: float | None
 ) -> Iterator[tuple[RaySession, Cpus]]:
-    """The session, or one for this trial alone, while it holds the trial's CPUs."""
+    """Reserve the trial's CPUs in the given session, or in a temporary one. Yield the session and the CPUs."""
     name = f"{trial.protocol}-seed{trial.seed}"
     opened = nullcontext(session) if session else open_session(address, wait=wait, name=name)
     with opened as used, used.holding(used.demand(trial)) as cpus:
@@ -145,10 +147,10 @@ def _reserved(
 
 
 def find_cluster(address: str) -> str:
-    """The address itself, or what ``auto`` means, once a cluster answers there and lets this process in.
+    """Check that a cluster answers and accepts this process, and return its address, with ``auto`` resolved.
 
     Raises:
-        UsageError: none does, within seconds; Ray itself would try for much longer.
+        UsageError: no cluster does. This is raised within seconds, whereas Ray would retry for much longer.
     """
     require_linux("a Ray cluster (--address)")
     from .runtime.address import probe
@@ -162,22 +164,23 @@ def find_cluster(address: str) -> str:
 
 
 def session_alive(session: RaySession) -> bool:
-    """Whether the Ray of a session is still there: without it, every further trial would fail."""
+    """Return whether the session's Ray cluster is still running. If not, every further trial would fail."""
     return session.cluster.alive()
 
 
 def floor_of(
     session: RaySession, trial: Trial, *, anew: bool = False, progress: Callable[[str], None] | None = None
 ) -> Floor:
-    """What one host of the session's cluster does without a protocol. It serves trials with any number of clients.
+    """Return the floor: the performance of the harness alone, without a protocol, on one host of the cluster.
 
-    It is measured once per day, in about 2 s; for links by actor calls once per session, in 2 s more.
+    It applies to trials with any number of clients. It is measured once per day, which takes about 2 s. Links that use
+    actor calls need another 2 s, once per session.
 
     Args:
         session: where the trial runs.
-        trial: of which link.
-        anew: measure it unless this session has.
-        progress: told if it has to be measured.
+        trial: its kind of link selects the floor.
+        anew: ignore a stored floor, unless this session measured it.
+        progress: called with a message if the floor has to be measured.
     """
     from .runtime.ray.driver.floor import with_ray_null
 
@@ -186,7 +189,7 @@ def floor_of(
 
 
 def measure_cluster(address: str, length_s: float) -> dict[str, Found]:
-    """What every machine of a running cluster finds of the network, of stalls and of its disk, by its name.
+    """Measure the network, the stalls and the disk of each machine of a running cluster, by machine name.
 
     Raises:
         HarnessError: a machine does not answer.
@@ -198,10 +201,10 @@ def measure_cluster(address: str, length_s: float) -> dict[str, Found]:
 
 
 def run_checks(trial: Trial, *, audits: bool = True) -> tuple[list[Verdict], RunRecord]:
-    """Simulate a trial for its verdicts alone: without a trace hash, and without the metrics and the harm of a result.
+    """Simulate a trial and return only its verdicts and its record, without a trace hash, metrics or harm.
 
     Raises:
-        UsageError: the trial is invalid, or is one of a real server.
+        UsageError: the trial is invalid, or is a trial of a real server.
     """
     from .runtime.sim.run import simulate
 
@@ -217,15 +220,15 @@ def _not_simulated(trial: Trial) -> UsageError:
 
 
 def _note_random_targets(trial: Trial, record: RunRecord) -> None:
-    """Say which server a scheduled fault hit in place of the leader or follower that the protocol does not name."""
+    """Note which server each fault on a leader or follower hit, for a protocol that names no leader."""
     scheduled = {format_fault(each) for each in trial.faults if aims_at_a_role(each)}
-    for place, fault in enumerate(record.faults):
+    for index, fault in enumerate(record.faults):
         if fault.detail in scheduled and (hit := [node for _, node in fault.roles] or list(fault.targets)):
             note = (
                 f"{trial.protocol} names no leader (Family.leader), so '{fault.detail}' hit "
                 f"{', '.join(hit)}, chosen at random"
             )
-            record.faults[place] = msgspec.structs.replace(fault, note="; ".join(filter(None, (fault.note, note))))
+            record.faults[index] = msgspec.structs.replace(fault, note="; ".join(filter(None, (fault.note, note))))
 
 
 def run_trial(
@@ -242,23 +245,24 @@ def run_trial(
     floor: bool = True,
     single: bool = False,
 ) -> tuple[Result, RunRecord]:
-    """Run a trial and judge it.
+    """Run a trial and judge it. An argument marked (ray) or (sim) applies only to that runtime.
 
     Args:
         trial: what to run.
-        address: (ray) of a running cluster; None starts an embedded local one; real servers then need none.
+        address: (ray) the address of a running cluster. With None, a protocol runs on an embedded local cluster, and
+            real servers run without Ray.
         progress: called with a few words whenever the run enters another phase.
-        session: (ray) keeps actors between trials; None makes one for this trial.
-        history: (ray) what clients see is streamed to this path + ``.unfinished`` while the trial runs.
+        session: (ray) reuses actors between trials. None opens a session for this trial alone.
+        history: (ray) the clients' history is streamed to this path + ``.unfinished`` while the trial runs.
         hashing: (sim) compute the trace hash. Without it a trial is a little faster, and its result has none.
-        audits: (sim) make the protocol's audits. They change no figure, and can double the time that a trial takes.
-        visit: the permission to contact a server that the user runs; a trial of one is refused without it.
+        audits: (sim) run the protocol's audits. They change no metric, but can double the time that a trial takes.
+        visit: the permission to contact a server that the user runs. A trial of such a server is refused without it.
         wait: (ray) seconds to wait for the cluster's CPUs, as ``--wait``; a session has its own limit.
         floor: (ray) compare the result with the floor. Without it, no result is marked as bounded by the harness.
-        single: (ray) record messages and keep long logs, as ``bench run`` does, unless the trial says how much.
+        single: (ray) record messages and keep long logs, as ``bench run`` does, unless the trial sets its own limits.
 
     Raises:
-        UsageError: the trial cannot be.
+        UsageError: the trial is invalid.
         HarnessError: the harness failed.
     """
     family, server_config, client_config = prepare(trial)
@@ -276,7 +280,7 @@ def run_trial(
         record.figures |= {f"derived.{name}": value for name, value in timing_of(trial, family).derived(trial).items()}
         if family.leader is None and real_system(trial.protocol) is None:
             _note_random_targets(trial, record)
-        if not programs and real_system(trial.protocol) is None:  # the others know more when they run
+        if not programs and real_system(trial.protocol) is None:  # programs and real systems add their own
             record.warnings += warnings_for(Setup(trial, family))
         where: dict[str, Any] = {"workers": record.workers} if record.workers else {}
         where |= families.paths(trial.protocol)
@@ -313,7 +317,7 @@ def run_trial(
         if address is None and session is None:
             record = run_system(trial, real, family, server_config, progress, None, history)
         else:
-            with _reserved(trial, session, address, wait) as (used, cpus):
+            with _session_with_cpus(trial, session, address, wait) as (used, cpus):
                 trial = used.located(trial)
                 server_config = prepare(trial)[1]
                 machines = machines_of(used.pool, trial.distance)
@@ -323,18 +327,18 @@ def run_trial(
 
         record = simulate(trial, family, server_config, client_config, hashing=hashing, audits=audits)
     elif session is not None:
-        with _reserved(trial, session, address, wait) as (_, cpus):
+        with _session_with_cpus(trial, session, address, wait) as (_, cpus):
             trial = session.located(trial)
             record = session.run(trial.as_single_run() if single else trial, progress, history=history)
-        # a session's floors know TCP links only: who wants one for another link asks floor_of
+        # A session stores floors only for TCP links. For another link, the caller must use floor_of.
         record.floor = session.known_floor() if floor and trial.link == "tcp" else None
     else:
-        with _reserved(trial, None, address, wait) as (own, cpus):
+        with _session_with_cpus(trial, None, address, wait) as (own, cpus):
             trial = own.located(trial)
             record = own.run(trial.as_single_run() if single else trial, progress, history=history)
             if floor:
                 try:
                     record.floor = floor_of(own, trial, progress=progress)
-                except HarnessError as error:  # the trial is complete, and a diagnostic must not cost its result
+                except HarnessError as error:  # the trial is complete, so its result must not be lost
                     print(f"warning: the floor could not be measured: {error}", file=sys.stderr)
     return collected(judge(record, cpus)), record

@@ -1,4 +1,4 @@
-"""``bench sweep PROTOCOL NAME=A,B``: an ordinary sweep, built from a command line instead of a script."""
+"""Builds a :class:`Sweep` from the command line ``bench sweep PROTOCOL NAME=A,B``, which needs no script."""
 
 from __future__ import annotations
 
@@ -35,9 +35,9 @@ from .trial_options import OPTIONS, arguments
 from .variants import FLAG, variants_of
 
 LIVE, SEEDS = 3, 20
-"""Trials per cell by default, on actors and in the simulator."""
+"""The default numbers of live and of simulated trials per cell."""
 TIMED = ("duration", "duration_s", "warmup", "warmup_s", "fault", "faults", "nemesis", "mutant")
-"""With one of these options or axes, the probes of ``rate=max`` last as long as any other trial."""
+"""If one of these options or axes is given, the probes of ``rate=max`` have the full length of a trial."""
 
 
 def is_protocol(name: str) -> bool:
@@ -48,26 +48,27 @@ def is_protocol(name: str) -> bool:
 def script_of(
     name: str | Path, what: str = "sweep", *, others: Sequence[object] = (), trial_options: Collection[str] = ()
 ) -> Path | None:
-    """The sweep or study of that name; None for a protocol, its file or a real system.
+    """Return the path of the sweep or study script of that name, or None for a protocol or a real system.
 
-    A script wins over a protocol of the same name, unless the rest of the command makes sense only for a protocol.
+    A file that declares a protocol counts as a protocol. If a script and a protocol have the same name, the script is
+    chosen, unless the rest of the command makes sense only for a protocol.
 
     Args:
-        name: the first one that was given.
+        name: the first name on the command line.
         what: ``sweep`` or ``study``.
-        others: the further names.
-        trial_options: the options of ``bench run`` that were given. The script of a sweep takes only faults.
+        others: the other names on the command line.
+        trial_options: the options of ``bench run`` that were given. A sweep script accepts only ``--fault``.
 
     Raises:
-        UsageError: it is none of these.
+        UsageError: the name is not that of a script, a protocol or a real system.
     """
     compared = any(not isinstance(each, str) or is_protocol(each) or each.endswith(".py") for each in others)
     only_for_protocols = compared or set(trial_options) - ({"fault"} if what == "sweep" else set())
     if is_protocol(str(name)) and (only_for_protocols or not (Path(name).is_file() or scripts.named(str(name), what))):
         return None
-    beside = families.locate(Path(name)) if str(name).endswith(".py") else None
+    located = families.locate(Path(name)) if str(name).endswith(".py") else None
     try:
-        path = scripts.find(name if beside is None or beside == Path(name).resolve() else beside, what)
+        path = scripts.find(name if located is None or located == Path(name).resolve() else located, what)
     except UsageError as error:
         text = str(name)
         if not str(error).startswith("unknown") or "/" in text:
@@ -83,10 +84,10 @@ def script_of(
 
 
 def script_faults(name: str, trial_options: Mapping[str, Any]) -> tuple[str, ...]:
-    """The faults among the options of ``bench run``, which are all that the sweep of a script takes of those.
+    """Return the values of ``--fault``, the only option of ``bench run`` that a sweep script accepts.
 
     Raises:
-        UsageError: another one is given.
+        UsageError: another option of ``bench run`` was given.
     """
     for option in trial_options:
         if option != "fault":
@@ -105,14 +106,14 @@ def protocol_sweep(
     options: Options,
     variants: Sequence[str] = (),
 ) -> tuple[Sweep, Options]:
-    """The sweep of protocols over a grid, and the options to run it with.
+    """Return a sweep of the named protocols over a grid, and the options to run it with.
 
     Args:
         names: protocols, real systems, or files that declare a protocol.
-        axes: name -> its values, as they are typed.
+        axes: maps the name of each axis to its values, as the user typed them.
         trial_options: the options of ``bench run`` that were given.
-        options: as they were given.
-        variants: each ``--variant``. They follow ``names`` on the axis of protocols.
+        options: the options of the sweep, as they were given.
+        variants: the text of each ``--variant``. Variants come after ``names`` on the axis ``protocol``.
 
     Raises:
         UsageError: a name, a value or an option is invalid.
@@ -125,41 +126,41 @@ def protocol_sweep(
         named = programs.among(named, trial_options)
     protocols = (*named, *labelled)
     torture = bool(trial_options.get("torture"))
-    runtime = _runtime(options, torture)
+    runtime = _choose_runtime(options, torture)
     subject = Subject(protocols, trial_options, runtime or "ray", variants=labelled).with_fault_axes(axes)
     subject.check_variants(axes)
-    running = list(dict.fromkeys(subject.names.values()) if labelled else protocols)
-    grid = _grid(subject, axes)
+    distinct_protocols = list(dict.fromkeys(subject.names.values()) if labelled else protocols)
+    grid = _parse_grid(subject, axes)
     faults = subject.faults or FaultAxes((), {})
-    plain = [name for name in grid if name != PROTOCOL and name not in faults.grid]
+    setting_axes = [name for name in grid if name != PROTOCOL and name not in faults.grid]
     fault_points = {tuple(point.values()) for point in faults.points}
 
     def trial(**point: Any) -> Trial:
-        made = subject.trial(**point)
-        both = runtime is None and not (is_system(made.protocol) or is_program(made.protocol))
-        return msgspec.structs.replace(made, runtime="sim") if both else made
+        built = subject.trial(**point)
+        also_simulated = runtime is None and not (is_system(built.protocol) or is_program(built.protocol))
+        return msgspec.structs.replace(built, runtime="sim") if also_simulated else built
 
-    def drawn(seed: int, **point: Any) -> Trial:
+    def trial_for_seed(seed: int, **point: Any) -> Trial:
         return trial(seed=seed, **point)
 
     def is_cell(**point: Any) -> bool:
         protocol = point.get(PROTOCOL, protocols[0])
-        applies = all(subject.applies(name, protocol) == (point[name] != UNUSED) for name in plain)
+        applies = all(subject.applies(name, protocol) == (point[name] != UNUSED) for name in setting_axes)
         return applies and tuple(point[name] for name in faults.grid) in fault_points
 
-    numeric = [name for name in plain if any(isinstance(value, int | float) for value in grid[name])]
-    typed = [name.name if isinstance(name, Family) else str(name) for name in names]
-    if typed and scripts.named(typed[0]):
-        typed.insert(0, "--protocol")
-    typed += [word for text in variants for word in (FLAG, text)]
+    numeric = [name for name in setting_axes if any(isinstance(value, int | float) for value in grid[name])]
+    typed_names = [name.name if isinstance(name, Family) else str(name) for name in names]
+    if typed_names and scripts.named(typed_names[0]):
+        typed_names.insert(0, "--protocol")
+    typed_names += [word for text in variants for word in (FLAG, text)]
     titles = [Path(trial_options.get("bin") or name).name if is_program(name) else name for name in named]
     titles += labelled
     fixed = arguments(dict(trial_options))
     sweep = Sweep(
-        name="-".join(running),
-        question=_question(titles, [name for name in plain if len(set(grid[name]) - {UNUSED}) > 1], faults),
+        name="-".join(distinct_protocols),
+        question=_question(titles, [name for name in setting_axes if len(set(grid[name]) - {UNUSED}) > 1], faults),
         grid=grid,
-        trial=drawn if torture or any(SEED in each for each in trial_options.get("param", ())) else trial,
+        trial=trial_for_seed if torture or any(SEED in each for each in trial_options.get("param", ())) else trial,
         where=is_cell if len(protocols) > 1 or faults.grid else None,
         seeds=SEEDS,
         live=LIVE,
@@ -169,8 +170,10 @@ def protocol_sweep(
         + subject.reach(axes)
         + subject.notes(grid)
         + [f"Every trial had the fault '{fault}'." for fault in faults.faults if faults.grid]
-        + [programs.ALIKE] * (len(running) > 1 and any(map(is_program, running))),
-        command=shlex.join(["bench", "sweep", *typed, *(f"{name}={text}" for name, text in axes.items()), *fixed]),
+        + [programs.ALIKE] * (len(distinct_protocols) > 1 and any(map(is_program, distinct_protocols))),
+        command=shlex.join(
+            ["bench", "sweep", *typed_names, *(f"{name}={text}" for name, text in axes.items()), *fixed]
+        ),
         fixed=shlex.join([*(f"{name}=..." for name in sorted(axes)), *fixed]),
         conditions=tuple(faults.grid),
         variants=tuple(labelled),
@@ -183,10 +186,10 @@ def protocol_sweep(
 
 
 def _check_distinct(subject: Subject, point: Mapping[str, Any]) -> None:
-    """A folder stores each trial once, so two labels for the same one would leave a cell empty."""
+    """Refuse two labels for the same trial. A folder stores each trial once, so one cell would stay empty."""
     trials = {}
     for label in subject.protocols:
-        with suppress(UsageError):  # the sweep reports it, with the name of the cell
+        with suppress(UsageError):  # the sweep reports this error later, with the name of the cell
             trials[label] = subject.trial(**{**point, PROTOCOL: label})
     for one, other in combinations(trials, 2):
         if trials[one] == trials[other]:
@@ -194,7 +197,7 @@ def _check_distinct(subject: Subject, point: Mapping[str, Any]) -> None:
 
 
 def _for_capacity(sweep: Sweep, given: set[str], options: Options) -> Sweep:
-    """The sweep with ``rate=max``. ``given`` has the names of its axes and of the options of its trials."""
+    """Adapt the sweep to ``rate=max``. ``given`` holds the names of the axes and trial options that were given."""
     if len(sweep.grid[RATE]) > 1:
         raise UsageError("rate=max searches for the rate, so it takes no other values: write rate=max alone")
     for name in sorted(given & {"threads", "torture"}) + ["precision"] * (options.precision is not None):
@@ -204,8 +207,8 @@ def _for_capacity(sweep: Sweep, given: set[str], options: Options) -> Sweep:
     return replace(sweep, trial=probing(sweep.trial, options.runtime or "ray", timed=timed), seeds=SEARCHES)
 
 
-def _runtime(options: Options, torture: bool) -> str | None:
-    """``ray`` unless the options ask for simulated trials; None if they ask for both kinds."""
+def _choose_runtime(options: Options, torture: bool) -> str | None:
+    """Return ``ray`` by default, ``sim`` if the options ask for simulated trials, and None if they ask for both."""
     runtime = options.runtime
     if runtime is None and options.seeds == 0 and not options.live:
         raise UsageError("nothing to run with --seeds 0: give at least 1, or ask for live trials with --live")
@@ -221,8 +224,8 @@ def _runtime(options: Options, torture: bool) -> str | None:
     return runtime
 
 
-def _grid(subject: Subject, axes: Mapping[str, str]) -> dict[str, list[Any]]:
-    """The axes with typed values. A protocol that lacks a parameter has one cell, with no value on that axis."""
+def _parse_grid(subject: Subject, axes: Mapping[str, str]) -> dict[str, list[Any]]:
+    """Parse the values of each axis. A protocol that lacks a parameter gets the value ``UNUSED`` on its axis."""
     protocols = subject.protocols
     compared = len(protocols) > 1 or subject.variants or not axes
     grid: dict[str, list[Any]] = {PROTOCOL: list(protocols)} if compared else {}

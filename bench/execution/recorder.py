@@ -1,4 +1,4 @@
-"""Stores each result as a row, and knows which trials are done."""
+"""Stores the result of each trial as a row, and tracks which trials are done."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ from .plan import Job
 
 @dataclass
 class Recorder:
-    """The rows that one start of a sweep or a study adds to its folder.
+    """Adds rows to the folder of a sweep or a study, during one invocation.
 
     Attributes:
-        folder: of the run.
-        version: enters the key of each trial, so that trials of other code are not taken for done.
-        code_version: of a row whose worker does not say which code it ran.
-        sitting: which start of the run this is, from 1.
-        remembers: keep results in memory, for plans that decide by them.
-        derive: gives :attr:`bench.results.store.Row.derived`.
-        gather_s: rows are held back until their trials took this long in all. It is for trials that take less time
-            than writing a file.
-        done: the key of each trial that need not run, with its result if that is remembered.
+        folder: the folder of the run.
+        version: becomes part of each trial's key, so that a trial that ran other code does not count as done.
+        code_version: stored in a row if its worker did not report which code it ran.
+        sitting: the number of this invocation. It is 1 at first, and grows each time the run is resumed.
+        remembers: whether to keep results in memory, for plans that choose further trials from them.
+        derive: computes :attr:`bench.results.store.Row.derived` from a result.
+        gather_s: rows are buffered until their trials have taken this many seconds in total. This helps when a trial
+            takes less time than writing a file.
+        done: maps the key of each trial that need not run to its result, or to None unless ``remembers`` is set.
         evidence: stores the history and the logs of live trials. Without it they are discarded.
     """
 
@@ -42,10 +42,10 @@ class Recorder:
     gather_s: float = 0.0
     done: dict[str, Result | None] = field(default_factory=dict)
     evidence: EvidenceStore | None = None
-    _held: list[Row] = field(default_factory=list)
+    _buffer: list[Row] = field(default_factory=list)
 
     def row(self, key: str, job: Job, result: Result) -> Row:
-        """The row of a trial that has just finished. Its files are stored first, so that no row names a missing one."""
+        """Build the row of a finished trial. Its files are stored first, so that no row names a missing file."""
         if self.evidence is not None:
             result = self.evidence.add(key, result)
         return Row(
@@ -60,18 +60,18 @@ class Recorder:
         )
 
     def mark_done(self, row: Row) -> None:
-        """Its trial does not run again."""
+        """Record that the row's trial need not run again."""
         self.done[row.key] = row.result if self.remembers else None
 
     def add(self, rows: Sequence[Row]) -> None:
         """Store the rows of finished trials."""
-        self._held += rows
-        if sum(row.result.took_s for row in self._held) >= self.gather_s:
+        self._buffer += rows
+        if sum(row.result.took_s for row in self._buffer) >= self.gather_s:
             self.flush()
         for row in rows:
             self.mark_done(row)
 
     def flush(self) -> None:
-        """Write the rows that were held back."""
-        rows, self._held = self._held, []
+        """Write the buffered rows."""
+        rows, self._buffer = self._buffer, []
         self.folder.append(rows)

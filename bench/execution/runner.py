@@ -1,7 +1,7 @@
-"""The one loop that runs many trials. It keeps an executor busy, retries what was lost, and stops at the budget.
+"""The loop that runs many trials: it keeps an executor busy, retries lost trials, and stops at the budget.
 
-:class:`Runner` feeds it from a plan, skips what is stored and stores the rest: that serves sweeps, studies and
-questions. :func:`in_order` feeds it seeds, for campaigns, which keep only counts and may stop at any seed.
+Sweeps, studies and questions use :class:`Runner`, which takes trials from a plan, skips those that are stored, and
+stores the others. Campaigns use :func:`in_order`, because they keep only counts and may stop at any seed.
 """
 
 from __future__ import annotations
@@ -27,14 +27,14 @@ from .recorder import Recorder
 
 POLL_S = 0.5
 LIVE_OVERHEAD_S = 1.0
-"""A live trial beyond its load: settling, healing, the liveness phase and the checks."""
+"""Estimated seconds that a live trial takes besides its load, for the first election, healing, liveness and checks."""
 
 T = TypeVar("T")
 
 
 @dataclass
 class _Task(Generic[T]):
-    """An encoded trial on its way through an executor, with what its owner knows it by."""
+    """An encoded trial for an executor. ``item`` is the value by which the caller identifies it."""
 
     item: T
     encoded: bytes
@@ -42,10 +42,13 @@ class _Task(Generic[T]):
     reruns: int = 0
 
 
-def _loop(
+def _run_tasks(
     take: Callable[[int], _Task[T] | None], executor: Executor, started: Callable[[T], None] = lambda _: None
 ) -> Iterator[list[tuple[_Task[T], Answer]]]:
-    """Yield what has finished, until nothing runs and ``take``, which is told how many trials run, has no more."""
+    """Submit tasks, and yield batches of finished ones until none is running and ``take`` has no more.
+
+    ``take`` receives the number of running tasks, and returns the next task or None.
+    """
     running: dict[Tag, _Task[T]] = {}
     tags = itertools.count()
     while True:
@@ -68,20 +71,24 @@ def _loop(
 
 
 def in_order(trials: Iterable[bytes], executor: Executor) -> Iterator[Answer]:
-    """The answers to encoded trials, in their order. A trial is taken only when a worker is free for it."""
+    """Run encoded trials, and yield their answers in the same order. A trial is taken only when a worker is free."""
     tasks = (_Task(number, encoded) for number, encoded in enumerate(trials))
-    early: dict[int, Answer] = {}
-    following = 0
-    for finished in _loop(lambda running: next(tasks, None) if running < executor.workers else None, executor):
-        early |= {task.item: answer for task, answer in finished}
-        while following in early:
-            yield early.pop(following)
-            following += 1
+    buffered: dict[int, Answer] = {}
+    next_number = 0
+    for finished in _run_tasks(lambda running: next(tasks, None) if running < executor.workers else None, executor):
+        buffered |= {task.item: answer for task, answer in finished}
+        while next_number in buffered:
+            yield buffered.pop(next_number)
+            next_number += 1
 
 
 @dataclass(frozen=True)
 class Budget:
-    """No trial starts that would end after ``ends``, on the monotonic clock, except a plan's first ``least``."""
+    """A time limit for a plan.
+
+    No trial starts if it is expected to end after ``ends``, a time on the monotonic clock. The first ``least`` trials
+    of the plan are exempt.
+    """
 
     ends: float = math.inf
     least: int = 0
@@ -91,28 +98,28 @@ UNLIMITED = Budget()
 
 
 class Mean:
-    """A running mean, which costs the same after a million trials as after one."""
+    """A running mean, which takes constant time and memory per value."""
 
     def __init__(self) -> None:
         self.count = 0
         self.value = 0.0
 
     def add(self, value: float) -> None:
-        """Count one more."""
+        """Add a value to the mean."""
         self.count += 1
         self.value += (value - self.value) / self.count
 
 
 class Runner(Generic[J]):
-    """Runs the trials of plans that are not done yet, and stores them.
+    """Runs the trials of a plan that are not done yet, and stores their results.
 
     Args:
-        recorder: where they are stored.
+        recorder: stores the results.
         finished: called with the trials that have just been stored.
-        remark: called with what an executor has to tell people.
+        remark: called with each message that an executor has for the user.
 
     Attributes:
-        took: the seconds that a trial takes, by runtime.
+        took: the mean duration of a trial in seconds, for each runtime.
     """
 
     def __init__(
@@ -123,7 +130,7 @@ class Runner(Generic[J]):
         self._finished, self._remark = finished, remark
 
     def expected_s(self, trial: Trial) -> float:
-        """How long such a trial takes; 0 for a simulation before the first has ended."""
+        """Return the expected seconds for this trial. For a simulated trial it is 0 until one has finished."""
         took = self.took[trial.runtime]
         return estimate_live_s(trial) if trial.runtime == "ray" and not took.count else took.value
 
@@ -134,12 +141,13 @@ class Runner(Generic[J]):
         budget: Budget = UNLIMITED,
         started: Callable[[J], None] = lambda _: None,
     ) -> int:
-        """Run a plan to its end, or to that of the budget. What has finished is stored, also after an exception.
+        """Run a plan until it or the budget ends. Finished trials are stored even if an exception is raised.
 
         Args:
             plan: what to run.
-            executor: called once a trial has to run, so that resuming a finished run starts nothing. It is not closed.
-            budget: of this plan.
+            executor: returns the executor. It is called only if a trial has to run, so resuming a finished run starts
+                nothing. The caller closes the executor.
+            budget: the time limit for this plan.
             started: called with each job that has been handed to the executor.
 
         Returns:
@@ -147,29 +155,29 @@ class Runner(Generic[J]):
         """
         queue = _Queue(plan, self.recorder, budget, self.expected_s)
         if not queue.ready():
-            return queue.cut
-        opened = executor()
+            return queue.over_budget
+        active = executor()
         stop_on_sigterm()
 
         def take(running: int) -> _Task[tuple[str, J]] | None:
-            if not queue.ready(running / opened.workers):
+            if not queue.ready(running / active.workers):
                 return None
             key, job = queue.pop()
-            opened.wanted = plan.wanted() or 0
+            active.wanted = plan.wanted() or 0
             return _Task((key, job), msgspec.json.encode(job.trial))
 
         try:
-            for finished in _loop(take, opened, lambda item: started(item[1])):
-                rows = [(task.item[1], self._row(task, answer, opened)) for task, answer in finished]
+            for finished in _run_tasks(take, active, lambda item: started(item[1])):
+                rows = [(task.item[1], self._row(task, answer, active)) for task, answer in finished]
                 self.recorder.add([row for _, row in rows])
                 self._finished(rows)
                 for job, row in rows:
                     plan.tell(job, row.result)
-                for remark in opened.remarks():
+                for remark in active.remarks():
                     self._remark(remark)
         finally:
             self.recorder.flush()
-        return queue.cut
+        return queue.over_budget
 
     def _row(self, task: _Task[tuple[str, J]], answer: Answer, executor: Executor) -> Row:
         key, job = task.item
@@ -177,22 +185,26 @@ class Runner(Generic[J]):
             result = failed(job.trial, answer, {})
         else:
             result = msgspec.json.decode(answer, type=Result)
-            # A trial that did not queue is timed from outside, which includes the start of its actors.
+            # With one slot no trial waits in a queue, so it is timed here, which includes starting its actors.
             self.took[job.trial.runtime].add(time.monotonic() - task.began if executor.slots == 1 else result.took_s)
         return self.recorder.row(key, job, msgspec.structs.replace(result, reruns=task.reruns))
 
 
 class _Queue(Generic[J]):
-    """The jobs of a plan that are not done and that fit the budget. The plan is told of those that are done."""
+    """The jobs of a plan that are not done and that fit the budget.
+
+    For a job that is already done, the plan receives the stored result if the recorder remembers it. ``over_budget`` is
+    the number of jobs for which the budget left no time.
+    """
 
     def __init__(self, plan: Plan[J], recorder: Recorder, budget: Budget, expected_s: Callable[[Trial], float]) -> None:
         self._plan, self._recorder, self._budget, self._expected_s = plan, recorder, budget, expected_s
         self._next: tuple[str, J] | None = None
         self._taken = 0
-        self.cut = 0
+        self.over_budget = 0
 
     def ready(self, ahead: float = 0.0) -> bool:
-        """Whether there is a job to start, if each worker has so many trials to finish first."""
+        """Return whether a job can start. ``ahead`` is the number of trials that each worker must finish first."""
         while self._next is None and (job := self._plan.take()) is not None:
             self._taken += 1
             key = key_of(job.trial, self._recorder.version, job.attempt)
@@ -200,26 +212,26 @@ class _Queue(Generic[J]):
                 self._next = key, job
             elif (result := self._recorder.done[key]) is not None:
                 self._plan.tell(job, result)
-        if self._next is None or self.cut:
+        if self._next is None or self.over_budget:
             return False
         ends = time.monotonic() + self._expected_s(self._next[1].trial) * (1 + ahead)
         if ends > self._budget.ends and self._taken > self._budget.least:
-            self.cut = 1 + (self._plan.wanted() or 0)
-        return not self.cut
+            self.over_budget = 1 + (self._plan.wanted() or 0)
+        return not self.over_budget
 
     def pop(self) -> tuple[str, J]:
-        """The job that is ready, with its key."""
+        """Remove the job that is ready, and return its key and the job."""
         found, self._next = self._next, None
         assert found is not None
         return found
 
 
 def estimate_live_s(trial: Trial) -> float:
-    """Wall time of a live trial before one has been seen."""
+    """Estimate the wall time of a live trial, for use until one has been timed."""
     return trial.duration / 1e9 + LIVE_OVERHEAD_S
 
 
 def stop_on_sigterm() -> None:
-    """Treat SIGTERM as Ctrl-C. To be called again after Ray has started: it puts in a handler of its own."""
+    """Treat SIGTERM like Ctrl-C. Call this again after Ray has started, because Ray installs its own handler."""
     if threading.current_thread() is threading.main_thread():
         signal.signal(signal.SIGTERM, signal.default_int_handler)

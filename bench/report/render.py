@@ -1,4 +1,4 @@
-"""Renders the report of a sweep (or of one trial) as a single HTML file that needs nothing else."""
+"""Renders the report of a sweep, or of one trial, as a self-contained HTML file."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ from .templates import environment as environment
 
 @dataclass(frozen=True)
 class Drawn:
-    """A figure that is ready for the page."""
+    """A plot that has been rendered as SVG for the page."""
 
     title: str
     caption: str
@@ -44,7 +44,7 @@ class Drawn:
 
 
 class Kept(msgspec.Struct, frozen=True):
-    """The conclusion as it is kept in the run's folder, so that ``bench report`` needs no script."""
+    """A conclusion as it is stored in the run's folder, so that ``bench report`` does not need the script."""
 
     answer: str
     details: tuple[str, ...]
@@ -64,17 +64,17 @@ def render(
     Args:
         source: a sweep's result or its folder, or the folder or JSON of a single run.
         out: the HTML file.
-        conclusion: what the script makes of it; without one, the one kept in the folder by an earlier rendering.
-        again: makes the ``bench run`` command of a trial, for its violations.
+        conclusion: the script's conclusion. None uses the one that an earlier call stored in the folder.
+        again: returns the ``bench run`` command that repeats a trial. The report shows it beside violations.
 
     Returns:
         ``out``.
 
     Raises:
-        UsageError: the source is neither, or ``out`` cannot be written to.
+        UsageError: the source is neither a sweep nor a run, or ``out`` cannot be written.
     """
     result = source if isinstance(source, SweepResult) else load(source)
-    kept = _keep(result, conclusion) if conclusion is not None else kept_in(result.folder)
+    kept = _store_conclusion(result, conclusion) if conclusion is not None else kept_in(result.folder)
     return write_page(page(result, kept, again=again), out)
 
 
@@ -93,13 +93,13 @@ def write_page(html: str, out: Path) -> Path:
 
 
 def load(path: Path) -> SweepResult:
-    """A sweep's folder, or the folder or JSON of a single run.
+    """Load a sweep's folder, or the folder or JSON file of a single run.
 
     Raises:
-        UsageError: it is neither.
+        UsageError: the path is none of these, or cannot be read.
     """
     if path.is_dir() and (path / "result.json").is_file():
-        path = path / "result.json"  # of a single run
+        path = path / "result.json"  # the folder of a single run
     if path.is_dir():
         return SweepResult.load(path)
     try:
@@ -112,7 +112,7 @@ def load(path: Path) -> SweepResult:
 
 
 def single(result: Result, folder: Path) -> SweepResult:
-    """One trial as a sweep of one cell."""
+    """Wrap the result of one trial as a sweep with one cell."""
     code = str(result.provenance.get("code_version", ""))
     point = {"protocol": result.protocol, "nodes": result.nodes, "seed": result.seed}
     key = result.spec.key(code)
@@ -131,13 +131,13 @@ def single(result: Result, folder: Path) -> SweepResult:
     return SweepResult(folder, description, (row,))
 
 
-# --- figures --------------------------------------------------------------------------------------------------------
+# --- plots ----------------------------------------------------------------------------------------------------------
 
 
 def draw(panels: list[Panel], prefix: str) -> list[Drawn]:
-    """Draw figures; one that fails leaves its error in place, so that the rest of the page survives.
+    """Draw the plots. A plot that fails is replaced by its error, so that the rest of the page is still written.
 
-    ``prefix`` keeps the ids of two lists of figures apart.
+    ``prefix`` starts the SVG ids, which must differ between two lists of plots on one page.
     """
     from .plots import style, to_svg
 
@@ -154,10 +154,10 @@ def draw(panels: list[Panel], prefix: str) -> list[Drawn]:
 
 
 OWN = "figures/own-{}.png"
-"""Where a script's own figures are kept as PNG, for ``report.md``: they cannot be drawn without the script."""
+"""Where a script's own plots are stored as PNG files for ``report.md``, which is written without the script."""
 
 
-def _keep(result: SweepResult, conclusion: Conclusion) -> Kept:
+def _store_conclusion(result: SweepResult, conclusion: Conclusion) -> Kept:
     figures = tuple((drawn.title, drawn.caption, drawn.svg) for drawn in draw(list(conclusion.panels), "own"))
     kept = Kept(conclusion.answer, tuple(conclusion.details), figures, conclusion.table)
     if result.folder.is_dir() and os.access(result.folder, os.W_OK):
@@ -170,23 +170,23 @@ def _keep(result: SweepResult, conclusion: Conclusion) -> Kept:
 
 
 def draw_png(panel: Panel, target: Path) -> bool:
-    """Draw a figure into a file; whether that could be done."""
+    """Draw a plot into a PNG file, and return whether that succeeded."""
     from .plots import style, to_png
 
     try:
         with style():
             data = to_png(draw_as_typed(panel.draw))
     except Exception:
-        return False  # the HTML says why
+        return False  # the HTML report shows the error
     target.write_bytes(data)
     return True
 
 
 def kept_in(folder: Path) -> Kept:
-    """The conclusion that an earlier rendering kept; an empty one without.
+    """Return the conclusion that is stored in the folder, or an empty one if there is none.
 
     Raises:
-        UsageError: it is there and cannot be read.
+        UsageError: the file exists but is invalid.
     """
     file = folder / "conclusion.json"
     if not file.is_file():
@@ -200,17 +200,17 @@ def kept_in(folder: Path) -> Kept:
 # --- the page -------------------------------------------------------------------------------------------------------
 
 HOME = "<!--home-->"
-"""Where the server puts the way back to the list of runs."""
+"""The placeholder that ``bench serve`` replaces with a link to the list of runs."""
 
 
 def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violations.Again | None = None) -> str:
     """The HTML of the report.
 
     Args:
-        result: of a sweep, or of a single trial.
-        kept: what its script concluded.
+        result: the result of a sweep or of a single trial.
+        kept: the script's conclusion.
         write: whether files for ``bench replay`` may be written to the folder.
-        again: makes the command that runs a trial again, for violations.
+        again: returns the command that repeats a trial. The report shows it beside violations.
     """
     figures = all_figures(result, kept)
     top = opening(result, kept.answer, kept.table)
@@ -272,7 +272,7 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
 
 
 def all_figures(result: SweepResult, kept: Kept) -> list[Drawn]:
-    """The script's own, then those that every report has."""
+    """Return the script's own plots, followed by the standard ones."""
     from .commitments import panels as in_doubt
     from .spans import panels as traced
     from .time_series import panels as over_time
@@ -284,7 +284,7 @@ def all_figures(result: SweepResult, kept: Kept) -> list[Drawn]:
 
 
 def deciding(figures: list[Drawn]) -> Drawn | None:
-    """The plot of the first screen: the first one that could be drawn."""
+    """Return the plot for the first screen, which is the first one that could be drawn."""
     return next((each for each in figures if each.svg), None)
 
 
@@ -306,7 +306,7 @@ def _notes(result: SweepResult) -> list[str]:
 
 
 def provenance_of(result: SweepResult) -> list[tuple[str, str]]:
-    """(name, text): where, when, by which code and how the rows came to be."""
+    """Return (name, text) pairs that say where, when, how and with which code the trials were run."""
     if result.sources:
         return _provenance_of_each(result)
     provenance: dict[str, Any] = result.description.sittings[-1] if result.description.sittings else {}
@@ -335,9 +335,9 @@ def provenance_of(result: SweepResult) -> list[tuple[str, str]]:
 
 
 def _provenance_of_each(result: SweepResult) -> list[tuple[str, str]]:
-    """The provenance of each of the sweeps that were joined, from its latest sitting."""
+    """Return the provenance of each of the joined sweeps, from its latest invocation."""
     lines = []
-    for folder, sitting in dict(zip(result.sources, result.description.sittings, strict=True)).items():
-        own = msgspec.structs.replace(result.description, sittings=(sitting,), took_s=0.0, calibration=None)
+    for folder, invocation in dict(zip(result.sources, result.description.sittings, strict=True)).items():
+        own = msgspec.structs.replace(result.description, sittings=(invocation,), took_s=0.0, calibration=None)
         lines += [(f"{folder.name}: {name}", text) for name, text in provenance_of(SweepResult(folder, own, ()))]
     return lines

@@ -1,13 +1,16 @@
 """The turn engine: runs one incarnation of one node, and holds its effects back until its writes are durable.
 
-Both worlds drive this same code. They call :meth:`Engine.receive` and its like once per turn. After a batch of turns
-they take the effects that may leave (:attr:`Engine.sends`, :attr:`Engine.outs`), sync the writes
-(:meth:`Engine.synced`), and take the effects that this releases.
+A turn is one call of a handler, and its effects are the messages and other outputs that it produces. An incarnation
+lasts from a boot to the next crash.
 
-**Prefix durability** rests on two rules. At the end of a turn, if any turn up to and including it has unsynced writes,
-its effects go to the back of ``held``, tagged with the latest turn that wrote. ``synced(k)`` releases exactly the
-entries of ``held`` tagged k or less. Tags never decrease along ``held``, and a turn that wrote nothing itself carries
-the tag of the last one that did. So no effect overtakes an earlier turn's write.
+The simulator and the live runtime both drive this code. They call :meth:`Engine.receive`, or a similar method, once per
+turn. After a batch of turns they take the effects that may leave (:attr:`Engine.sends`, :attr:`Engine.outs`), sync the
+writes (:meth:`Engine.synced`), and take the effects that the sync releases.
+
+**Prefix durability** means that no effect leaves before the writes of its turn and all earlier turns are durable. Two
+rules ensure it. First, if any write is unsynced at the end of a turn, the turn's effects are appended to ``held``,
+tagged with the latest turn that wrote. Tags therefore never decrease along ``held``. Second, ``synced(k)`` releases
+exactly the entries whose tag is k or less.
 """
 
 from __future__ import annotations
@@ -66,22 +69,22 @@ class Engine(Root):
         self.write_sink = write_sink
         tables = node.handlers
         self.messages = {kind: getattr(node, method) for kind, method in tables.message.items()}
-        self.messages[Scoped] = Engine._pass_on
+        self.messages[Scoped] = Engine._deliver_to_child
         self._requests = {kind: getattr(node, method) for kind, method in tables.request.items()}
         self._admins = {kind: getattr(node, method) for kind, method in tables.admin.items()}
         self._durable = getattr(node, tables.durable) if tables.durable else None
 
-    # --- turns: called by the world ----------------------------------------------------------------------------------
+    # --- turns: called by the runtime ---------------------------------------------------------------------------------
 
     def boot(self, *, lost: bool, torn: int, corrupt: int) -> None:
-        """The first turn of this life."""
+        """Run the first turn of this incarnation."""
         self._inherited = Durable(self.image.keys, self.image.logs, lost=lost, torn=torn, corrupt=corrupt)
-        self._begin()
+        self._begin_turn()
         self.node.start(self, scope_durable(self._inherited, ""))
         self.end()
 
     def receive(self, source: str, message: Any) -> None:
-        """A turn: a message arrived."""
+        """Run a turn for a message that has arrived."""
         self.turn += 1
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)
@@ -99,12 +102,12 @@ class Engine(Root):
             self.end()
 
     def receive_all(self, names: Sequence[str], run: Iterable[tuple[int, Any, Any]]) -> None:
-        """A turn for each (number of the sender in ``names``, anything, message).
+        """Run a turn for each entry of ``run``, a tuple of (sender's index in ``names``, ignored, message).
 
-        The writes of turns without effects are handed over with those of a later turn, as one record. A crash then
-        loses them together, which nobody can tell from a crash before the first.
+        The writes of a turn without effects are stored in one record with those of a later turn. A crash then loses
+        them together, which cannot be distinguished from a crash before the first of these turns.
         """
-        handlers = {} if self.disk_full else self.messages  # a full disk undoes one turn at a time
+        handlers = {} if self.disk_full else self.messages  # on a full disk, each turn must be undone singly
         self.mark_send, self.mark_out = len(self.sends), len(self.outs)
         for source, _, message in run:
             if (handler := handlers.get(type(message))) is None:
@@ -119,8 +122,8 @@ class Engine(Root):
         if self.writes:
             self.end()
 
-    def _pass_on(self, source: str, scoped: Scoped) -> None:
-        """The handler of messages for children. A dropped child, or one not yet recreated, counts as down."""
+    def _deliver_to_child(self, source: str, scoped: Scoped) -> None:
+        """Handle a message for a child node. If the child was dropped or not yet recreated, the message is lost."""
         if (child := self._children.get(scoped.path)) is None:
             return
         message = scoped.message
@@ -132,7 +135,7 @@ class Engine(Root):
         handler(child, source, message)
 
     def request(self, operation: int, request: Any) -> None:
-        """A turn: the workload asks for an operation."""
+        """Run a turn for an operation that the workload requests."""
         self.turn += 1
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)
@@ -146,7 +149,7 @@ class Engine(Root):
             self.end()
 
     def fire(self, timer: TimerId) -> None:
-        """A turn: a timer ran out."""
+        """Run a turn for a timer that has expired."""
         self.turn += 1
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)
@@ -165,18 +168,18 @@ class Engine(Root):
             self.end()
 
     def admin(self, request: Any) -> None:
-        """A turn: the operator asks for something; ignored by nodes without a handler for it."""
+        """Run a turn for a request of the operator. A node without a handler for the request ignores it."""
         handler = self._admins.get(type(request))
         if handler is not None:
-            self._begin()
+            self._begin_turn()
             handler(self, request)
             self.end()
-        else:  # or audits would take the previous turn's effects for this one's
+        else:  # move the marks, or audits would attribute the previous turn's effects to this request
             self.mark_send, self.mark_out = len(self.sends), len(self.outs)
 
     def disconnected(self, peer: str) -> None:
-        """A turn: the stream to a peer broke."""
-        self._begin()
+        """Run a turn for a broken connection to a peer."""
+        self._begin_turn()
         method = self.node.handlers.disconnect
         if method is not None:
             getattr(self.node, method)(self, peer)
@@ -187,19 +190,19 @@ class Engine(Root):
         self.end()
 
     def fenced(self, node: str) -> None:
-        """A turn: another node is dead, killed by our :meth:`fence`."""
-        self._begin()
+        """Run a turn that reports that another node has been killed by this node's call of :meth:`fence`."""
+        self._begin_turn()
         deliver_event(self.node, self, "runtime", Fenced(node))
         for child in list(self._children.values()):
             deliver_event(child.node, child, "runtime", Fenced(node))
         self.end()
 
     def batch_end(self) -> None:
-        """A turn for each node that asked for one with ``at_batch_end``, once all arrivals of a batch are handled."""
+        """After the last arrival of a batch, run a turn for each node that called ``at_batch_end``."""
         waiting, self.at_end = self.at_end, []
         for ctx, handler in waiting:
             if ctx is not self and self._children.get(ctx.path) is not ctx:
-                continue  # dropped since it asked
+                continue  # the child was dropped after it called at_batch_end
             self.turn += 1
             self.mark_send = len(self.sends)
             self.mark_out = len(self.outs)
@@ -208,7 +211,10 @@ class Engine(Root):
                 self.end()
 
     def synced(self, turn: int) -> None:
-        """Release the effects of all turns up to ``turn``, whose writes are on disk; then tell nodes that asked."""
+        """Release the effects of all turns up to ``turn``, whose writes are now durable.
+
+        Then run a turn for each node that has a handler for durable writes.
+        """
         if turn <= self.synced_turn:
             return
         self.synced_turn = turn
@@ -240,7 +246,7 @@ class Engine(Root):
         """Whether there are writes that are not yet on disk."""
         return self.unsynced_turn > self.synced_turn
 
-    def _begin(self) -> None:
+    def _begin_turn(self) -> None:
         self.turn += 1
         self.mark_send = len(self.sends)
         self.mark_out = len(self.outs)

@@ -1,7 +1,7 @@
-"""The phases of a trial, as far as every world shares them: after the heal, does the system serve again?
+"""The phases of a trial that simulated and live runs share, mainly the liveness check after faults are healed.
 
-Here is no clock and no I/O: a world says how to wait, to inject faults and to ask (:class:`Ground`), and this module
-what the system owes at which time.
+This module has no clock and does no I/O. It decides what the system must do and by when. Each runtime implements
+:class:`Ground`, which waits, injects faults and sends requests.
 """
 
 from __future__ import annotations
@@ -23,24 +23,24 @@ from ..trial.timing import WAITS, Timing, timing_of
 from .readback import Reader, comes_first, read_back
 
 SETTLE = 5_000_000_000
-"""ns that a cluster may take to elect its first leader, or more with long timeouts (:func:`settling`)."""
+"""Nanoseconds that a cluster may take to elect its first leader. :func:`settling` allows more for long timeouts."""
 PROBES = 2
-"""Operations that each client must complete, one after the other."""
+"""The number of consecutive operations that each client must complete in the liveness phase."""
 CALM = 1_000_000_000
-"""ns between the heal and the partition that follows it."""
+"""Nanoseconds between healing the faults and the partition that the liveness phase injects."""
 MOVED = ("membership", "lose-disk")
-"""Faults after which a majority of the servers need not be a majority of the members that know what was written."""
+"""Faults after which a majority of the servers may no longer be a quorum of the members that hold the data."""
 HOPS = 4
-"""Messages, one after the other, that may still follow the answer to the last client."""
+"""The length of the chain of messages that may still follow the last reply to a client."""
 EVENTUAL = re.compile(r"atomic-commitment|effects|broadcast($|:.*(validity|agreement))")
-"""Models that say what has to have happened by the end of a run."""
+"""Matches the models that require something to have happened by the end of a run."""
 
 SHAPES: tuple[Literal["one-way", "isolate", "bridge"], ...] = ("one-way", "isolate", "bridge")
 """Partitions that leave a majority of the servers connected."""
 
 
 class Ground(Reader, Protocol):
-    """What the liveness phase needs of a world. Times are ns."""
+    """The operations that the liveness phase needs from a runtime. Times are in nanoseconds."""
 
     @property
     def fired(self) -> Sequence[Mapping[str, Any]]:
@@ -53,48 +53,49 @@ class Ground(Reader, Protocol):
         """Partition the servers now; clients still reach all of them."""
 
     def unserved(self) -> int:
-        """How many clients did not complete :data:`PROBES` operations within the time for liveness."""
+        """Probe the clients, and return how many did not complete :data:`PROBES` operations within the limit."""
 
     def marked(self, name: str) -> bool:
-        """Whether a server has made that mark; asked only where the family names one for its backpressure."""
+        """Return whether a server has recorded this mark. It is called only with the family's backpressure mark."""
 
     def settle_opinions(self) -> None:
-        """Let every server find out who is up."""
+        """Give the failure detector of each server time to learn which servers are up."""
 
 
 def settling(timing: Timing) -> int:
-    """ns to wait for the first leader; then the load starts without one."""
+    """Return the nanoseconds to wait for the first leader. After that, the load starts without one."""
     return max(SETTLE, WAITS * timing.wait)
 
 
 def owes_service_apart(trial: Trial, family: Family, server_config: Any, fired: Sequence[Mapping[str, Any]]) -> bool:
-    """Whether the system has to serve while one partition leaves a majority of its servers connected.
+    """Return whether the system must serve during a partition that leaves a majority of its servers connected.
 
-    This is required after a nemesis, or where the trial says so, of protocols that promise it with these parameters;
-    but not once a server may have joined, left or forgotten (:data:`MOVED`).
+    This is required if the protocol promises it with these parameters and the trial asks for it with ``split``, which
+    is the default with a nemesis. It is not required once a server may have joined, left or lost its disk
+    (:data:`MOVED`).
     """
     wanted = trial.nemesis is not None if trial.split is None else trial.split
-    moved = any(fault["kind"] in MOVED and fault["targets"] for fault in fired)
-    return wanted and trial.nodes >= 3 and not moved and family.lives_partitioned(server_config)
+    members_changed = any(fault["kind"] in MOVED and fault["targets"] for fault in fired)
+    return wanted and trial.nodes >= 3 and not members_changed and family.lives_partitioned(server_config)
 
 
 def liveness(ground: Ground, trial: Trial, family: Family, server_config: Any) -> str:
-    """Why the system is not live, or an empty string.
+    """Heal the faults and check that clients are served. Return why they are not, or an empty string.
 
-    It has to serve twice. First, if it owes that (:func:`owes_service_apart`), with every node up and under a single
-    fault: one server cut off from the others, wholly or one way, or two halves that share a server. That leaves a
-    majority of servers connected, and clients connected to all of them, and a majority that can talk must serve. Then
-    with everything healed. The final read comes before both, or after them (:mod:`.readback`).
+    There are up to two checks. The first applies only if :func:`owes_service_apart` is true. Every node is up, and
+    there is one partition: a server is cut off in one or both directions, or two halves share one server. A majority of
+    the servers stays connected and the clients reach all servers, so the system must serve. The second check runs with
+    everything healed. The final read comes before both checks or after both (:mod:`.readback`).
     """
     allowed = timing_of(trial, family).liveness
 
-    def unserved(late: int, although: str) -> str:
-        told = f"{late} of {trial.workload.clients} clients were not served within {allowed / 1e9:g} s"
-        return f"{told} although {although}{remedy(trial, family)}"
+    def failure(late: int, although: str) -> str:
+        finding = f"{late} of {trial.workload.clients} clients were not served within {allowed / 1e9:g} s"
+        return f"{finding} although {although}{remedy(trial, family)}"
 
     ground.heal()
     if comes_first(trial, family) and not read_back(ground, trial, family):
-        return unserved(trial.workload.clients, "every node was up and connected")
+        return failure(trial.workload.clients, "every node was up and connected")
     if owes_service_apart(trial, family, server_config, ground.fired):
         rng = Random(f"{trial.seed}/liveness")
         shape = rng.choice(SHAPES)
@@ -104,10 +105,10 @@ def liveness(ground: Ground, trial: Trial, family: Family, server_config: Any) -
         late = ground.unserved()
         ground.heal()
         if late and not (family.backpressure and ground.marked(family.backpressure)):
-            return unserved(late, f"a majority was up and connected ({ground.fired[-1]['detail']})")
+            return failure(late, f"a majority was up and connected ({ground.fired[-1]['detail']})")
     late = 0 if ground.stopped else ground.unserved()
     if late:
-        return unserved(late, "every node was up and connected")
+        return failure(late, "every node was up and connected")
     if not comes_first(trial, family):
         read_back(ground, trial, family)
     if family.opinions is not None and not ground.stopped:
@@ -116,7 +117,10 @@ def liveness(ground: Ground, trial: Trial, family: Family, server_config: Any) -
 
 
 def liveness_verdict(trial: Trial, dead: str) -> Verdict:
-    """The verdict for what :func:`liveness` returned. It examined each client, unless it was given no time at all."""
+    """Turn ``dead``, the text that :func:`liveness` returned, into a verdict that counts the clients as examined.
+
+    The verdict does not apply if the trial allows no time for the liveness phase.
+    """
     if trial.liveness <= 1:
         return inapplicable("liveness", "the trial has no liveness phase")
     clients = trial.workload.clients
@@ -124,20 +128,24 @@ def liveness_verdict(trial: Trial, dead: str) -> Verdict:
 
 
 def handler_verdict(crashes: Sequence[str], nodes: int) -> Verdict:
-    """The verdict on the exceptions that the handlers of so many nodes raised."""
+    """Return the verdict on the exceptions that handlers raised. ``nodes`` is the number of nodes examined."""
     reason = "; ".join(crashes[:3])
     return Verdict(name="no_handler_crash", verdict="invalid" if crashes else "valid", reason=reason, examined=nodes)
 
 
 def last_rest(trial: Trial, lingers_s: float) -> int:
-    """ns for which a run goes on without load; longer on a slow network, where a late message is not a lost one."""
+    """Return the nanoseconds for which a run continues without load.
+
+    The time is longer on a slow network, so that a late message is not mistaken for a lost one.
+    """
     return QUIET + max(QUIET, HOPS * (long_delay(trial.network) + trial.distance // 2)) + round(lingers_s * 1e9)
 
 
 def retries_rest(trial: Trial, timing: Timing) -> int:
-    """ns for servers with long timeouts to finish what they retry in silence, as a participant that is in doubt.
+    """Return the nanoseconds that servers with long timeouts need to finish their background retries.
 
-    A live run pays for every second, so it waits for a retry and its consequences only, unless retries can be lost.
+    An example is a participant that asks again for the outcome of a transaction. Waiting costs real time in a live run,
+    so it waits only for one retry and its consequences, unless the network can lose the retry.
     """
     if timing.server_wait <= QUIET:
         return 0
@@ -145,7 +153,7 @@ def retries_rest(trial: Trial, timing: Timing) -> int:
 
 
 def awaited(trial: Trial, family: Family) -> tuple[str, ...]:
-    """The models that a run may have to satisfy by its end. Its record settles that only when it is over."""
+    """Return the :data:`EVENTUAL` models that may apply to the run. Which ones do is known only when it is over."""
     return tuple(filter(EVENTUAL.match, claims.promised(trial, family, ())))
 
 
@@ -159,13 +167,17 @@ def end_quietly(
     *,
     always: bool = False,
 ) -> bool:
-    """Let messages under way arrive, ``always`` or where a model judges events: an earlier end never shows a loss.
+    """Keep running without load, so that messages in flight can arrive before the run is judged.
 
-    The run goes on, up to its time for liveness, while ``pending`` says that a node has reported work to come
-    (:class:`protocols.events.Pending`) within so many ns. ``timing``: the trial's derived times, if it has any.
+    This happens if ``always`` is set, or if a model judges events. Without the wait, a lost message could not be
+    distinguished from a late one.
+
+    The wait is extended, up to the time limit for liveness, while ``pending(ns)`` is true. That means that a node has
+    reported unfinished work (:class:`protocols.events.Pending`) in the last ``ns`` nanoseconds. ``timing`` holds the
+    trial's derived timeouts, if it has any.
 
     Returns:
-        Whether there was time for that.
+        Whether the run waited, and for long enough.
     """
     from ..checkers.registry import model_named
 
@@ -177,7 +189,7 @@ def end_quietly(
     if timing is not None and any(map(EVENTUAL.match, judging)):
         wanted = retries_rest(trial, timing)
         rest = max(rest, min(wanted, allowed))
-        enough = rest >= min(wanted, timing.server_wait)  # else what is missing may be yet to come
+        enough = rest >= min(wanted, timing.server_wait)  # otherwise a missing event may still be on its way
     ground.rest(rest)
     for _ in range(0, allowed, QUIET):
         if ground.stopped or not pending(2 * QUIET):

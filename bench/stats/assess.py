@@ -1,4 +1,4 @@
-"""From what a runtime hands back to a result: figures, checks, and whether the trial means anything at all."""
+"""Turns the record of a run into a result: computes its metrics, runs its checks, and decides whether it is void."""
 
 from __future__ import annotations
 
@@ -60,9 +60,9 @@ from .void import vacuous as vacuous
 Check = Callable[[History, float], Verdict]
 
 HARNESS_BOUND = 0.9
-"""Share of the null protocol's message rate above which a result measures the harness."""
+"""A trial that reaches this share of the null protocol's message rate is limited by the harness."""
 NULL_MESSAGES = 2
-"""Messages per operation of the null protocol: a request and its answer."""
+"""Messages per operation of the null protocol: a request and its reply."""
 
 
 def assess(
@@ -73,25 +73,26 @@ def assess(
     *,
     checks: Sequence[Check] | None = None,
 ) -> Result:
-    """Judge one run.
+    """Compute the metrics and the verdict of one run.
 
     Args:
         trial: what was run.
-        record: what the runtime handed back.
+        record: what the runtime recorded.
         family: the protocol.
         provenance: see :func:`bench.provenance.provenance`.
-        checks: functions of (history, budget in s); by default those registered for what the family promises.
+        checks: functions that take a history and a time budget in seconds. The default is the checks of the models that
+            the protocol promises.
 
     Raises:
-        Exception: whatever a check raises; a broken check is the harness' failure, never a verdict.
+        Exception: whatever a check raises. A broken check is a failure of the harness, never a verdict.
     """
-    whole, record = record, from_the_load(trial, record)  # preloading is checked, but not measured
+    with_preload, record = record, from_the_load(trial, record)  # preloading is checked, but not measured
     requests = requests_of(trial, record)
     history, warmup, end = record.history, requests.start, requests.end
     faults = tuple(sorted(record.faults, key=lambda fault: fault.start))
     counted, times, rate = requests.operations(), latencies(requests), throughput(requests)
     connected = requests.history.take(~requests.connecting)
-    # An election that only the harness's repair made possible is no recovery.
+    # An election does not count as a recovery if it happened only after the harness healed the faults.
     seen_until = requests.repair if requests.repaired.any() else NEVER
     marks = [mark for mark in record.marks if mark.at < seen_until]
     leaders = [(at, node) for at, node in record.leaders if at < seen_until]
@@ -100,21 +101,23 @@ def assess(
     if gap is not None and is_program(trial.protocol):  # Maelstrom's default load is so light that it has long pauses
         gap = outage.if_a_client_waited(gap, history)
     acknowledged = int(np.count_nonzero(history.outcome == OK))
-    of_workload = acknowledged - record.final_reads
-    per_operation = (record.messages_server - record.final_messages) / of_workload if of_workload else None
-    found, hindrance = all_verdicts(trial, whole, family, checks), machine.hindrance(trial, record)
-    verdicts = machine.excuse(found, hindrance.text)
-    more = beyond(trial.workload, family, promised(trial, family))
+    workload_operations = acknowledged - record.final_reads
+    per_operation = (
+        (record.messages_server - record.final_messages) / workload_operations if workload_operations else None
+    )
+    raw_verdicts, hindrance = all_verdicts(trial, with_preload, family, checks), machine.hindrance(trial, record)
+    verdicts = machine.excuse(raw_verdicts, hindrance.text)
+    extra_models = beyond(trial.workload, family, promised(trial, family))
     measured = {
-        model: machine.excuse(judged(whole, model, trial.check_budget_s), hindrance.text)
-        for model in dict.fromkeys((*trial.measure, *more))
+        model: machine.excuse(judged(with_preload, model, trial.check_budget_s), hindrance.text)
+        for model in dict.fromkeys((*trial.measure, *extra_models))
     }
     void: Void | None
-    if excused_reason := machine.why_void(found, hindrance.text):
+    if excused_reason := machine.why_void(raw_verdicts, hindrance.text):
         void = Void(excused_reason, hindrance.cause)
     elif misplaced := misplaced_leader(trial, record.leaders):
         void = Void(misplaced)
-    elif unwritten := not_preloaded(trial, whole):
+    elif unwritten := not_preloaded(trial, with_preload):
         void = Void(unwritten)
     else:
         void = why_void(trial, record, family, counted, gap, metrics.get("refused_requests", 0))
@@ -124,10 +127,10 @@ def assess(
     if trial.workload.script and trial.workload.kind == "lock":
         gap = None  # the time between a few scripted holds is their work, not an outage
     write_outage, read_outage = (None, None) if gap is None else client_outages(requests)
-    unproven = vacuous(whole.history, family, trial.workload)
-    word = _verdict(verdicts, unproven=void is not None or not counted.ok or unproven is not None)
+    unproven = vacuous(with_preload.history, family, trial.workload)
+    overall = _overall_verdict(verdicts, unproven=void is not None or not counted.ok or unproven is not None)
     happened = happened_in(trial, record, family)
-    harm = harm_of(trial, family, whole.history, lambda: events_of(record), happened, record.discarded)
+    harm = harm_of(trial, family, with_preload.history, lambda: events_of(record), happened, record.discarded)
     harm = machine.without_unarrived(harm, bool(excused_reason), by_name(verdicts))
     result = Result(
         metrics_version=METRICS_VERSION,
@@ -156,7 +159,7 @@ def assess(
         recovery_s=recovery.recovery(marks, faults, leaders, family.recovery, history, record.lives),
         recoveries=recovery.recoveries(marks, faults, leaders, family.recovery, connected, warmup, end, record.lives),
         fault_phases=fault_phases(requests) if trial.nemesis is None else None,
-        steady_s=_steady(connected, min([end, *(fault.start for fault in faults)])),
+        steady_s=_steady_since_s(connected, min([end, *(fault.start for fault in faults)])),
         messages=Messages(
             server=record.messages_server,
             client=record.messages_client,
@@ -169,13 +172,13 @@ def assess(
         void_cause=void.cause if void else "",
         hindrance=hindrance.text if excused_reason else "",
         unproven="" if void else unproven or "",
-        verdict=word,
+        verdict=overall,
         checks=by_name(verdicts),
         examined={each.name: each.examined for each in verdicts if each.examined},
         not_applicable=not_applicable(verdicts) | withdrawn(trial, family, happened),
         violations=tuple(verdict for verdict in verdicts if verdict.verdict == "invalid"),
         harm=harm,
-        harm_reason="" if word == "invalid" else allowed_because(trial, family, harm, happened),
+        harm_reason="" if overall == "invalid" else allowed_because(trial, family, harm, happened),
         happened=happened,
         trace_hash=record.trace_hash,
         events=record.events,
@@ -183,8 +186,8 @@ def assess(
         leader_hit=recovery.leader_hit(faults, record.leaders),
         detection=detection.quality(record, trial.nodes, warmup, end) if family.opinions is not None else None,
         coverage=dict(sorted(Counter(mark.name for mark in record.marks).items())),
-        measured={model: _holds(some) for model, some in measured.items()},
-        figures=_figures([*verdicts, *(each for some in measured.values() for each in some)], record)
+        measured={model: _measured_verdict(some) for model, some in measured.items()},
+        figures=_named_metrics([*verdicts, *(each for some in measured.values() for each in some)], record)
         | skew_figures(trial, record, family)
         | figures(history, kind_of(trial.workload, family)),
         metrics=metrics,
@@ -194,7 +197,7 @@ def assess(
         costs=record.costs,
         projection=project(record.costs),
         bias=record.bias,
-        clock=_clock(record),
+        clock=_clock_report(record),
         time_series=time_series(history, end),
         timeline=timeline(requests.history, end, 0.0 if gap is None else gap.unavailable),
         histograms=histograms(requests, client_regions(trial)),
@@ -210,8 +213,8 @@ def assess(
     return result if record.floor is None else with_floor(result, record.floor)
 
 
-def _steady(history: History, until: int) -> float | None:
-    """When response times had become steady, before anything was wrong."""
+def _steady_since_s(history: History, until: int) -> float | None:
+    """Return the second from which response times were steady. ``until`` is the first fault or the load's end."""
     found = steady_from(history, until)
     if found is None:
         return None
@@ -219,7 +222,7 @@ def _steady(history: History, until: int) -> float | None:
 
 
 def failed(trial: Trial, error: str, provenance: dict[str, Any], took_s: float = 0.0) -> Result:
-    """The row of a trial that the harness could not finish: no figures, verdict ``unknown``, and the error."""
+    """Return the result of a trial that the harness could not finish: the error, no metrics, verdict ``unknown``."""
     return Result(
         metrics_version=METRICS_VERSION,
         protocol=trial.protocol,
@@ -247,8 +250,8 @@ def failed(trial: Trial, error: str, provenance: dict[str, Any], took_s: float =
     )
 
 
-def _clock(record: RunRecord) -> ClockReport | None:
-    """How clocks differed, with what that costs."""
+def _clock_report(record: RunRecord) -> ClockReport | None:
+    """Return the report on the hosts' clocks, with how much their uncertainty weakens the checks."""
     if record.clock is None:
         return None
     lost = power_lost(record.history)
@@ -261,13 +264,13 @@ def _clock(record: RunRecord) -> ClockReport | None:
 def all_verdicts(
     trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None = None
 ) -> list[Verdict]:
-    """What every check says of a run: those of the promised models, or else ``checks``, and those of the runtime."""
+    """Return the verdicts of the promised models (or of ``checks``, if given) and those of the runtime."""
     of_runtime = [_unless_overloaded(each, trial, record) for each in excused(trial, family, record)]
     return [*_run_checks(trial, record, family, checks), *of_runtime, *opinions.judge(trial, record, family)]
 
 
 def _unless_overloaded(verdict: Verdict, trial: Trial, record: RunRecord) -> Verdict:
-    """A system that is still working off its backlog misses the deadline for liveness, but breaks no promise."""
+    """Change a liveness violation to ``unknown`` if the system was overloaded, since a backlog explains the delay."""
     if verdict.name != "liveness" or verdict.verdict != "invalid" or not overloaded(trial, record):
         return verdict
     reason = "the system was overloaded, and had not worked off its backlog in time; lower --rate"
@@ -276,32 +279,34 @@ def _unless_overloaded(verdict: Verdict, trial: Trial, record: RunRecord) -> Ver
 
 def _run_checks(trial: Trial, record: RunRecord, family: Family, checks: Sequence[Check] | None) -> list[Verdict]:
     if checks is not None:
-        return [verdict for check in checks for verdict in timed(_alone(check, record.history, trial.check_budget_s))]
+        return [
+            verdict for check in checks for verdict in timed(_bind_check(check, record.history, trial.check_budget_s))
+        ]
     models = () if record.cut_short else promised(trial, family, happened_in(trial, record, family))
     return [verdict for model in models for verdict in judged(record, model, trial.check_budget_s)]
 
 
-def _alone(check: Check, history: History, budget_s: float) -> Callable[[], list[Verdict]]:
+def _bind_check(check: Check, history: History, budget_s: float) -> Callable[[], list[Verdict]]:
     return lambda: [check(history, budget_s)]
 
 
 def judged(record: RunRecord, model: str, budget_s: float) -> list[Verdict]:
-    """What a model says of a run: of what its clients saw, or of what its nodes emitted."""
+    """Check a run against one model, which examines either the clients' history or the nodes' events."""
     return verdicts_of(record.history, lambda: events_of(record), model, budget_s)
 
 
-def _holds(verdicts: Iterable[Verdict]) -> Word:
-    """Whether a model that is only measured holds. That is unknown if its check had nothing to examine."""
+def _measured_verdict(verdicts: Iterable[Verdict]) -> Word:
+    """Return whether a model holds that is measured but not promised. It is unknown if nothing was examined."""
     return merge(each.verdict if each.applies else "unknown" for each in verdicts)
 
 
-def _figures(verdicts: Iterable[Verdict], record: RunRecord) -> dict[str, float]:
+def _named_metrics(verdicts: Iterable[Verdict], record: RunRecord) -> dict[str, float]:
     named = {f"{each.name}.{name}": value for each in verdicts for name, value in each.figures.items()}
     return dict(sorted({**named, **record.figures}.items()))
 
 
 def by_name(verdicts: Iterable[Verdict]) -> dict[str, str]:
-    """The verdict of each check that applied. Two under one name (an invariant broken twice) are merged."""
+    """Map each check that applied to its verdict. Verdicts that have the same name are merged."""
     words: dict[str, str] = {}
     for verdict in verdicts:
         if verdict.applies:
@@ -309,8 +314,8 @@ def by_name(verdicts: Iterable[Verdict]) -> dict[str, str]:
     return words
 
 
-def _verdict(verdicts: Iterable[Verdict], *, unproven: bool) -> Word:
-    """Merged; a trial that is void, or in which nothing could fail, is never ``valid``, but a violation remains one."""
+def _overall_verdict(verdicts: Iterable[Verdict], *, unproven: bool) -> Word:
+    """Merge the verdicts. An ``unproven`` trial (void, or one that could not fail) is at best ``unknown``."""
     merged = merge(verdict.verdict for verdict in verdicts)
     return "unknown" if unproven and merged == "valid" else merged
 
@@ -322,17 +327,17 @@ def harness_bound(
     link: Literal["tcp", "ray", "packets"] = "tcp",
     clients: int | None = None,
 ) -> bool:
-    """Whether a closed loop exchanged messages at 90% or more of the null protocol's rate within one host.
+    """Return whether a closed loop reached 90% of the message rate that the null protocol has on one host.
 
-    Both have one generator, the same kind of links and the same number of clients. A trial that waits for a network
-    stays far below that rate.
+    The two are compared with one generator, the same kind of link and the same number of clients. A trial that waits
+    for a network stays far below that rate.
 
     Args:
         throughput: acknowledged operations/s.
         per_operation: messages per acknowledged operation; None without any operation.
-        floor: of the trial's hosts.
+        floor: the floor of the trial's hosts.
         link: the kind of link that carried the trial's messages.
-        clients: of the trial; None for as many as the floor was measured with.
+        clients: the trial's number of clients. None means the number with which the floor was measured.
     """
     null = 0.0 if floor is None else floor.null_over(link, clients)
     if per_operation is None or null <= 0:
@@ -341,7 +346,7 @@ def harness_bound(
 
 
 def with_floor(result: Result, floor: Floor) -> Result:
-    """A result with a floor that was measured beside it, and marked if the harness bounds it.
+    """Attach the floor to a result, and mark the result if the harness limited it.
 
     The null protocol has one server and one generator, so it is compared with single processes, never with their sum.
     The harness bounds a trial whose busiest process handled 90% of the null protocol's peak rate of messages. It also

@@ -8,16 +8,12 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE, THROUGHPUT
 from ..stats.held_up import LONGEST, TAIL, TYPICAL, Delay, delays
 from ..trial import Result
 from ..trial.capacity import CAPACITY
 from .metrics import Measure, measure
-
-if TYPE_CHECKING:
-    import pandas as pd
 
 SHARE = 0.2
 """A delay matters from this share of the time that it may have lengthened."""
@@ -55,24 +51,6 @@ def disturbances_of(trials: Sequence[Result], metric: Measure) -> list[Delay | N
 def delay_s(delay: Delay, metric: Measure) -> float:
     """The length of a delay that concerns this metric: its median, its 99th percentile or the longest."""
     return delay.of(_AT_RISK[metric.built_in][0])
-
-
-def disturbed(rows: pd.DataFrame, metric: str) -> pd.Series[bool]:
-    """The rule of :func:`disturbances_of` for rows of a sweep's frame, which may belong to several cells.
-
-    A frame does not say whether the loop was closed, so where the trials are at hand, use that function.
-    """
-    import pandas as pd
-
-    column, time = _AT_RISK.get(metric, ("", ""))
-    if column not in rows or time not in rows:
-        return pd.Series(False, index=rows.index)
-    times = pd.to_numeric(rows[time])
-    if metric in (OUTAGE, LONGEST_OUTAGE) and "unavailable_resolution_s" in rows:  # the bound of an undetected one
-        times = times.mask(times == 0, rows["unavailable_resolution_s"])
-    cells = [rows[name] for name in ("cell", "runtime") if name in rows]
-    usual = times.groupby(cells).transform("median") if cells else pd.Series(times.median(), index=rows.index)
-    return rows[column] > usual.map(lambda each: _limit_s(column, each))
 
 
 def _limit_s(column: str, usual_s: float) -> float:

@@ -1,4 +1,4 @@
-"""The summary of a sweep: its cells, its metrics, and what to choose under each of its conditions."""
+"""Summarizes a sweep: chooses the metrics for its table, and the best setting under each of its conditions."""
 
 from __future__ import annotations
 
@@ -28,23 +28,23 @@ from .outcomes import IN_THE_MEDIAN, outcomes_of
 PARTIAL_OUTAGES = ("write_outage_s", "read_outage_s", LONGEST_OUTAGE)
 BUSIEST = "busiest_node_share"
 HIDDEN = 3.0
-"""A partial outage gets a column from this multiple of the outage of all. Less is the time until the next retry."""
+"""A partial outage gets a column if it exceeds this multiple of the total outage. Retries explain a shorter one."""
 NOTABLE_LOSS = 0.1
-"""From this loss of throughput on, the table shows the fault's own phase, which a whole trial's metrics hide."""
+"""If faults cost at least this share of the throughput, the table also shows metrics for the time of the faults."""
 MOST_COMPUTED = 4
-"""So many of the metrics of a function are in the table."""
+"""The maximum number of metrics that the table shows by default for a sweep with ``compute``."""
 
 
 @dataclass(frozen=True)
 class Summary:
-    """Cells by metrics, and the decisions that follow from them.
+    """The table of a sweep's cells and metrics, and the decisions that follow from it.
 
     Attributes:
         groups: the trials of each cell and runtime. ``group.estimate(measure)`` is one number of the table.
         measures: the metrics that matter in these trials.
-        ranking: those by which settings are ranked, the first one first.
+        ranking: the metrics by which settings are ranked, the most important first.
         goal: what the user asked for with ``--want``.
-        unjudged: its objectives that no cell has a usable value of, which are left out of the ranking.
+        unjudged: the goal's objectives for which no cell has a usable value. They are left out of the ranking.
     """
 
     groups: tuple[Group, ...]
@@ -55,26 +55,26 @@ class Summary:
 
     @cached_property
     def leading(self) -> list[Group]:
-        """The groups that the answer rests on, all of one runtime."""
+        """The groups on which the answer is based. They all have the same runtime."""
         return leading(self.groups)
 
     @cached_property
     def decisions(self) -> tuple[Decision, ...]:
-        """One for each combination of conditions under which there are settings to choose from, or a bound to meet."""
+        """One decision for each combination of conditions that has several settings or a bound to meet."""
         return self.decisions_in(self.leading[0].runtime) if self.leading else ()
 
     @cached_property
     def simulated(self) -> tuple[Decision, ...]:
-        """Where the answer rests on live trials, the decisions that the simulated ones give by themselves."""
+        """The decisions from the simulated trials alone, if the answer is based on live trials."""
         return self.decisions_in("sim") if self.leading and self.leading[0].runtime != "sim" else ()
 
     def decisions_in(self, runtime: str) -> tuple[Decision, ...]:
-        """The decisions that the trials of one runtime give. Live and simulated trials are never pooled."""
+        """Return the decisions from the trials of one runtime. Live and simulated trials are never pooled."""
         # Void cells take part, so that a setting that failed under one condition is not recommended under all.
         cells = [group for group in self.groups if group.runtime == runtime]
         conditions = conditions_of(cells)
         if self.goal.order and cells and len(conditions) == len(cells[0].point):
-            conditions = ()  # objectives ask to search the conditions, such as for the highest rate
+            conditions = ()  # every axis is a condition, so the goal chooses among them, such as the highest rate
         parts = [part for part in split_by(conditions, cells) if len(part) > 1 or self.goal.bounds]
         return tuple(
             decide({name: part[0].point[name] for name in conditions}, part, self.ranking, self.goal, len(parts))
@@ -83,9 +83,9 @@ class Summary:
 
     @property
     def winner(self) -> Group | None:
-        """The cell that leads, also if it is alone or the answer is not decided (see :attr:`form`).
+        """The best cell, even if it is the only one or the answer is not decided (see :attr:`form`).
 
-        It is None if every cell was set aside, or if conditions are axes, so that there may be several.
+        It is None if every cell was excluded, or if there are several conditions, each with its own best cell.
         """
         if not self.decisions and len(self.leading) == 1:
             return decide({}, self.leading, self.ranking, self.goal).winner
@@ -93,9 +93,9 @@ class Summary:
 
     @property
     def form(self) -> Form | None:
-        """``decided``, ``equal`` or ``undecided``; None without settings to choose from.
+        """``decided``, ``equal`` or ``undecided``, or None if there are no settings to choose from.
 
-        Under several conditions, it is the weakest of their forms.
+        With several conditions, it is the least conclusive of their forms.
         """
         forms = {each.form for each in self.decisions if len(each.groups) > 1}
         weakest: tuple[Form, ...] = (UNDECIDED, EQUAL, DECIDED)
@@ -108,23 +108,25 @@ class Summary:
 
 
 def summarize(result: SweepResult) -> Summary:
-    """The summary of a sweep, with a script or without one."""
-    described, groups = result.description, groups_of(result)
+    """Return the summary of a sweep, whether or not it has a script."""
+    description, groups = result.description, groups_of(result)
     trials = [each for group in groups for each in group.trials]
-    own = [described.metric] * (not described.command and described.metric != OUTAGE)
-    measured = {name for each in trials for name in (*each.figures, *each.unmeasured)} if described.want else ()
-    goal = goal_of(described.want, measured)
-    measures = measures_of(groups, [*own, *goal.columns.values(), *described.shown])
+    script_metric = [description.metric] * (not description.command and description.metric != OUTAGE)
+    measured = {name for each in trials for name in (*each.figures, *each.unmeasured)} if description.want else ()
+    goal = goal_of(description.want, measured)
+    measures = measures_of(groups, [*script_metric, *goal.columns.values(), *description.shown])
     measures = tuple(goal.measure(each.name, trials) for each in measures)
     wanted = [goal.measure(goal.columns[key], trials) for key in goal.order]
     unjudged = [each for each in wanted if all(each.cost(group.estimate(each)) == math.inf for group in groups)]
-    default = [goal.measure(name, trials) for name in dict.fromkeys([*own, *_ranking(trials, measures)])]
+    default = [
+        goal.measure(name, trials) for name in dict.fromkeys([*script_metric, *_default_ranking(trials, measures)])
+    ]
     ranking = [each for each in wanted if each not in unjudged] or default
     return Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged))
 
 
 def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Measure, ...]:
-    """The standard metrics, ``more`` columns of the frame, and each harm that happened."""
+    """Return the table's metrics: the standard ones, the columns in ``more``, and each kind of harm that occurred."""
     trials = [each for group in groups for each in group.trials]
     more = columns_named(more, trials)
     if any(each.protocol for each in trials):
@@ -138,8 +140,8 @@ def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Meas
         names += [f"during_{THROUGHPUT}", "during_p99_s"] * surged
         names += [LOSS, "during_p50_s"] * any(map(_loses_throughput, groups))
         names += [CATCH_UP] * any(CATCH_UP in each.metrics for each in trials)
-        names += _declared(trials)
-        names += [name for name in IN_THE_MEDIAN if name not in (UNSERVED, *more) and _sets_aside(groups, name)]
+        names += _workload_metrics(trials)
+        names += [name for name in IN_THE_MEDIAN if name not in (UNSERVED, *more) and _separates_cells(groups, name)]
         names += [UNSERVED] * any(each.latency_s.censored for group in groups for each in group.counted)
     else:
         computed = dict.fromkeys(name for each in trials for name in each.figures if "." not in name)
@@ -149,15 +151,15 @@ def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Meas
     return tuple(script_measure(name, trials) for name in dict.fromkeys(names))
 
 
-def _sets_aside(groups: Sequence[Group], column: str) -> bool:
-    """Whether the median trial of some cells has this bad outcome, and that of others has not."""
+def _separates_cells(groups: Sequence[Group], column: str) -> bool:
+    """Return whether the median trial has this bad outcome in some cells but not in others."""
     if not any(each.metrics.get(column) for group in groups for each in group.trials):
         return False
     return len({outcomes_of(group.trials)[column] for group in groups}) > 1
 
 
-def _declared(trials: Sequence[Result]) -> list[str]:
-    """The metrics that are the purpose of the trials' workload, as far as they were measured."""
+def _workload_metrics(trials: Sequence[Result]) -> list[str]:
+    """Return the measured metrics by which the workload asks to be ranked, if all trials agree on them."""
     specs = {(each.protocol, each.spec.workload.kind): each.spec for each in trials}.values()
     try:
         declared = {kind_of(spec.workload, load_family(spec.protocol)).ranked_by for spec in specs}
@@ -167,7 +169,7 @@ def _declared(trials: Sequence[Result]) -> list[str]:
 
 
 def _loses_throughput(group: Group) -> bool:
-    """Whether in most trials the throughput fell during the faults, in a closed loop by more than chance explains."""
+    """Return whether throughput fell during the faults in most trials. In a closed loop, the fall must exceed noise."""
 
     def loses(trial: Result) -> bool:
         phases = trial.fault_phases
@@ -184,7 +186,7 @@ def _loses_throughput(group: Group) -> bool:
 
 
 def _hides_outage(group: Group, column: str) -> bool:
-    """Whether in most trials some requests waited much longer than the outage of all says."""
+    """Return whether, in most trials, some requests waited much longer than the total outage lasted."""
 
     def hides(trial: Result) -> bool:
         part, whole, longest = (measure(name).read(trial) for name in (column, OUTAGE, LONGEST_OUTAGE))
@@ -195,17 +197,21 @@ def _hides_outage(group: Group, column: str) -> bool:
     return 2 * sum(map(hides, group.counted)) > len(group.counted)
 
 
-def _ranking(trials: Sequence[Result], measures: Sequence[Measure]) -> list[str]:
-    """Capacity, the longest outage, throughput where the system sets it, and latency; a function's first metric."""
+def _default_ranking(trials: Sequence[Result], measures: Sequence[Measure]) -> list[str]:
+    """Return the metrics that rank the settings if the user gives no goal.
+
+    A sweep with ``compute`` uses its first metric, and a workload may declare its own. A capacity search uses capacity
+    and then the outage. Other sweeps use the outage, then throughput in a closed loop, then latency.
+    """
     if not any(each.protocol for each in trials):
         return [each.name for each in measures[:1]]
-    if declared := _declared(trials):
+    if declared := _workload_metrics(trials):
         return declared
     names = [each.built_in for each in measures]
     outage = [name for name in (LONGEST_OUTAGE, OUTAGE) if name in names][:1]
     closed = all(each.spec.workload.closed for each in trials)
-    # Where two cells leave so many requests unserved that both have no p99, their shares still differ.
+    # If two cells leave too many requests unserved to have a p99, the share of unserved requests ranks them.
     latency = ["p99_s", *[UNSERVED] * (UNSERVED in names), "p50_s"]
-    if CAPACITY in names:  # each cell's latency is that at its own capacity, so it would favour the slower cell
+    if CAPACITY in names:  # latency is measured at each cell's own capacity, which favours the slower cell
         return [CAPACITY, *outage]
     return [*outage, *[THROUGHPUT] * closed, *latency]

@@ -1,12 +1,10 @@
-"""The sweep API: a question, a grid, a trial per cell, and what to conclude from the results."""
+"""The sweep API: a sweep declares a question, a grid of cells, the trial of each cell, and how to conclude."""
 
 from __future__ import annotations
 
 import math
-import os
 import shlex
 import sys
-import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -17,23 +15,13 @@ import msgspec
 from .. import limits, waiting
 from ..bundle.functions import name_of
 from ..durations import FromFile
-from ..durations.settings import echo, given, read_lines
+from ..durations.settings import given, read_lines
 from ..errors import (
-    EXIT_HARNESS,
-    EXIT_THRESHOLD,
-    EXIT_USAGE,
-    EXIT_VALID,
-    HarnessError,
     Refused,
     UsageError,
-    storage_exit,
     unknown_name,
-    worst_exit,
 )
-from ..execution.runner import stop_on_sigterm
 from ..execution.worker import COMPUTED, ENTRY, THEN
-from ..literal import escaped_output
-from ..report.conclusions import concluded
 from ..results import mirror
 from ..results.evidence import limit_in_bytes
 from ..results.grid import Build, Cell, Point, calibrated, check_names, expand, override, resolve
@@ -42,79 +30,83 @@ from ..results.store import Description, RunFolder, Skipped
 from ..runtime.calibration import Calibration, Service, check_service, kept
 from ..stats.knee import Saturation
 from ..stats.looks import Precision
-from ..summary import summarize
 from ..summary.goals import goal_of
 from ..summary.metrics import column_of
 from ..summary.thresholds import Threshold
 from ..trial import Result
 from ..units import plural
-from . import publishing, race, resuming
+from . import race, resuming
 from .computed import trial_of
-from .dryrun import dry_run
-from .explain import refusal
+from .dryrun import dry_run as dry_run
+from .executing import EXIT_INTERRUPTED as EXIT_INTERRUPTED
+from .executing import REPORT_S as REPORT_S
+from .executing import execute as execute
+from .executing import process_start as process_start
 from .faults import FaultAxes, of_script
-from .phases import Phases, how_to_resume, stopped_before_report
-from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by, typed_name
+from .phases import Phases
+from .preparing import check_cells, check_installed, check_resumed, check_rights, script_name, stated_by
 from .runtimes import as_asked, check_live
 from .skipping import skipped_of
 
 if TYPE_CHECKING:
     from ..trial.record import RunRecord
 
-EXIT_INTERRUPTED = 130
-REPORT_S = 12.0
-"""Of a budget, kept for the report; of a small budget, a tenth."""
-
 
 @dataclass(frozen=True)
 class Sweep:
-    """A sweep, as a script declares it.
+    """The declaration of a sweep.
 
     Attributes:
-        name: the start of the name of the run's folder.
-        question: what it asks, as one sentence.
-        grid: axis -> values, or the name of a preset (``"@lan-to-wan"``, :mod:`bench.trial.presets`); names ending in
-            ``_s`` hold seconds, ranges are tuples. The last axis varies fastest.
-        trial: called with one value of each axis by name, returns the trial of that cell. Its runtime and seed are
-            filled in by the sweep. A parameter ``seed`` without a default gets that, for trials that differ by it in
-            more than chance. A trial that says ``runtime="ray"`` is never simulated: its seeds run live.
-        seeds: simulated trials per cell. With a budget, more follow round-robin until it is spent.
-        precision: instead of a number of seeds, how narrow the interval of each cell must become.
-        saturation: after the grid, bisect from the values of ``rate`` to the highest that keeps a latency bound.
-        live: live trials per cell, one after the other and never beside simulation.
-        budget_s: seconds of wall time in total, with everything; None for as long as it takes.
+        name: the prefix of the name of the run's folder.
+        question: the question that the sweep answers, as one sentence.
+        grid: maps each axis to its values, or to the name of a preset (``"@lan-to-wan"``, :mod:`bench.trial.presets`).
+            An axis whose name ends in ``_s`` holds seconds, and a range is a tuple. The last axis varies fastest.
+        trial: returns the trial of a cell, given the cell's value of each axis as keyword arguments. The sweep fills in
+            the trial's runtime and seed. If the function has a parameter ``seed`` without a default, it also receives
+            the seed, so that it can derive settings from it. A trial with ``runtime="ray"`` is never simulated: its
+            seeds run live.
+        seeds: the number of simulated trials per cell. With a budget, more seeds run round-robin until it is spent.
+        precision: how narrow the confidence interval of each cell must become. It replaces a fixed number of seeds.
+        saturation: after the grid has run, bisect between the values of ``rate`` to find the highest rate that meets a
+            latency bound.
+        live: the number of live trials per cell. They never run at the same time as simulated trials.
+        budget_s: the limit on the total wall time, in seconds. None means no limit.
         metric: the column by which cells are ranked first, lowest best; ``--want "highest NAME"`` reverses that. It is
             also shown while the sweep runs.
-        thresholds: bounds on the median of each cell. Missing one gives exit code 4.
-        conclude: what follows from the result, in words and plots.
-        service: ``default`` service times, the same on every machine, or those ``calibrated`` from the last floor of
-            this one; a sweep that is resumed keeps those it began with.
-        biases: sentences on what could mislead, for the report.
+        thresholds: bounds on the median of each cell. If one is missed, the exit code is 4.
+        conclude: turns the result into an answer, with text and plots.
+        service: the service times of simulated trials. ``default`` times are the same on every machine, and
+            ``calibrated`` ones come from the last floor measured on this machine. A resumed sweep keeps the times that
+            it began with.
+        biases: sentences for the report about what could make the results misleading.
         entry: the function that runs a trial, as ``module:function``.
-        measure: further metrics of each trial, from its result and its record: columns like any other, so a metric, a
-            threshold or a panel may name them.
-        compute: instead of ``trial``, where nothing runs: the metrics of a cell, called with its values and ``seed`` by
-            name.
-        where: which combinations of the grid are cells, called with one value of each axis by name; None: all.
-        parts: for a study of several parts, which the axis ``part`` names: the axes that only some of them have. In the
-            others ``trial`` is called without them.
-        live_where: which cells have live trials, called like ``where``; None: all.
-        enough: the most simulated trials that a cell has a use for, called like ``where``; None: as many as asked for.
-        renamed: former options of the script's command line -> the axis or option that does the same.
-        named: axes whose values are names, of which the grid has all there are: another is refused before any work.
-        files: axes that take a file of measured pauses, stalls, syncs or job lengths, and how.
-        axes: axis -> what it means, in full sentences, for ``--help``.
-        waits: which cells' trials of a real system mostly wait for its timeouts, called like ``where``. Several of
-            them run at once on one machine, so their response times mean little. The other cells follow, one at a time.
+        measure: computes additional metrics from the result and the record of each trial. They become ordinary columns,
+            which ``metric``, a threshold or a panel may name.
+        compute: replaces ``trial`` in a sweep that runs no protocol. It returns the metrics of a cell, given the cell's
+            values and ``seed`` as keyword arguments.
+        where: returns whether a combination of values, given as keyword arguments, is a cell. None keeps them all.
+        parts: for a sweep with an axis ``part``, maps a part to those of its axes that not all parts have. In a part
+            that lacks such an axis, ``trial`` is called without it.
+        live_where: returns whether a cell has live trials, and is called like ``where``. None means all cells.
+        enough: returns the maximum number of simulated trials for a cell, and is called like ``where``. None means no
+            maximum.
+        renamed: maps each former option of the script's command line to the axis or option that replaces it.
+        named: axes that accept only the names listed in the grid. Any other value is refused before a trial runs.
+        files: maps each axis that accepts a file of measured pauses, stalls, syncs or job lengths to how the file is
+            read.
+        axes: maps an axis to its description for ``--help``, in full sentences.
+        waits: returns whether a cell's trials spend most of their time waiting for the timeouts of a real system, and
+            is called like ``where``. Several such trials run at once on one machine, so their response times mean
+            little. The other cells follow, one at a time.
         faults: faults to add to every trial, written as for ``bench run --fault``, which replaces them. A
             placeholder such as ``{delay}`` takes the values of the axis of that name, which ``trial`` does not receive.
             Times, such as ``"10ms"``, are stored as seconds under ``delay_s``. Unless ``trial`` takes it, an axis
             ``fault`` holds whole faults, or ``"none"``.
         stated: sentences that the report's first screen shows.
-        live_instead: of a sweep with ``compute``, a command that measures the same thing on actors.
-        command, fixed: of a sweep without a script, its command line and the part of it that all trials share.
-        conditions: axes by which ``trial`` itself varies the faults. No value of them is ever recommended.
-        variants: of a sweep without a script, the labels of ``--variant`` among the values of ``protocol``.
+        live_instead: for a sweep with ``compute``, a command that measures the same thing on actors.
+        command, fixed: for a sweep without a script, its command line, and the part of it that all trials share.
+        conditions: axes through which ``trial`` itself varies the faults. Their values are never recommended.
+        variants: for a sweep without a script, the values of the axis ``protocol`` that are labels of ``--variant``.
     """
 
     name: str
@@ -153,7 +145,7 @@ class Sweep:
 
     @property
     def runs(self) -> str:
-        """What the workers call for each trial."""
+        """The name of the function that the workers call for each trial."""
         if self.compute is not None:
             return f"{COMPUTED}{THEN}{name_of(self.compute)}"
         return self.entry if self.measure is None else f"{self.entry}{THEN}{name_of(self.measure)}"
@@ -162,14 +154,14 @@ class Sweep:
         return FaultAxes((), {}) if self.trial is None else of_script(self.trial, self.grid, overrides, self.faults)
 
     def cell_at(self, point: Point, overrides: Sequence[str] = ()) -> Cell:
-        """The cell at a point that need not be of the grid, such as one that a search added."""
+        """Return the cell at a point. The point may lie outside the grid, as those that a search adds do."""
         faults = self._fault_axes(overrides)
         own = {name: [value] for name, value in point.items() if not faults.has(name)}
         (plain,) = expand(own, self.trial or trial_of, parts=self.parts)
         return faults.cell(plain, point)
 
     def under(self, options: Options) -> Sweep:
-        """This sweep with the faults that the options give."""
+        """Return this sweep with the faults of ``options`` in place of its own, if the options have any."""
         return replace(self, faults=options.faults) if options.faults else self
 
     def check(self) -> None:
@@ -177,19 +169,19 @@ class Sweep:
         if (self.compute is None) == (self.trial is None):
             raise UsageError("a sweep has a trial, or compute: one of them, and not both")
         if self.faults and self.compute is not None:
-            raise self._computed("--fault does not apply to this sweep")
+            raise self._error_for_compute("--fault does not apply to this sweep")
         for name in (*self.named, *self.files, *self.axes):
             if name not in self.grid:
                 raise unknown_name("axis", name, self.grid)
         self._check_metrics()
 
-    def _computed(self, refused: str) -> UsageError:
+    def _error_for_compute(self, refused: str) -> UsageError:
         instead = self.live_instead or "bench sweep PROTOCOL NAME=VALUE,VALUE"
         return UsageError(f"{refused}: a function computes its metrics; to measure on actors, run {instead}")
 
     def _check_metrics(self) -> None:
         if self.measure is not None or self.compute is not None:
-            return  # what they measure is known once they have
+            return  # the names of the script's own metrics are known only after a trial has run
         check_metric(self.metric)
         for threshold in self.thresholds:
             check_metric(threshold.metric)
@@ -203,31 +195,31 @@ class Sweep:
                 raise unknown_name("axis of a load", self.saturation.axis, self.grid)
 
     def cells(self, overrides: Sequence[str] = ()) -> list[Cell]:
-        """The cells, with axes replaced by ``key=v1,v2``.
+        """Return the cells. Each override, written ``key=v1,v2``, replaces the values of one axis.
 
         Raises:
             UsageError: an override or a cell is invalid.
         """
-        return self._expanded(overrides)[0]
+        return self._expand_grid(overrides)[0]
 
-    def _expanded(self, overrides: Sequence[str]) -> tuple[list[Cell], tuple[Skipped, ...]]:
-        """The cells, and the combinations that the protocol refuses. The axes of the faults vary fastest."""
+    def _expand_grid(self, overrides: Sequence[str]) -> tuple[list[Cell], tuple[Skipped, ...]]:
+        """Return the cells, and the combinations that the protocol refuses. Fault axes vary fastest."""
         self.check()
         faults = self._fault_axes(overrides)
         refused: list[tuple[Point, Refused]] = []
-        plain = self._plain_cells(overrides, faults, refused)
+        plain = self._cells_without_faults(overrides, faults, refused)
         limits.CELLS.check_total(len(plain) * len(faults.points), "the grid with its faults")
         refused = [(point | each, error) for point, error in refused for each in faults.points]
         cells = [faults.cell(cell, each) for cell in plain for each in faults.points]
         check_cells(cells, self.runs, refused)
-        out = {repr(point) for point, _ in refused}
-        cells = [cell for cell in cells if repr(cell.point) not in out]
+        refused_points = {repr(point) for point, _ in refused}
+        cells = [cell for cell in cells if repr(cell.point) not in refused_points]
         return [replace(cell, index=index) for index, cell in enumerate(cells)], skipped_of(refused, cells)
 
-    def _plain_cells(
+    def _cells_without_faults(
         self, overrides: Sequence[str], faults: FaultAxes, refused: list[tuple[Point, Refused]]
     ) -> list[Cell]:
-        """The cells of the axes that the script's own functions receive."""
+        """Expand only the axes that the script's functions receive, leaving out the fault axes."""
         own = resolve({name: values for name, values in self.grid.items() if not faults.has(name)})
         others = [each for each in overrides if not faults.has(each.partition("=")[0].strip())]
         measured = given(others, self.files, own)
@@ -246,39 +238,40 @@ class Sweep:
         return [replace(cell, lives=self.live_where(**cell.point)) for cell in cells]
 
     def chosen(self, options: Options) -> list[Cell]:
-        """The cells of a run, with the service times that it takes; ``options`` are resolved.
+        """Return the cells that a run with these options would have, with their service times.
 
         Raises:
-            UsageError: there are none, or they are invalid.
+            UsageError: there are no cells, or they are invalid.
         """
         return self.planned(options)[0]
 
     def planned(self, options: Options) -> tuple[list[Cell], Options]:
-        """The cells of a run, and its options with the numbers of trials that these cells get.
+        """Return the cells of a run, and the options with the numbers of trials per cell filled in.
 
         Raises:
             UsageError: there are no cells, or they or the options are invalid.
         """
-        return self._planned(options)[:2]
+        return self._plan(options)[:2]
 
-    def _planned(self, options: Options) -> tuple[list[Cell], Options, tuple[Skipped, ...]]:
+    def _plan(self, options: Options) -> tuple[list[Cell], Options, tuple[Skipped, ...]]:
+        """Like :meth:`planned`, but also return the combinations that are skipped."""
         options = self.resolve(options)
-        if self.measure is None and self.compute is None:  # what these measure is known only once they have run
-            self._shown(options)
+        if self.measure is None and self.compute is None:  # a script's own metrics are not known yet
+            self._shown_columns(options)
             goal_of(options.want)
-        cells, skipped = self.under(options)._expanded(options.overrides)
+        cells, skipped = self.under(options)._expand_grid(options.overrides)
         cells, options = as_asked(cells[: options.cells], options)
         if not options.seeds:
             cells = [replace(cell, index=index) for index, cell in enumerate(each for each in cells if each.lives)]
             if not cells:
                 raise UsageError("none of these cells has live trials: leave out --runtime ray")
-        self._check_trials(cells, options)
+        self._check_trial_limit(cells, options)
         if options.live:
             check_live(cells)
         return calibrated(cells, self.calibration(options)), options, skipped
 
-    def _check_trials(self, cells: Sequence[Cell], options: Options) -> None:
-        """Refuse more trials than the limit allows, unless a budget ends them."""
+    def _check_trial_limit(self, cells: Sequence[Cell], options: Options) -> None:
+        """Refuse a sweep with more trials than the limit allows, unless a budget will end it earlier."""
         precision = self._precision(options)
         asked = {"live trials": options.live or 0, "seeds": options.seeds or 0}
         if options.budget_s is not None and not options.exact:
@@ -292,10 +285,10 @@ class Sweep:
             limits.TRIALS.check_total(total, f"{plural(len(cells), 'cell')} with {limits.number(each)} {what} each")
 
     def calibration(self, options: Options) -> Calibration | None:
-        """Where the service times of simulated trials come from; None for the default.
+        """Return the calibration that gives simulated trials their service times, or None for the default times.
 
         Raises:
-            UsageError: no floor of this machine is kept, or the folder of the run began with others.
+            UsageError: no floor is stored for this machine, or the run's folder was begun with other service times.
         """
         asked = self.service if options.service is None else options.service
         check_service(asked)
@@ -309,7 +302,7 @@ class Sweep:
         return before.calibration
 
     def resolve(self, options: Options) -> Options:
-        """The options with the sweep's own values where none were given.
+        """Validate the options, and fill in the sweep's own values for those that were not given.
 
         Raises:
             UsageError: a number is out of range.
@@ -325,13 +318,13 @@ class Sweep:
         if options.runtime == "sim":
             live = 0
         if options.runtime == "ray":
-            # Seeds asked for by name are then trials of the only world there is.
+            # Nothing is simulated, so an explicit number of seeds means that many live trials.
             live, seeds = (options.seeds or max(live, 1)) if options.live is None else live, 0
         for name, value in (("seeds", seeds), ("live", live)):
             if value < 0:
                 raise UsageError(f"{name} {value} is out of range: at least 0")
         if live and self.compute is not None:
-            raise self._computed("nothing of this sweep runs live")
+            raise self._error_for_compute("nothing of this sweep runs live")
         if seeds + live == 0:
             raise UsageError("nothing to run: neither seeds nor live trials are asked for")
         if budget is not None and not 0 < budget < math.inf:
@@ -351,22 +344,22 @@ class Sweep:
         return replace(options, seeds=seeds, live=live, budget_s=budget, exact=exact, resolved=True)
 
     def run(self, options: Options | None = None, script: str = "") -> SweepResult:
-        """Run what is not done yet.
+        """Run the trials that are not stored yet, and return the result of the whole sweep.
 
         Raises:
-            UsageError: nothing was started or written.
+            UsageError: the sweep or an option is invalid. Nothing was started or written.
         """
-        cells, options, skipped = self._planned(options or Options())
-        calibration, faulty = self.calibration(options), self.under(options)
+        cells, options, skipped = self._plan(options or Options())
+        calibration, with_faults = self.calibration(options), self.under(options)
         fixed = self.fixed or shlex.join(word for fault in options.faults for word in ("--fault", fault))
         check_resumed(options.out, self.name, fixed)
-        faults = faulty._fault_axes(options.overrides)
+        faults = with_faults._fault_axes(options.overrides)
         if not options.seeds:
             check_installed(cells)
             check_rights(cells)
 
-        def at(point: Point) -> Cell:
-            return calibrated([faulty.cell_at(point, options.overrides)], calibration)[0]
+        def calibrated_cell_at(point: Point) -> Cell:
+            return calibrated([with_faults.cell_at(point, options.overrides)], calibration)[0]
 
         description = Description(
             name=self.name,
@@ -382,7 +375,7 @@ class Sweep:
             precision=self._precision(options),
             saturation=self.saturation,
             stated=(*self.stated, *stated_by(cells), *faults.stated(), *options.notes),
-            shown=self._shown(options),
+            shown=self._shown_columns(options),
             want=options.want,
             command=self.command,
             fixed=fixed,
@@ -393,29 +386,37 @@ class Sweep:
             variants=tuple(self.variants),
         )
         if options.out is not None:
-            mirror.check_writable(options.out)  # before any wait for a cluster
+            mirror.check_writable(options.out)  # fail before waiting for a cluster
         if options.address is not None:
             from ..run import find_cluster
 
-            find_cluster(options.address)  # before anything is written
-        return Phases(description, cells, options, entry=self.runs, at=at, build=self.trial, report=_report).run()
+            find_cluster(options.address)  # fail before anything is written
+        return Phases(
+            description,
+            cells,
+            options,
+            entry=self.runs,
+            at=calibrated_cell_at,
+            build=self.trial,
+            report=_write_partial_report,
+        ).run()
 
-    def _shown(self, options: Options) -> tuple[str, ...]:
-        """The columns that ``--show`` names, with or without their units."""
+    def _shown_columns(self, options: Options) -> tuple[str, ...]:
+        """Return the columns that ``--show`` names. A name may be given with or without its unit."""
         names = [name.strip() for each in options.show for name in each.split(",")]
         if self.measure is None and self.compute is None:
             return tuple(map(column_of, names))
-        return tuple(names)  # only the trials show which of these the script measures itself
+        return tuple(names)  # these may be the script's own metrics, which are not known yet
 
     def _precision(self, options: Options) -> Precision | None:
-        """What is asked for this time; a number of seeds that was asked for is just that."""
+        """Return the precision to reach in this run. An explicit number of seeds turns the sweep's own off."""
         if options.precision is not None:
-            like = self.precision or Precision(metric=self.metric, width=options.precision)
-            return msgspec.structs.replace(like, width=options.precision)
+            declared = self.precision or Precision(metric=self.metric, width=options.precision)
+            return msgspec.structs.replace(declared, width=options.precision)
         return self.precision if options.seeds_asked is None else None
 
     def main(self, argv: Sequence[str] | None = None) -> int:
-        """The command line of a script, with the options of ``bench sweep``; returns the exit code."""
+        """Run the sweep as a script that takes the options of ``bench sweep``, and return the exit code."""
         from .command import parse
 
         script = script_name(Path(sys.argv[0]))
@@ -423,91 +424,10 @@ class Sweep:
         return execute(self, replace(options, began=options.began or process_start()), script, Path(sys.argv[0]))
 
 
-def _report(result: SweepResult) -> None:
-    """Write the report of a sweep that cannot go on. The script's own conclusion may need the missing trials."""
+def _write_partial_report(result: SweepResult) -> None:
+    """Write the report of a sweep that ended early. It omits the script's conclusion, which may need all trials."""
     from ..report import render
 
     report = render(result, result.folder / "report.html")
     mirror.push(report)
     print(f"report: {mirror.shown(report)}")
-
-
-def process_start() -> float:
-    """When this process began, on the monotonic clock: what was spent on imports counts against a budget."""
-    import psutil
-
-    created: float = psutil.Process(os.getpid()).create_time()
-    return time.monotonic() - (time.time() - created)
-
-
-@escaped_output()
-def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None = None) -> int:
-    """Run, report, and print the answer; returns the exit code, 130 after Ctrl-C."""
-    try:
-        echo(options.overrides, sweep.files, sweep.grid)
-        if options.dry_run:
-            dry_run(sweep, options)
-            return EXIT_VALID
-        return _execute(sweep.under(options), options, script, path)
-    except UsageError as error:
-        print(f"bench: {refusal(error, script)}", file=sys.stderr)
-        return 2
-    except HarnessError as error:
-        print(f"bench: {error}", file=sys.stderr)
-        print("finished trials are stored; to resume, run the same command with --out and the folder of the run")
-        return EXIT_HARNESS
-    except OSError as error:
-        return storage_exit(error)
-
-
-def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> int:
-    from ..compare.show import against, baseline
-    from ..compare.sides import of_sweep, tolerances
-    from ..report import render
-    from ..report.first_screen import opening
-
-    stop_on_sigterm()
-    target = None if options.publish is None else publishing.target_for(sweep, path, options)
-    done = None if target is None else publishing.finished(sweep, options)
-    options = replace(sweep.resolve(options), script="" if path is None else typed_name(path), reports=True)
-    before = None if options.baseline is None else baseline(options.baseline, force=options.force)
-    budget = options.budget_s
-    if budget is not None:
-        options = replace(options, budget_s=budget - min(REPORT_S, 0.1 * budget))
-    result = done or sweep.run(options, script)
-    if result.interrupted:
-        folder = mirror.shown(result.folder)
-        print(f"stopped: {len(result.rows)} trials are kept; to resume, run the same command with --out {folder}")
-        return EXIT_INTERRUPTED
-    conclusion, problem = concluded(result, sweep.conclude)
-    broken = [sentence for threshold in sweep.thresholds for sentence in threshold.broken_by(result)]
-    for sentence in broken:
-        print(f"threshold: {sentence}")
-    for sentence in result.uncounted():
-        print(f"trials: {sentence}")
-    print()
-    print(opening(result, conclusion.answer, conclusion.table).text(), flush=True)
-    try:  # The plots take seconds, in which the answer can be read.
-        report = render(result, result.folder / "report.html", conclusion=conclusion)
-    except KeyboardInterrupt:
-        print(stopped_before_report(result.folder))
-        return EXIT_INTERRUPTED
-    mirror.push(report)
-    print(f"report: {mirror.shown(report)}")
-    if result.ended_early:
-        print(how_to_resume(result.folder))
-    if conclusion.invitation:
-        print(conclusion.invitation)
-    if problem:
-        print(f"bench: {problem}", file=sys.stderr)
-        return EXIT_USAGE
-    if target is not None:
-        record = publishing.publish(sweep, options, result, target)
-        print(f"published: {os.path.relpath(target.folder)}, as {record.command}")
-    missed = bool(options.want) and not summarize(result).goal_met
-    codes = [result.exit_code(options.fail_on_harm)] + [EXIT_THRESHOLD] * (bool(broken) or missed)
-    if before is not None:
-        codes.append(against(before, of_sweep(result), tolerances(sweep.thresholds), force=options.force))
-        if codes[-1] == EXIT_USAGE:
-            return EXIT_USAGE
-    return worst_exit(codes)

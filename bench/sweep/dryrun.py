@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 def dry_run(sweep: Sweep, options: Options) -> None:
     """Print the cells, their number and about how long they will take."""
-    cells, options, skipped = sweep._planned(options)
+    cells, options, skipped = sweep._plan(options)
     seeds, live = options.seeds or 0, options.live or 0
     precision = sweep._precision(options)
     if precision is not None and seeds:

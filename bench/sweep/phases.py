@@ -1,4 +1,8 @@
-"""The phases of a sweep, each a plan for the runner: a first look, live trials, simulation, a search for a knee."""
+"""Runs the phases of a sweep in order, by giving the runner one plan after another.
+
+The phases are a preview with one simulated trial per cell, the live trials, the simulated trials, and a search for the
+knee of the latency curve. With ``rate=max``, capacity searches replace them all.
+"""
 
 from __future__ import annotations
 
@@ -22,67 +26,59 @@ from ..execution.pools import Here, choose, on_cluster
 from ..execution.recorder import Recorder
 from ..execution.runner import Budget, Runner, stop_on_sigterm
 from ..execution.worker import ENTRY, THEN, bundle_of
-from ..provenance import provenance
 from ..report.libraries import imported_meanwhile
 from ..results.evidence import EvidenceStore
-from ..results.grid import Build, Cell, Point, describe, same
+from ..results.grid import Build, Cell, Point, describe
 from ..results.lock import alone
 from ..results.mirror import shown
-from ..results.repeats import key_of, superseded
 from ..results.result import Options, SweepResult
-from ..results.searches import asks_capacity, is_search, with_capacities
-from ..results.store import Description, Row, RunFolder, Search
+from ..results.store import Description
 from ..runtime import gcs
 from ..stats.knee import Saturation
-from ..stats.looks import Precision
-from ..stats.machine import worth_repeating
 from ..summary.goals import goal_of
-from ..trial.capacity import CAPACITY, MAX, RATE
-from ..trial.remedies import round_trips
 from ..units import plural
+from .bookkeeping import Bookkeeping
 from .capacity import Probed, Searching
-from .generators import with_added
 from .plan import CellJob, Fixed, Saturating, UntilNarrow
-from .preparing import default_folder
 from .progress import Board, Progress, make_progress
 from .race import Judge, Race
 
-FIRST_LOOK_S = 6.0
-FIRST_SHARE = 0.05
-"""The first look stops after so many seconds and that share of a budget: something to read at once, not a phase."""
+PREVIEW_S = 6.0
+PREVIEW_SHARE = 0.05
+"""The preview may take ``PREVIEW_S`` seconds plus this share of the budget."""
 LIVE_SHARE = 0.75
-"""Of a budget: no live trial starts after it, so that something is left for the simulation, which gives the answer."""
+"""The share of the budget that live trials may use, if the sweep also has simulated trials."""
 
 
 def how_to_resume(folder: Path) -> str:
-    """The line that a sweep prints when it has ended early."""
+    """Return the line that a sweep prints when it has ended early."""
     return f"finished trials are stored; to resume, run the same command with --out {shown(folder)}"
 
 
 def stopped_before_report(folder: Path) -> str:
-    """The line that a sweep or study prints after Ctrl-C, once all of its trials have run."""
+    """Return the line that a sweep or study prints if Ctrl-C arrives after all of its trials have run."""
     return f"stopped: all trials are kept; for the report, run the same command with --out {shown(folder)}"
 
 
-def _racing(plan: Plan[CellJob]) -> bool:
-    """Whether a race is past its first round. It then has no number of trials that it could fall short of."""
+def _past_first_round(plan: Plan[CellJob]) -> bool:
+    """Return whether the plan is a race past its first round, which has no fixed number of trials to miss."""
     return isinstance(plan, Race) and plan.turns > 0
 
 
-class Phases:
-    """One start of a sweep.
+class Phases(Bookkeeping):
+    """One invocation of a sweep, which either begins the sweep or resumes it.
 
     Args:
-        description: of the sweep, without its sittings.
-        cells: of the grid.
-        options: with ``seeds`` and ``live`` resolved.
-        entry: the function that runs a trial, by name.
-        progress: makes the display for a board.
-        at: the cell at a point that is not of the grid: a search for a knee goes to such points.
-        build: the function that made the cells' trials. Its script enters the code version.
-        least: simulated trials that start however little of the budget is left.
-        first_look: whether to simulate one seed of each cell in this process before workers start.
-        report: writes the report of what is stored, if the cluster is lost.
+        description: the description to store. Its ``sittings``, the provenance of each invocation, are filled in here.
+        cells: the cells of the grid.
+        options: the options, with ``seeds`` and ``live`` resolved.
+        entry: the name of the function that runs a trial.
+        progress: creates the progress display for a :class:`Board`.
+        at: returns the cell at a point outside the grid. Searches over the rate need such cells.
+        build: the function that made the cells' trials. Its script is part of the code version.
+        least: the number of simulated trials that start even if the budget is spent.
+        first_look: whether to run the preview: one seed of each cell, simulated in this process before workers start.
+        report: writes a report of the stored trials if the cluster is lost.
     """
 
     def __init__(
@@ -99,45 +95,21 @@ class Phases:
         first_look: bool = True,
         report: Callable[[SweepResult], object] = lambda result: None,
     ) -> None:
-        self.cells = list(cells)
-        self._at, self._least, self._looks_first = at, least, first_look
-        self._report = report
-        self.options = options
         self.entry = entry
         self.bundle = bundle_of(entry, (cell.template for cell in cells), [build])
-        self.code = self.bundle.version
-        self.folder = RunFolder(options.out or default_folder(description.name))
-        self.searches = is_search(description.command, (cell.point for cell in cells))
-        if self.searches:
-            description = msgspec.structs.replace(description, metric=CAPACITY, searches=())
-        self.description = description
-        self.seeds, self.live = description.seeds, description.live
-        self.precision: Precision | None = description.precision
-        self.saturation: Saturation | None = description.saturation
-        self.notes: list[str] = []
-        self.ended_early = False
-        self.began = time.monotonic() if options.began is None else options.began
-        self.deadline = None if options.budget_s is None else self.began + options.budget_s
-        ends = None if options.exact else self.deadline
-        self.board = Board(self.cells, description.metric, self.seeds, self.live, deadline=ends, began=self.began)
+        super().__init__(description, cells, options, self.bundle.version, at)
+        self._min_trials, self._previews = least, first_look
+        self._write_report = report
         self._make_progress = progress or (lambda board: make_progress(board, plain=options.plain))
-        self.progress: Progress
-        self.runner: Runner[CellJob]
-        self._executor: Executor | None = None
-        self._live_executor: Executor | None = None
         self._searching: Searching | None = None
-        self._searched: Sequence[Search] = ()
-        self._fresh: list[CellJob] = []
-        self._rows: dict[str, Row] | None = None  # all trials so far, once a race has asked for them
-        self._distance = 0  # the longest round trip between hosts that has been stated
 
-    # --- the whole ---------------------------------------------------------------------------------------------------
+    # --- start and end -----------------------------------------------------------------------------------------------
 
     def run(self) -> SweepResult:
-        """Everything that is not done yet; what finishes is kept, also when interrupted.
+        """Run the trials that are not stored yet. Finished trials are stored even if the sweep is interrupted.
 
         Raises:
-            UsageError: a trial cannot be, the folder holds another sweep or is in use, no cluster answers at the
+            UsageError: a trial is invalid, the folder holds another sweep or is in use, no cluster answers at the
                 address, or one of its machines cannot run the code.
         """
         with loading.unchanging(), ExitStack() as stack:
@@ -149,7 +121,7 @@ class Phases:
                 return self._run()
 
     def _check_hosts(self) -> None:
-        """Before anything is run or written. A pool on a cluster checks its machines when it starts."""
+        """Check the hosts before anything is run or written. A pool on a cluster checks them when it starts."""
         if self.seeds and on_cluster(self.options.address, self.options.jobs):
             self._open_pool(None)
         if self.live:
@@ -175,22 +147,26 @@ class Phases:
             executor.close()
 
     def _run(self) -> SweepResult:
-        self._open()
+        self._open_folder()
         self.progress = self._make_progress(self.board)
-        decides = self.precision is not None or self.saturation is not None or self.searches or self.options.decide
-        recorder = Recorder(self.folder, self.code, self.code, len(self.description.sittings), remembers=decides)
-        recorder.evidence = EvidenceStore(self.folder.path, self.options.evidence_mb, self._remark)
-        self.runner = Runner(recorder, self._finished, self._remark)
+        plans_need_results = (
+            self.precision is not None or self.saturation is not None or self.searches or self.options.decide
+        )
+        recorder = Recorder(
+            self.folder, self.code, self.code, len(self.description.sittings), remembers=plans_need_results
+        )
+        recorder.evidence = EvidenceStore(self.folder.path, self.options.evidence_mb, self._add_note)
+        self.runner = Runner(recorder, self._finished, self._add_note)
         interrupted = False
         try:
-            self._restore()
-            with gcs.before_exit(self._abandon):
+            self._reuse_stored_trials()
+            with gcs.before_exit(self._report_before_exit):
                 if self.searches:
-                    self._capacities()
+                    self._run_capacity_searches()
                 else:
-                    self._grid()
+                    self._run_grid()
         except ClusterLost as error:
-            self._leave_report(str(error))
+            self._report_early_end(str(error))
             raise
         except KeyboardInterrupt:
             interrupted = True
@@ -199,199 +175,69 @@ class Phases:
             self._close_executor()
             self.progress.close()
         self.folder.compact()
-        self._describe(finished=not interrupted)
+        self._save_description(finished=not interrupted)
         return SweepResult.load(self.folder.path)
 
-    def _leave_report(self, cause: str) -> None:
+    def _report_early_end(self, cause: str) -> None:
         self.ended_early = True
         self.notes.append(f"The sweep ended early: {cause}")
-        self._describe(finished=True)
-        self._report(SweepResult.load(self.folder.path))
+        self._save_description(finished=True)
+        self._write_report(SweepResult.load(self.folder.path))
 
-    def _abandon(self, cause: str) -> None:
-        """Before the process exits. This runs in another thread, while that of the sweep is blocked."""
+    def _report_before_exit(self, cause: str) -> None:
+        """Write the report before the process exits. Another thread calls this while the sweep's is blocked."""
         self.progress.close()
         try:
-            self._leave_report(cause)
+            self._report_early_end(cause)
         finally:
             print(how_to_resume(self.folder.path))
 
-    def _grid(self) -> None:
-        self._first_look()
+    def _run_grid(self) -> None:
+        """Run the preview, the live trials, the simulated trials and the search for the knee, in that order."""
+        self._run_preview()
         if self.live:
-            lives = [replace(cell, enough=None) for cell in self.cells if cell.lives]  # enough is of simulated ones
-            waiting = [cell for cell in lives if cell.waits]
+            # Cell.enough limits only simulated trials.
+            live_cells = [replace(cell, enough=None) for cell in self.cells if cell.lives]
+            waiting = [cell for cell in live_cells if cell.waits]
             if waiting and not needs_ray(self.options.address, [cell.template for cell in waiting]):
-                self._together(Fixed(waiting, self.live, "ray"))
-                lives = [cell for cell in lives if not cell.waits]
-            self._live(self._raced(Fixed(lives, self.live, "ray"), "ray"))
-        left = self._simulate(self._raced(self._simulated(), "sim")) if self.seeds else 0
-        if left and self.options.seeds_asked is not None:
-            self._remark(f"The budget left no time for {left} of the simulated trials that were asked for.")
+                self._run_waiting_trials(Fixed(waiting, self.live, "ray"))
+                live_cells = [cell for cell in live_cells if not cell.waits]
+            self._run_live(self._with_race(Fixed(live_cells, self.live, "ray"), "ray"))
+        not_run = self._simulate(self._with_race(self._simulation_plan(), "sim")) if self.seeds else 0
+        if not_run and self.options.seeds_asked is not None:
+            self._add_note(f"The budget left no time for {not_run} of the simulated trials that were asked for.")
         if self.saturation is not None and self.seeds:
-            self._simulate(self._search(self.saturation, "sim"))
+            self._simulate(self._knee_search_plan(self.saturation, "sim"))
         elif self.saturation is not None:
-            self._live(self._search(self.saturation, "ray"))
+            self._run_live(self._knee_search_plan(self.saturation, "ray"))
 
-    def _open(self) -> None:
-        before = self.folder.description()
-        if before is not None and before.name != self.description.name:
-            raise UsageError(f"{self.folder} holds the sweep {before.name}: give another folder with --out")
-        self.folder.create()
-        sittings = () if before is None else before.sittings
-        if before is not None and before.code_version == self.code:
-            self._searched = before.searches or ()
-        self.description = msgspec.structs.replace(
-            self.description,
-            points=self._points(before),
-            code_version=self.code,
-            sittings=(*sittings, provenance() | {"code_version": self.code}),
-        )
-        self._describe(finished=False)
-
-    def _points(self, before: Description | None) -> tuple[Point, ...]:
-        """Those of the grid, and those that an earlier sitting's search went to: their cells are made again."""
-        if self.searches and before is not None:
-            grid = [cell.point for cell in self.cells]
-            return *grid, *(each for each in before.points if each not in grid and each | {RATE: MAX} in grid)
-        if self.saturation is not None and before is not None:
-            axis = self.saturation.axis
-            for point in before.points:
-                like = next((c for c in self.cells if same(c.point, point | {axis: c.point[axis]})), None)
-                if like is not None and not any(same(c.point, point) for c in self.cells):
-                    self._add(point)
-        return tuple(cell.point for cell in self.cells)
-
-    def _cell_at(self, point: Point) -> Cell:
-        assert self._at is not None
-        return self._at(point)
-
-    def _add(self, point: Point) -> Cell:
-        """A cell beside those of the grid."""
-        cell = replace(self._cell_at(point), index=len(self.cells))
-        self.cells.append(cell)
-        self.board.add()
-        return cell
-
-    def _describe(self, *, finished: bool) -> None:
-        self.description = msgspec.structs.replace(
-            self.description,
-            notes=tuple(self.notes),
-            took_s=time.monotonic() - self.began,
-            finished=finished,
-            ended_early=self.ended_early,
-        )
-        self.folder.describe(self.description)
-
-    def _restore(self) -> None:
-        """Take note of what earlier sittings finished.
-
-        A trial that failed, or that its machine made void, runs again, and its row is replaced.
-        """
-        rows = self.folder.rows()
-        if not rows:
-            return
-        points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
-        kept = lost = hindered = 0
-        outdated, replaced = [], superseded(rows)
-        for row in rows:
-            cell = points.get(repr(sorted((row.point | {RATE: MAX} if self.searches else row.point).items())))
-            if cell is None or row.code_version != self.code:
-                continue
-            if self.searches and not asks_capacity(row.point):
-                cell = self._cell_at(row.point)
-            # A notebook's function, or a file of latencies, can give the same cell another trial.
-            trial = cell.trial(row.result.runtime, row.result.seed)
-            if row.key != key_of(with_added(trial, row.attempt) if self.searches else trial, self.code, row.attempt):
-                outdated.append(row.key)
-                continue
-            if row.result.error is not None:
-                lost += 1
-                continue
-            if worth_repeating(row.result) and row.key not in replaced:
-                hindered += 1
-                continue
-            kept += 1
-            self.runner.recorder.mark_done(row)
-            if not self.searches:  # the board counts searches, which are told of their stored probes
-                self.board.tallies[cell.index].add(row.result, self.board.metric)
-        self.description = msgspec.structs.replace(self.description, outdated=tuple(outdated))
-        self._describe(finished=False)
-        again = f"; repeating {plural(lost, 'failed trial')}" if lost else ""
-        again += f"; repeating {plural(hindered, 'trial')} that the machine made void" if hindered else ""
-        left = len(rows) - kept - lost - hindered
-        ignored = f"; {left} of other code versions or other cells are not reused" if left else ""
-        self.progress.note(f"resuming {self.folder}: {kept} trials are done{again}{ignored}")
-        self._state_distance([row for row in rows if row.key in self.runner.recorder.done])
-
-    # --- bookkeeping -------------------------------------------------------------------------------------------------
-
-    def _finished(self, batch: Sequence[tuple[CellJob, Row]]) -> None:
-        self._state_distance([row for _, row in batch])
-        if self._rows is not None:
-            self._rows |= {row.key: row for _, row in batch}
-        if self.searches:
-            self._fresh = [job for job, _ in batch]
-            return
-        self.board.remaining_s = self._remaining()
-        for job, row in batch:
-            self.progress.finished(job.cell, row.result)
-
-    def _state_distance(self, rows: Sequence[Row]) -> None:
-        """Say how far apart the hosts of these trials were, unless about that much has been said."""
-        distance = max((row.result.spec.distance for row in rows), default=0)
-        if distance > 1.1 * self._distance:
-            self._distance = distance
-            self._remark(f"Round trip: {round_trips(distance, (cell.template for cell in self.cells))}.")
-
-    def _remark(self, text: str) -> None:
-        self.notes.append(text)
-        self.progress.note(text)
-
-    def _remaining(self) -> float | None:
-        """Seconds until every trial asked for is done, from how long those of this sitting took."""
-        seconds = 0.0
-        seeds = self.precision.first if self.precision is not None else self.seeds
-        for runtime, wanted in (("ray", self.live), ("sim", seeds)):
-            left = sum(
-                max(0, wanted * cell.lives - tally.live if runtime == "ray" else cell.of(wanted) - tally.sim)
-                for cell, tally in zip(self.cells, self.board.tallies, strict=True)
-            )
-            if not left:
-                continue
-            if runtime == "sim" and not self.runner.took[runtime].count:
-                return None
-            each = self.runner.expected_s(msgspec.structs.replace(self.cells[0].template, runtime=runtime))
-            executor = self._live_executor if runtime == "ray" else self._executor
-            seconds += left * each / (1 if executor is None else executor.workers)
-        return seconds
-
-    def _ends(self, runtime: str) -> float:
-        """When the budget for trials of this runtime ends."""
+    def _budget_end(self, runtime: str) -> float:
+        """Return when the budget for trials of this runtime ends, on the monotonic clock."""
         if self.options.budget_s is None or (self.options.exact and runtime == "sim"):
             return math.inf
         return self.began + self.options.budget_s * (LIVE_SHARE if runtime == "ray" and self.seeds else 1.0)
 
     # --- phases ------------------------------------------------------------------------------------------------------
 
-    def _first_look(self) -> None:
-        """One seed of each cell in this process: something to read at once, and bad parameters end here."""
-        if not self.seeds or not self._looks_first or on_cluster(self.options.address, self.options.jobs):
+    def _run_preview(self) -> None:
+        """Simulate one seed of each cell in this process, to show results at once and reject bad parameters early."""
+        if not self.seeds or not self._previews or on_cluster(self.options.address, self.options.jobs):
             return
-        until = time.monotonic() + FIRST_LOOK_S + FIRST_SHARE * (self.options.budget_s or 0.0)
+        until = time.monotonic() + PREVIEW_S + PREVIEW_SHARE * (self.options.budget_s or 0.0)
         self.progress.phase("simulating one seed per cell")
-        self.runner.run(Fixed(self.cells, 1), lambda: Here(self.entry), Budget(min(until, self._ends("sim"))))
+        self.runner.run(Fixed(self.cells, 1), lambda: Here(self.entry), Budget(min(until, self._budget_end("sim"))))
 
     @property
     def _live_entry(self) -> str:
-        """What runs a live trial, with what measures it: nothing stands in for a live world."""
+        """The entry point of live trials: always the standard one, followed by the sweep's ``measure``, if any."""
         return ENTRY + self.entry[len(self.entry.partition(THEN)[0]) :]
 
-    def _together(self, plan: Plan[CellJob]) -> None:
-        """Trials of real systems that mostly wait, several at once on this machine."""
-        self._run_live(plan, lambda: Lanes(self.options.jobs or WAITING, self._live_entry, self.bundle))
+    def _run_waiting_trials(self, plan: Plan[CellJob]) -> None:
+        """Run trials of real systems that mostly wait for timeouts, several at once on this machine."""
+        self._run_on_live_executor(plan, lambda: Lanes(self.options.jobs or WAITING, self._live_entry, self.bundle))
 
-    def _live(self, plan: Plan[CellJob]) -> None:
+    def _run_live(self, plan: Plan[CellJob]) -> None:
+        """Run a plan of live trials. If the cluster fails, add a note and let the sweep continue."""
         options = self.options
 
         def start() -> Executor:
@@ -411,15 +257,15 @@ class Phases:
             )
 
         try:
-            self._run_live(plan, start)
+            self._run_on_live_executor(plan, start)
         except UsageError:
             raise
-        except Exception as error:  # the cluster, not a trial: those never raise
+        except Exception as error:  # the cluster failed; a failed trial is stored and never raises
             self.ended_early = True
-            self._remark(f"Live trials ended early: {type(error).__name__}: {error}")
+            self._add_note(f"Live trials ended early: {type(error).__name__}: {error}")
 
-    def _run_live(self, plan: Plan[CellJob], start: Callable[[], Executor]) -> None:
-        """Run a plan on an executor of its own, which ends with it: no simulation runs beside live trials."""
+    def _run_on_live_executor(self, plan: Plan[CellJob], start: Callable[[], Executor]) -> None:
+        """Run a plan on a new executor and then close it, so that no simulation runs beside live trials."""
         number = 0
 
         def executor() -> Executor:
@@ -433,36 +279,36 @@ class Phases:
             if self.searches:
                 return
             if self._live_executor.slots == 1:
-                of = "" if _racing(plan) else f" of {number + (plan.wanted() or 0)}"
+                of = "" if _past_first_round(plan) else f" of {number + (plan.wanted() or 0)}"
                 again = f", repeating seed {job.trial.seed}, which the machine disturbed" * bool(job.attempt)
                 self.progress.phase(f"live trial {number}{of}: {job.cell.label}{again}")
             elif self.board.phase != self._live_executor.name:
                 self.progress.phase(self._live_executor.name)
 
         try:
-            left = self.runner.run(plan, executor, Budget(self._ends("ray")), started)
+            left = self.runner.run(plan, executor, Budget(self._budget_end("ray")), started)
             with imported_meanwhile() if self.options.reports else nullcontext():  # Ray takes over a second to stop
                 self._close_live_executor()
         finally:
             self._close_live_executor()
-        if left and not _racing(plan):
-            self._remark(f"The budget left no time for {left} of {plural(number + left, 'live trial')}.")
+        if left and not _past_first_round(plan):
+            self._add_note(f"The budget left no time for {left} of {plural(number + left, 'live trial')}.")
 
-    def _simulated(self) -> Plan[CellJob]:
-        """Seeds round-robin over the cells; where no number was asked for, as many as a budget has time for."""
+    def _simulation_plan(self) -> Plan[CellJob]:
+        """Plan seeds round-robin over the cells. Without an explicit number, seeds run until the budget ends."""
         if self.precision is not None:
             return UntilNarrow([cell for cell in self.cells if cell.of(1)], self.precision)
         endless = self.deadline is not None and self.options.seeds_asked is None and not self.options.decide
         return Fixed(list(self.cells), None if endless else self.seeds)
 
-    def _raced(self, first: Plan[CellJob], runtime: str) -> Plan[CellJob]:
-        """With ``--decide``, a race that begins with this plan, if the answer will rest on trials of this runtime."""
-        lives = [cell for cell in self.cells if self.live and cell.lives]
+    def _with_race(self, first: Plan[CellJob], runtime: str) -> Plan[CellJob]:
+        """Return the plan ``first``, extended to a race if ``--decide`` is given and this runtime gives the answer."""
+        live_cells = [cell for cell in self.cells if self.live and cell.lives]
         simulated = [cell for cell in self.cells if cell.of(self.seeds)]
-        cells, leading = (lives, "ray") if len(lives) >= len(simulated) else (simulated, "sim")
+        cells, leading = (live_cells, "ray") if len(live_cells) >= len(simulated) else (simulated, "sim")
         if not self.options.decide or runtime != leading or self.saturation is not None:
             return first
-        judge = Judge(cells, runtime, self._stored, self._remaining_settings)
+        judge = Judge(cells, runtime, self._result_so_far, self._show_race_status)
 
         def next_turn() -> Plan[CellJob] | None:
             executor = self._live_executor or self._executor
@@ -475,20 +321,8 @@ class Phases:
 
         return Race(first, next_turn)
 
-    def _stored(self) -> SweepResult:
-        """The sweep with its trials so far. The folder is read only once."""
-        if self._rows is None:
-            self._rows = {row.key: row for row in SweepResult.load(self.folder.path).rows}
-        rows = with_capacities(list(self._rows.values()), self.description.searches or ())
-        return SweepResult(self.folder.path, self.description, rows)
-
-    def _remaining_settings(self, text: str) -> None:
-        if text != self.board.race:
-            self.board.race = text
-            self.progress.note(text)
-
-    def _search(self, asked: Saturation, runtime: str) -> Plan[CellJob]:
-        """For the knee of each setting: cells that differ in the load only."""
+    def _knee_search_plan(self, asked: Saturation, runtime: str) -> Plan[CellJob]:
+        """Plan a search for the knee of each setting. A setting is a group of cells that differ only in the load."""
         groups: dict[str, list[Cell]] = {}
         for cell in self.cells:
             setting = sorted((name, value) for name, value in cell.point.items() if name != asked.axis)
@@ -496,38 +330,39 @@ class Phases:
 
         def at(like: Cell, rate: float) -> Cell:
             point = like.point | {asked.axis: rate}
-            cell = self._add(point)
+            cell = self._add_cell(point)
             self.description = msgspec.structs.replace(self.description, points=tuple(c.point for c in self.cells))
-            self._describe(finished=False)
+            self._save_description(finished=False)
             return cell
 
         return Saturating(list(groups.values()), asked, at, runtime)
 
-    def _capacities(self) -> None:
-        """Search for the capacity of each cell: live first, as in a grid."""
+    def _run_capacity_searches(self) -> None:
+        """Search for the capacity of each cell, first with live trials and then with simulated ones."""
 
         def at(point: Point) -> Cell:
-            if point not in self.description.points:  # before its trial is stored, which would not be read otherwise
+            # Store the point before its trial, because a row is loaded only if the description lists its point.
+            if point not in self.description.points:
                 self.description = msgspec.structs.replace(self.description, points=(*self.description.points, point))
-                self._describe(finished=False)
+                self._save_description(finished=False)
             return self._cell_at(point)
 
-        # A script's own metrics are known only once they were measured, so each probe is judged by the standard ones.
+        # A script's own metrics are not known before a trial has run, so probes are judged by the standard metrics.
         goal = goal_of(self.description.want)
         if self.live:
-            lives = [cell for cell in self.cells if cell.lives]
-            self._searching = Searching(lives, self.live, "ray", goal, at, self._probed, self._searched)
-            self._live(self._raced(self._searching, "ray"))
+            live_cells = [cell for cell in self.cells if cell.lives]
+            self._searching = Searching(live_cells, self.live, "ray", goal, at, self._on_probe, self._stored_searches)
+            self._run_live(self._with_race(self._searching, "ray"))
         if self.seeds:
-            self._searching = Searching(self.cells, self.seeds, "sim", goal, at, self._probed, self._searched)
-            if left := self._simulate(self._raced(self._searching, "sim")):
-                self._remark(f"The budget left no time for about {plural(left, 'simulated probe')}.")
+            self._searching = Searching(self.cells, self.seeds, "sim", goal, at, self._on_probe, self._stored_searches)
+            if left := self._simulate(self._with_race(self._searching, "sim")):
+                self._add_note(f"The budget left no time for about {plural(left, 'simulated probe')}.")
 
-    def _probed(self, probed: Probed) -> None:
+    def _on_probe(self, probed: Probed) -> None:
         """Show a probe that has just run, and store the outcome of a search that has ended."""
         job, plan = probed.job, self._searching
         assert plan is not None
-        if job in self._fresh:
+        if job in self._just_finished:
             executor = self._live_executor or self._executor
             each_s = self.runner.expected_s(job.trial) / (1 if executor is None else executor.workers)
             self.board.remaining_s = plan.wanted() * each_s
@@ -540,11 +375,11 @@ class Phases:
             search, last = probed.ended
             searches = (*(self.description.searches or ()), search)
             self.description = msgspec.structs.replace(self.description, searches=searches)
-            self._describe(finished=False)
+            self._save_description(finished=False)
             self.progress.finished(job.cell, last)
 
     def _simulate(self, plan: Plan[CellJob]) -> int:
-        """Returns the number of trials for which the budget left no time."""
+        """Run a plan of simulated trials, and return the number of trials for which the budget left no time."""
 
         def executor() -> Executor:
             if self._executor is None:
@@ -555,5 +390,5 @@ class Phases:
             self.progress.phase(f"{verb} in {self._executor.name}")
             return self._executor
 
-        left = self.runner.run(plan, executor, Budget(self._ends("sim"), self._least))
-        return 0 if _racing(plan) else left
+        left = self.runner.run(plan, executor, Budget(self._budget_end("sim"), self._min_trials))
+        return 0 if _past_first_round(plan) else left

@@ -1,4 +1,4 @@
-"""One simulated trial from boot to record: settle, load with faults, heal, liveness."""
+"""Runs one simulated trial: boots the nodes, waits for a leader, runs the load with faults, and checks liveness."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ from .world import World
 
 
 class Simulation:
-    """One trial under way. ``run`` does it all; the parts are there for those who drive the world themselves."""
+    """One simulated trial. :meth:`run` runs all of it, but a caller may also drive the simulator, ``world``, itself."""
 
     def __init__(
         self,
@@ -75,7 +75,7 @@ class Simulation:
             invariants=family.invariants() if trial.invariants else (),
             tracing=trial.trace,
             codec=trial.codec,
-            on_reply=self._reply,
+            on_reply=self._on_reply,
         )
         self.checking = Checking(decoding=trial.codec)
         if is_users(family):
@@ -105,13 +105,13 @@ class Simulation:
         if family.stops_without_disk and any(isinstance(each, LoseDisk) for each in trial.faults):
             self.injector.wipeable = max(1, self.injector.wipeable)
         self.world.on_crash = lambda machine: None if machine.is_server else self._client_died(machine)
-        self._where: dict[int, int] = {}  # operation -> client index
+        self._client_of: dict[int, int] = {}  # operation -> client index
         self._probing = False
         self._final: FinalRead | None = None
         self._preload: Preload | None = None
-        self.preloading = Spent()  # what is not counted as the cost of the load
-        self._probes: set[int] = set()  # operations of the liveness phase under way
-        self._wanted: dict[int, int] = {}  # client index -> probes it still has to complete
+        self.preloading = Spent()  # the cost of preloading, which is not counted as part of the load
+        self._probes: set[int] = set()  # operations of the liveness phase that are in flight
+        self._probes_left: dict[int, int] = {}  # client index -> probes it still has to complete
         self._until = trial.duration
         self._idle = [range(each.at, each.at + each.length) for each in trial.faults if isinstance(each, Idle)]
         self.figures: dict[str, float] = {}
@@ -119,7 +119,7 @@ class Simulation:
         self.quiet: list[tuple[int, bool]] = []  # see RunRecord
 
     def run(self) -> RunRecord:
-        """The whole trial."""
+        """Run the whole trial, and return its record."""
         with naming_the_line(self.family):
             return self._run()
 
@@ -128,7 +128,7 @@ class Simulation:
         world, trial = self.world, self.trial
         for machine in list(world.machines.values()):
             world.boot(machine)
-        self._settle()
+        self._wait_for_leader()
         if trial.workload.preloaded:
             self._write_every_key()
         self.started = self.injector.origin = start = world.now
@@ -151,27 +151,32 @@ class Simulation:
         load_end = world.now - start
         if len(self.injector.wiped) > self.family.tolerates(trial.nodes):
             return self._end_unrecoverable(load_end, began)
-        equal = None if world.stopped else converge(self)
-        dead = "" if world.stopped else liveness(self, trial, self.family, self.server_config)
-        if dead and self.family.fills_without_disk and self.injector.wiped and self.marked(self.family.backpressure):
+        convergence = None if world.stopped else converge(self)
+        liveness_failure = "" if world.stopped else liveness(self, trial, self.family, self.server_config)
+        if (
+            liveness_failure
+            and self.family.fills_without_disk
+            and self.injector.wiped
+            and self.marked(self.family.backpressure)
+        ):
             if not comes_first(trial, self.family):  # reads are still served
                 read_back(self, trial, self.family)
             return self._end_unrecoverable(load_end, began)
         lingers_s, settles = self.family.lingers(self.server_config), kind_of(trial.workload, self.family).settles
         models = (*self.models, *awaited(trial, self.family))
-        rested = end_quietly(self, trial, models, lingers_s, self._pending, self.timing, always=settles)
+        rested = end_quietly(self, trial, models, lingers_s, self._work_pending, self.timing, always=settles)
         self.load.abandon(world.now - start)
-        record = record_of(self, load_end, dead, equal, time.perf_counter() - began)
+        record = record_of(self, load_end, liveness_failure, convergence, time.perf_counter() - began)
         record.rested = rested
-        self._where.clear()  # the load has abandoned these operations
-        if not (dead or world.stopped or world.handler_crashes) and (behind := never_catches_up(self)):
+        self._client_of.clear()  # the load has abandoned these operations
+        if not (liveness_failure or world.stopped or world.handler_crashes) and (behind := never_catches_up(self)):
             record.verdicts.append(Verdict(name="catch_up", verdict="invalid", reason=behind))
         return record
 
     # --- phases ------------------------------------------------------------------------------------------------------
 
     def _end_unrecoverable(self, load_end: int, began: float) -> RunRecord:
-        """More disks are lost than the protocol tolerates. It owes no service and no final state, only safety."""
+        """End a trial that lost more disks than the protocol tolerates. Only safety is still required of it."""
         self.heal()
         self.rest(CALM)
         self.load.abandon(self.world.now - self.started)
@@ -183,13 +188,13 @@ class Simulation:
     def _note_position(self, server: str, applied: int) -> None:
         self.positions.append((self.world.now, server, applied))
 
-    def _pending(self, within: int) -> bool:
+    def _work_pending(self, within: int) -> bool:
         recent = takewhile(lambda each: each[0] > self.world.now - within, reversed(self.world.emitted))
         busy = self.world.now - QUIET
         return any(type(event) is Pending or (at > busy and type(event) in UNDER_WAY) for at, *_, event in recent)
 
-    def _settle(self) -> None:
-        """Let the cluster find its first leader: an outage before the load is not what is measured."""
+    def _wait_for_leader(self) -> None:
+        """Wait until the cluster has its first leader, so that the first election is not measured as an outage."""
         if self.trial.early:
             return
         world, step = self.world, 5_000_000
@@ -220,7 +225,7 @@ class Simulation:
         while keys.left and world.now < until and not world.stopped:
             world.advance(20_000_000, until)
         if not keys.goes_on(world.now):
-            self._where.clear()
+            self._client_of.clear()
         return keys.left
 
     def _write_key(self, client: int) -> None:
@@ -230,7 +235,7 @@ class Simulation:
         if (begun := self._preload.write(client, world.now)) is None:
             world.at(world.now + RETRY, partial(self._write_key, client))
         else:
-            self._where[begun[0]] = client
+            self._client_of[begun[0]] = client
             world.request(world.clients[client], *begun)
 
     def _start_load(self) -> None:
@@ -239,7 +244,7 @@ class Simulation:
         else:
             for client in range(len(self.world.clients)):
                 for _ in range(self.trial.workload.threads):
-                    self._again(client)
+                    self._start_next_operation(client)
 
     def _next_arrival(self) -> None:
         arrival = self.load.next_arrival()
@@ -250,39 +255,39 @@ class Simulation:
             intended, client = arrival
 
             def arrive() -> None:
-                self._begin(client, intended)
+                self._start_operation(client, intended)
                 self._next_arrival()
 
             self.world.at(self.started + intended, arrive)
 
     def _idle_until(self, now: int) -> int:
-        """The end of the ``idle`` fault that is in force at that time of the load; 0 if none is."""
+        """Return the end of the ``idle`` fault that is active at this time of the load, or 0 if there is none."""
         for gap in self._idle:
             if now in gap:
                 return gap.stop
         return 0
 
-    def _begin(self, client: int, intended: int) -> None:
+    def _start_operation(self, client: int, intended: int) -> None:
         now = self.world.now - self.started
         prober = self._final or self.load
         begun = prober.probe(client, now) if self._probing else self.load.start(client, intended, now)
         if begun is None:
-            return  # shed: too many under way
+            return  # shed, because too many operations are in flight
         operation, request = begun
         if self._probing:
             self._probes.add(operation)
         machine = self.world.clients[client]
         if machine.engine is None:
-            # Nobody is there to send it, so it definitely does not happen.
+            # The client is down and cannot send the request, so the operation definitely fails.
             self.load.finish(operation, Fail("the client is down"), now)
             return
-        self._where[operation] = client
+        self._client_of[operation] = client
         self.world.request(machine, operation, request)
 
-    def _reply(self, node: str, operation: int, outcome: Outcome, at: int) -> None:
-        """A client answered; ``at`` may lie a little ahead of now, by the CPU time of its batch."""
+    def _on_reply(self, node: str, operation: int, outcome: Outcome, at: int) -> None:
+        """Record a client's reply. ``at`` may be slightly later than now, by the CPU time of the client's batch."""
         self.checking.answered = True
-        client = self._where.pop(operation, None)
+        client = self._client_of.pop(operation, None)
         if client is None:
             return
         self.load.finish(operation, outcome, at - self.started)
@@ -290,46 +295,46 @@ class Simulation:
             self.world.at(at + self._preload.ended(operation, outcome), partial(self._write_key, client))
         elif self._probing:
             if operation not in self._probes:
-                return  # begun before the heal: that it ends says nothing about what is begun now
+                return  # it began before this probe, so it does not show that new operations are served
             self._probes.remove(operation)
             self.final_reads += self._final is not None and isinstance(outcome, Ok)
             if isinstance(outcome, Ok) and not (self._final and self._final.goes_on(client, outcome.value)):
-                self._wanted[client] -= 1
-            if self._wanted[client] > 0:
-                self.world.at(at, lambda: self._again(client))
+                self._probes_left[client] -= 1
+            if self._probes_left[client] > 0:
+                self.world.at(at, lambda: self._start_next_operation(client))
         elif self.trial.workload.closed:
-            self.world.at(at, lambda: self._again(client))
+            self.world.at(at, lambda: self._start_next_operation(client))
 
-    def _again(self, client: int) -> None:
-        """The next operation of a closed loop, or of a probe."""
+    def _start_next_operation(self, client: int) -> None:
+        """Start the client's next operation in a closed loop or in the liveness phase."""
         now = self.world.now - self.started
         if not self._probing and now >= self.trial.duration:
             return
         if self._idle and not self._probing and (until := self._idle_until(now)):
             if until < self.trial.duration:
-                self.world.at(self.started + until, lambda: self._again(client))
+                self.world.at(self.started + until, lambda: self._start_next_operation(client))
             return
         machine = self.world.clients[client]
         if machine.engine is None:
-            self.world.at(self.world.now + 50_000_000, lambda: self._again(client))
+            self.world.at(self.world.now + 50_000_000, lambda: self._start_next_operation(client))
             return
-        self._begin(client, now)
+        self._start_operation(client, now)
 
     def _client_died(self, machine: Machine) -> None:
-        """Nobody waits for its operations any more; they may still happen."""
+        """End a dead client's operations with an unknown outcome, because they may still take effect."""
         number = self.world.clients.index(machine)
         now = self.world.now - self.started
-        for operation in [each for each, client in self._where.items() if client == number]:
-            del self._where[operation]
+        for operation in [each for each, client in self._client_of.items() if client == number]:
+            del self._client_of[operation]
             self.load.finish(operation, Info("the client died"), now)
             if self._preload is not None:
                 self._preload.ended(operation, Info("the client died"))
             elif operation in self._probes or (self.trial.workload.closed and not self._probing):
                 self._probes.discard(operation)
-                self.world.at(self.world.now + 1, lambda: self._again(number))
+                self.world.at(self.world.now + 1, lambda: self._start_next_operation(number))
         self.load.client_died(number, now)
 
-    # --- liveness: what bench.runtime.phases asks of a world ----------------------------------------------------------
+    # --- liveness: the implementation of bench.runtime.phases.Ground -------------------------------------------------
 
     @property
     def stopped(self) -> bool:
@@ -342,7 +347,7 @@ class Simulation:
         return self.injector.records
 
     def marked(self, name: str) -> bool:
-        """Whether a node has made that mark."""
+        """Return whether a node has recorded this mark."""
         return any(mark.name == name for mark in self.world.marks)
 
     def heal(self) -> None:
@@ -350,30 +355,30 @@ class Simulation:
         self.injector.heal()
 
     def rest(self, length: int) -> None:
-        """Let the system run for so many ns."""
+        """Let the system run for ``length`` nanoseconds."""
         self.world.run(self.world.now + length)
 
     def split(self, fault: Partition) -> None:
-        """Part the servers from each other, now."""
+        """Partition the servers now."""
         self.injector.split_servers(msgspec.structs.replace(fault, at=self.world.now))
 
     def settle_opinions(self) -> None:
-        """Let every server find out who is up; after a nemesis, also that one of them died, and that it is back."""
+        """Let the failure detectors learn which servers are up. After a nemesis, also test a crash and a restart."""
         world = self.world
-        self._await_quiet()
+        self._wait_for_detectors()
         if self.trial.nemesis is not None and len(world.servers) > 1:
             victim = Random(f"{self.trial.seed}/victim").choice(world.servers)
             for change in (world.crash, world.boot):
-                world.run(world.now + 1)  # what was judged a moment ago ended before this
+                world.run(world.now + 1)  # so that the change comes strictly after the last check
                 change(victim)
-                self._await_quiet()
+                self._wait_for_detectors()
 
-    def _await_quiet(self) -> None:
-        """Run until every server that is up knows who is, or the time is over that the family promises to need."""
+    def _wait_for_detectors(self) -> None:
+        """Run until every running server knows which servers are down, or the protocol's promised time is over."""
         world, opinions = self.world, self.family.opinions
         assert opinions is not None
         limit = world.now + round(opinions.settles(self.server_config, len(world.servers)) * 1e9)
-        step = max(20_000_000, 20_000 * len(world.servers))  # a look at everybody costs
+        step = max(20_000_000, 20_000 * len(world.servers))  # inspecting every server is expensive
         while world.now < limit and not world.stopped:
             down = {machine.name for machine in world.servers if machine.engine is None}
             views = [machine.engine.node.inspect() for machine in world.servers if machine.engine is not None]
@@ -384,7 +389,7 @@ class Simulation:
             self.quiet.append((world.now, True))
 
     def unserved(self) -> int:
-        """How many clients did not complete some operations, each after the other, within the time granted."""
+        """Probe the clients, and return how many did not complete ``PROBES`` operations within the limit."""
         return self._probe(self.world.now + self.timing.liveness, None)
 
     def read_back(self, order: Order) -> Seen:
@@ -393,7 +398,7 @@ class Simulation:
             return "answers"
         before, _ = messages_so_far(self.world)
         self._probe(self.world.now + order.limit, final)
-        # A read that is stuck keeps retrying, and a run that does not end quietly cannot show what it is stuck on.
+        # Wait for reads that are still retrying. The run must end without traffic to show why a read is stuck.
         until = self.world.now + order.limit
         while self._probes and self.world.now < until and not self.stopped:
             self.rest(max(20_000_000, order.limit // 500))
@@ -405,13 +410,13 @@ class Simulation:
         self._final = final
         self._probing = True
         self._probes.clear()
-        self._wanted = dict.fromkeys(range(len(world.clients)), PROBES)
-        for client in self._wanted:
-            self._again(client)
-        while world.now < deadline and not world.stopped and any(left > 0 for left in self._wanted.values()):
+        self._probes_left = dict.fromkeys(range(len(world.clients)), PROBES)
+        for client in self._probes_left:
+            self._start_next_operation(client)
+        while world.now < deadline and not world.stopped and any(left > 0 for left in self._probes_left.values()):
             world.advance(20_000_000, deadline)
-        late = sum(left > 0 for left in self._wanted.values())
-        self._wanted = dict.fromkeys(self._wanted, 0)
+        late = sum(left > 0 for left in self._probes_left.values())
+        self._probes_left = dict.fromkeys(self._probes_left, 0)
         return 0 if world.stopped else late
 
 
@@ -429,9 +434,9 @@ def simulate(
         family: the protocol, mutated or not.
         server_config, client_config: its parameters, validated.
         hashing: compute the trace hash, which only a replay or a comparison needs.
-        audits: make the protocol's audits, if the trial checks invariants.
+        audits: run the protocol's audits, if the trial checks invariants.
     """
-    with _rare_collections():
+    with _infrequent_gc():
         world = partial(World, hashing=hashing)
         simulation = Simulation(trial, family, server_config, client_config, world, audits=audits)
         record = simulation.run()
@@ -441,8 +446,11 @@ def simulate(
 
 
 @contextmanager
-def _rare_collections() -> Iterator[None]:
-    """A world's objects live as long as it does and form few cycles: looking for those takes a sixth of a large run."""
+def _infrequent_gc() -> Iterator[None]:
+    """Make garbage collection rare, because it would take a sixth of the time of a large run.
+
+    The simulator's objects live until the run ends and form few cycles, so a collection frees little.
+    """
     before = gc.get_threshold()
     gc.set_threshold(max(100_000, before[0]), 20, 100)
     try:

@@ -8,7 +8,8 @@ from msgspec.structs import replace
 from bench.faults.spec import FaultRecord
 from bench.report.first_screen import opening
 from bench.stats import held_up
-from bench.summary.disturbance import disturbed
+from bench.summary.disturbance import disturbances_of
+from bench.summary.metrics import measure
 from bench.trial import Bias, Latency, NodeCost, Result
 
 from .made import OPEN, by_nodes, cell
@@ -48,6 +49,6 @@ def test_slow_syncs_are_named_with_the_metric_that_they_may_have_changed() -> No
     assert cautions([ruined, *live()[1:]]).startswith(
         "1 of 6 live trials was disturbed by slow syncs, for up to 30.0 ms. That may have changed the p99. "
     )
-    frame = by_nodes([ruined, *live()[1:]], live()).frame()
-    assert list(disturbed(frame, "p99_s")) == [True, *[False] * 5]
-    assert not disturbed(frame, "unavailable_s").any()
+    trials = [ruined, *live()[1:]]
+    assert [each is not None for each in disturbances_of(trials, measure("p99_s"))] == [True, False, False]
+    assert not any(disturbances_of(trials, measure("unavailable_s")))

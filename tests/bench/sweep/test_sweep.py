@@ -283,7 +283,7 @@ def test_a_worker_that_dies_is_replaced_and_its_trial_run_again(
     def trial(nodes: int) -> Trial:
         return Trial(protocol="raft", nodes=nodes, params={"die_unless": str(flag)})
 
-    monkeypatch.setattr("bench.sweep.phases.FIRST_LOOK_S", -1.0)  # it would run in this very process
+    monkeypatch.setattr("bench.sweep.phases.PREVIEW_S", -1.0)  # it would run in this very process
     result = run(sweep(trial=trial, seeds=6), tmp_path / "run", jobs=2)
     assert flag.exists()
     assert [row.result.error for row in result.rows] == [None] * 12
@@ -292,7 +292,7 @@ def test_a_worker_that_dies_is_replaced_and_its_trial_run_again(
 def test_a_trial_that_always_kills_its_worker_becomes_a_failed_row(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("bench.sweep.phases.FIRST_LOOK_S", -1.0)
+    monkeypatch.setattr("bench.sweep.phases.PREVIEW_S", -1.0)
     result = run(sweep(grid={"nodes": [1], "fault": ["die"]}, seeds=3), tmp_path / "run", jobs=2)
     assert [bool(row.result.error) for row in result.rows] == [True] * 3
     assert "died" in (result.rows[0].result.error or ""), "in a process pool or as a Ray task"

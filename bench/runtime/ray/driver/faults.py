@@ -1,4 +1,8 @@
-"""Injection of faults into the live world, by signals and by orders to hosts; see :mod:`bench.runtime.sim.faults`."""
+"""Injects faults into a live trial, with signals and with orders to the hosts.
+
+:mod:`bench.runtime.sim.faults` does the same in the simulator. A fault's number is its index in ``records``. A logical
+crash or pause affects a node without affecting the process that it shares with other nodes.
+"""
 
 from __future__ import annotations
 
@@ -18,20 +22,20 @@ from .placements import Hit, how
 from .supervisor import Supervisor
 
 BOOT_AHEAD = 15_000_000
-"""ns by which a restart is ordered before it is due."""
+"""A restart is ordered this many nanoseconds before it is due."""
 RETRY = 20_000_000
-"""ns between two looks for a process that is being created."""
+"""Nanoseconds between checks whether a new process is ready."""
 RETURNED = 1_000_000_000
-"""ns until the operator restarts a node that was fenced after everything had healed; as in the simulator."""
+"""Nanoseconds until a node is restarted if it was fenced after the faults were healed, as in the simulator."""
 BY_RAY = "Ray restarts a killed process at once, however long that takes: the scheduled down time did not apply"
 
 
 class Injector(ConditionFaults):
-    """Fires faults at their times, records them, and undoes what is left of them at the end."""
+    """Fires faults at their scheduled times, records them, and undoes those that are still active at the end."""
 
     def __init__(self, supervisor: Supervisor, seed: int, zones: Mapping[str, tuple[str, ...]]) -> None:
         super().__init__(supervisor, seed, zones)
-        self._stopped: dict[Worker, set[int]] = {}  # processes -> the faults that stop them
+        self._stopped: dict[Worker, set[int]] = {}  # the numbers of the faults that pause each process
         self._signals = supervisor.pool.signals
         self.overdue: set[str] = set()
         """Fenced nodes that could not return on time, because no process was ready for them."""
@@ -40,10 +44,10 @@ class Injector(ConditionFaults):
     # --- time --------------------------------------------------------------------------------------------------------
 
     def heal(self) -> None:
-        """Undo everything that is still in force, boot whatever is down, and fire nothing any more."""
+        """Undo every active fault, boot every node that is down, and cancel the faults that have not fired."""
         self.over = True
         self._heap.clear()
-        # a stopped process cannot boot anybody
+        # Undo pauses first, because a paused process cannot boot its nodes.
         for number in sorted(self._undo, key=lambda number: (self.records[number]["kind"] != "pause", number)):
             self.effects.aim(0)
             self._finish(number)
@@ -56,24 +60,24 @@ class Injector(ConditionFaults):
         self.pending.clear()
 
     def _boot(self, names: list[str], number: int = -1, at: int = 0) -> None:
-        """Boot the nodes that the fault of that number killed, at ``at`` or as soon as there are processes for them.
+        """Boot the nodes that fault ``number`` killed, at time ``at`` or as soon as there are processes for them.
 
-        A node that is down because of another fault stays down. Nothing else waits for these boots.
+        A node that is down because of another fault stays down. Waiting for a process delays no other fault.
         """
-        mine = [name for name in names if self.owner.get(name) == number]
-        if not self.over and not self.supervisor.can_boot(mine):
+        victims = [name for name in names if self.owner.get(name) == number]
+        if not self.over and not self.supervisor.can_boot(victims):
             self.pending.add(number)
             self.at(self.now() + RETRY, lambda: self._boot(names, number))
             return
-        if not mine:
+        if not victims:
             return
         self.pending.discard(number)
-        for name in mine:
+        for name in victims:
             del self.owner[name]
-        booted = self.supervisor.boot(mine, 0 if self.over else at)  # after the heal nothing waits for its planned time
+        booted = self.supervisor.boot(victims, 0 if self.over else at)  # after the heal, boot at once
         if number >= 0:
             self._date(number, "end", booted)
-            self._note_restart(number, mine)
+            self._note_restart(number, victims)
 
     def _note_restart(self, number: int, names: list[str]) -> None:
         """Record when Ray had restarted the processes, and that this was not at the scheduled time."""
@@ -84,37 +88,37 @@ class Injector(ConditionFaults):
             if worker is not None and worker.last and worker.greeting
         ]
         record = self.records[number]
-        if born and self._killed_by(number):
+        if born and self._ray_restarts_victims(number):
             record["respawned"] = max(born)
             self._remark(number, BY_RAY)
 
-    def _killed_by(self, number: int) -> bool:
+    def _ray_restarts_victims(self, number: int) -> bool:
         return self.supervisor.by_ray and self.records[number]["how"] in ("process", "mixed")
 
     def _on_event(self, event: Event) -> None:
         if event.kind == "fence":
             self.supervisor.kill([event.node])
             self.supervisor.tell(event.by, "fenced", event.by, event.node)
-            if self.over:  # everything has healed, so there is an operator, too
-                self.at(monotonic_ns() + RETURNED, lambda: self._return(event.node))
+            if self.over:  # the faults are healed, so act as an operator who restarts the node
+                self.at(monotonic_ns() + RETURNED, lambda: self._restart_fenced(event.node))
 
-    def _return(self, node: str) -> None:
+    def _restart_fenced(self, node: str) -> None:
         """Boot a fenced node if it is still down, as soon as there is a process for it."""
         if node in self.supervisor.down and not self.supervisor.can_boot([node]):
             self.overdue.add(node)
-            self.at(self.now() + RETRY, lambda: self._return(node))
+            self.at(self.now() + RETRY, lambda: self._restart_fenced(node))
         elif node in self.supervisor.down:
             self.supervisor.boot([node])
 
     # --- processes ---------------------------------------------------------------------------------------------------
 
-    def _kill(self, fault: AnyFault, names: list[str], down: int | None) -> None:
+    def _kill_and_schedule_restart(self, fault: AnyFault, names: list[str], down: int | None) -> None:
         up = self._up(names)
         if up:
             number = len(self.records)
-            hit = self._strike(names, number)
+            hit = self._kill_nodes(names, number)
             start = hit.at
-            # the order goes out a little ahead, so that the node is back exactly when it should be
+            # The restart is ordered slightly early, so that the node boots exactly on time.
             ahead = None if down is None else max(0, down - BOOT_AHEAD)
             due = start + (down or 0)
             by_schedule = hit.logical if self.supervisor.by_ray else up
@@ -123,10 +127,10 @@ class Injector(ConditionFaults):
             )
             self._boot_restarted(hit, number)
 
-    def _strike(self, names: list[str], number: int) -> Hit:
-        """Kill those of the nodes that are up, for the fault of that number, which alone may boot them again."""
+    def _kill_nodes(self, names: list[str], number: int) -> Hit:
+        """Kill those of the nodes that are up. Only fault ``number`` may boot them again."""
         up = self._up(names)
-        # a stopped process dies like any other, and its successor runs; so it is with a node that shares its process
+        # A crash ends a pause. That is automatic for a killed process, but a logical pause must be removed.
         woken = [name for name in up if self.troubles.paused.pop(name, None)]
         hit = self.supervisor.kill(names)
         self.owner.update(dict.fromkeys(up, number))
@@ -141,13 +145,14 @@ class Injector(ConditionFaults):
             self.at(self.now(), lambda: self._boot(hit.processes, number))
 
     def _fire_crash(self, fault: spec.Crash) -> None:
-        self._kill(fault, self._names(fault.target), fault.down)
+        """Kill the fault's targets, and schedule their restart if the fault has a down time."""
+        self._kill_and_schedule_restart(fault, self._names(fault.target), fault.down)
 
     def _fire_power_loss(self, fault: spec.PowerLoss) -> None:
-        self._kill(fault, list(self.supervisor.servers), fault.down)
+        self._kill_and_schedule_restart(fault, list(self.supervisor.servers), fault.down)
 
     def _fire_zone_loss(self, fault: spec.ZoneLoss) -> None:
-        self._kill(fault, self._names(f"zone:{fault.zone}"), fault.down)
+        self._kill_and_schedule_restart(fault, self._names(f"zone:{fault.zone}"), fault.down)
 
     def _fire_rolling_restart(self, fault: spec.RollingRestart) -> None:
         supervisor, start = self.supervisor, self.effects.due or monotonic_ns()
@@ -157,13 +162,13 @@ class Injector(ConditionFaults):
                 if name not in supervisor.down:
                     if (worker := supervisor.where[name].worker) is not None:
                         supervisor.tell(name, "drain", name, self.effects.due_at(worker))
-                    hit = self._strike([name], -1)
+                    hit = self._kill_nodes([name], -1)
                     hits.append(hit)
                     record = self.records[number]
                     if name == supervisor.servers[0]:
                         self._date(number, "start", hit.at)
                     record["how"] = how(any(each.processes for each in hits), any(each.logical for each in hits))
-                    record["note"] = BY_RAY if self._killed_by(number) else ""
+                    record["note"] = BY_RAY if self._ray_restarts_victims(number) else ""
                     down = 0 if supervisor.by_ray and hit.processes else fault.down
                     self.at(hit.at + down, lambda: self._boot([name]))
 
@@ -180,7 +185,7 @@ class Injector(ConditionFaults):
 
         def kill() -> None:
             if not self.over:
-                hit = self._strike(names, number)
+                hit = self._kill_nodes(names, number)
                 self.records[number]["how"] = hit.how
                 self._boot_restarted(hit, number)
 
@@ -204,27 +209,27 @@ class Injector(ConditionFaults):
                 if name in names:
                     logical.append(name)
                     self.troubles.paused.setdefault(name, set()).add(number)
-        start = self._in_force(self._signals.pause(workers, self.effects.due), logical=bool(logical))
+        start = self._apply_orders(self._signals.pause(workers, self.effects.due), logical=bool(logical))
 
         def undo() -> int:
             for worker in workers:
                 self._stopped[worker].discard(number)
-                if not self._stopped[worker]:  # another pause of the same process may go on
+                if not self._stopped[worker]:  # otherwise another fault still pauses this process
                     del self._stopped[worker]
             for name in logical:
                 self.troubles.paused.get(name, set()).discard(number)
             free = [worker for worker in workers if worker not in self._stopped]
-            return self._in_force(self._signals.resume(free, self.effects.due), logical=bool(logical))
+            return self._apply_orders(self._signals.resume(free, self.effects.due), logical=bool(logical))
 
         self._record(fault, names, fault.length, undo, start, how(bool(workers), bool(logical)))
 
-    def _in_force(self, signalled: Sequence[Order], *, logical: bool) -> int:
-        """Complete a change for the nodes that share a process, if ``logical``; returns when all of it was in force."""
+    def _apply_orders(self, signalled: Sequence[Order], *, logical: bool) -> int:
+        """Carry out the signal orders, and if ``logical``, update the hosts' faults. Return when all took effect."""
         at = self.effects.carry_out(signalled, "to signal a process")
         return max(at, self.supervisor.impose()) if logical else at
 
     def _fire_slow_node(self, fault: spec.SlowNode) -> None:
-        """Slow a node down; of overlapping faults the slowest counts, they do not multiply."""
+        """Slow a node down. If such faults overlap, the largest factor applies; the factors do not multiply."""
         names = self._up(self._names(fault.target))
         for name in names:
             self.troubles.slow.setdefault(name, []).append(fault.factor)
@@ -247,7 +252,7 @@ class Injector(ConditionFaults):
             elif placement.worker is not None and placement.up:
                 factor = max(self.troubles.slow.get(name) or (1.0,))
                 signalled += self._signals.slow(placement.worker, factor, self.effects.due)
-        return self._in_force(signalled, logical=logical)
+        return self._apply_orders(signalled, logical=logical)
 
     def _fire_membership(self, fault: spec.Membership) -> None:
         names = self._up(self._names(fault.target))

@@ -1,4 +1,4 @@
-"""One live trial under way, from booting its nodes to the record."""
+"""Drives one live trial, from booting its nodes to collecting its record."""
 
 from __future__ import annotations
 
@@ -58,14 +58,14 @@ from .supervisor import ANSWER_S, Supervisor
 from .watch import Watch
 
 LEAD_NS = 15_000_000
-"""From the order to start the load to its start, if all hosts are near."""
+"""The delay between ordering the load and its start, if all hosts are close to the driver."""
 TRACE_LEAD_NS = 200_000_000
-"""The same if all hosts have to be told first."""
+"""The same delay for a trial that replays a network trace, whose start all hosts must learn first."""
 MOST_SPARES = 6
-"""Spare processes for restarts when a trial of up to ten processes begins, at most; each takes some 60 MB."""
+"""A trial with up to ten processes starts at most this many spares for restarts. Each takes about 60 MB."""
 PROBE_MARGIN_S = 5.0
-LOOK = 5_000_000
-"""ns between two checks whether all have answered."""
+POLL_NS = 5_000_000
+"""The interval between checks whether all generators have answered."""
 RESCUE_S = 5.0
 """Seconds that the generator on another machine may take to hand over the history of a trial that failed."""
 
@@ -75,7 +75,7 @@ _decode = msgspec.msgpack.decode
 
 
 class LiveRun:
-    """One trial under way: settle, load with faults, heal, liveness, collect."""
+    """One live trial. It waits for a leader, runs the load with faults, checks liveness, and collects the record."""
 
     def __init__(
         self,
@@ -86,7 +86,7 @@ class LiveRun:
         progress: Progress,
         models: Iterable[str] = (),
     ) -> None:
-        """``models``: what the protocol promises with the trial's parameters."""
+        """Prepare the trial. ``models`` are those that the protocol promises with the trial's parameters."""
         self.trial = trial
         self.family = family
         self.server_config = server_config
@@ -101,13 +101,13 @@ class LiveRun:
             drawn = generate(trial.nemesis, trial.seed, trial.duration, supervisor.servers, "ray")
             self.faults += admitted(drawn, self.family.excludes)
         self.watch = Watch(supervisor, lambda placement: placement.worker is not None and placement.worker.slowed)
-        self._quiet: list[tuple[int, int, bool]] = []  # (begin, end, whether there was enough time)
-        self._start = 0  # of the load, ns of CLOCK_MONOTONIC
+        self._detector_waits: list[tuple[int, int, bool]] = []  # (begin, end, whether there was enough time)
+        self._start = 0  # the start of the load, in ns on CLOCK_MONOTONIC
         self._preloaded: dict[str, NodeReport] = {}  # the nodes' reports after preloading
 
     @contextmanager
     def watched(self) -> Iterator[None]:
-        """A context in which a trial that the watch ends fails with the watch's reason.
+        """Turn the watchdog's interruption of a hung trial into an error that gives the reason.
 
         Raises:
             HarnessError: the trial hung.
@@ -134,51 +134,51 @@ class LiveRun:
             self.progress(where)
 
     def settle(self) -> None:
-        """Let the cluster find its first leader: an outage before the load is not measured."""
+        """Wait until the cluster has its first leader, so that the first election is not measured as an outage."""
         if self.family.leader is not None and not self.trial.early:
             self.progress("waiting for a leader")
             limit_s = settling(self.timing) / 1e9
             self.watch.enter("waiting for a leader", limit_s)
             self.supervisor.wait_for_mark(ready_mark(self.family), limit_s)
-            place_leader(self.trial, self.supervisor.leader, self._hand_over, self.rest)
+            place_leader(self.trial, self.supervisor.leader, self._transfer_leadership, self.rest)
 
-    def _hand_over(self, leader: str, request: TransferLeadership) -> None:
+    def _transfer_leadership(self, leader: str, request: TransferLeadership) -> None:
         self.watch.enter("moving the leader", settling(self.timing) / 1e9)
         self.supervisor.request([leader], request)
 
     def load(self) -> RunRecord:
-        """The load with its faults, the heal, the liveness phase; then the record."""
+        """Run the load with its faults, heal them, check liveness, and return the record."""
         trial, supervisor, injector = self.trial, self.supervisor, self.injector
         if trial.workload.preloaded:
             self._write_every_key()
-        start = self._start = self._begin()
+        start = self._start = self._announce_load_start()
         starts = supervisor.recorders.begin(start)
         answers(supervisor.ask_generators("start_load", starts), ANSWER_S, "to start the load")
         for fault in self.faults:
             injector.schedule(fault, start)
-        told = -1
+        last_second = -1
         self.watch.enter("the load", trial.duration / 1e9 + CREATE_S)  # a restart may have to wait for a new process
 
-        def tell(now: int) -> None:
-            nonlocal told
+        def show_progress(now: int) -> None:
+            nonlocal last_second
             second = max(0, (now - start) // 1_000_000_000)
-            if second > told:
-                told = second
+            if second > last_second:
+                last_second = second
                 self.progress(f"load, {second} of {trial.duration / 1e9:g} s")
 
-        injector.run(start + trial.duration, tell)
+        injector.run(start + trial.duration, show_progress)
         load_end = trial.duration  # the generator stops there by itself, even if the last fault took longer
         self.progress("liveness")
         lingers_s = self.family.lingers(self.server_config)
         rest_s = max(last_rest(trial, lingers_s), retries_rest(trial, self.timing)) / 1e9
         self.watch.enter("the liveness phase", 6 * (self.timing.liveness / 1e9 + PROBE_MARGIN_S) + CREATE_S + rest_s)
-        dead = self._liveness()
+        liveness_failure = self._liveness()
         settles = kind_of(trial.workload, self.family).settles
         models = (*self.models, *awaited(trial, self.family))
-        rested = end_quietly(self, trial, models, lingers_s, self._pending, self.timing, always=settles)
+        rested = end_quietly(self, trial, models, lingers_s, self._work_pending, self.timing, always=settles)
         self.progress("collecting")
         self.watch.enter("collecting the results", 2 * ANSWER_S + CREATE_S)
-        record = self._collect(start, load_end, dead)
+        record = self._collect(start, load_end, liveness_failure)
         record.rested = rested
         return record
 
@@ -197,15 +197,18 @@ class LiveRun:
             self.progress(f"preloading, {left:,} keys left")
         return left
 
-    def _begin(self) -> int:
-        """When the load is to start, ns. Hosts are told before, so that they measure it and replay a trace in step."""
+    def _announce_load_start(self) -> int:
+        """Choose when the load starts, and return that time in ns.
+
+        The hosts are notified in advance, so that they measure the same interval and replay a trace in step.
+        """
         supervisor, effects = self.supervisor, self.supervisor.effects
         if not effects.ahead:
-            told = supervisor.ask("load_begins", self.trial.duration)
-            answers(told, ANSWER_S, "to measure the load", strict=False)
+            calls = supervisor.ask("load_begins", self.trial.duration)
+            answers(calls, ANSWER_S, "to measure the load", strict=False)
         # The generators' answers take a round trip, and the first faults have to be ordered after that.
-        early = [effects.round_trip + self.injector.notice(fault) - fault.at for fault in self.faults]
-        start = monotonic_ns() + LEAD_NS + max([effects.ahead, *early])
+        lead_times = [effects.round_trip + self.injector.notice(fault) - fault.at for fault in self.faults]
+        start = monotonic_ns() + LEAD_NS + max([effects.ahead, *lead_times])
         if Replays(self.trial.network, self.trial.seed):
             start = self.injector.troubles.load = start - LEAD_NS + TRACE_LEAD_NS + effects.round_trip
             supervisor.impose()
@@ -215,16 +218,16 @@ class LiveRun:
         return start
 
     def end(self) -> None:
-        """Release everything, however far the trial got."""
+        """Release the trial's processes and files, whichever phase it reached."""
         self.injector.over = True
         for worker in self.watch.silent:
             if worker.alive:
                 self.supervisor.pool.kill(worker)
         self.supervisor.end()
 
-    # --- liveness: what bench.runtime.phases asks of a world ----------------------------------------------------------
+    # --- liveness: the implementation of bench.runtime.phases.Ground -------------------------------------------------
 
-    def _pending(self, within: int) -> bool:
+    def _work_pending(self, within: int) -> bool:
         return any(answers(self.supervisor.ask("pending", within), ANSWER_S, "whether work is pending").values())
 
     def _liveness(self) -> str:
@@ -232,7 +235,7 @@ class LiveRun:
 
     @property
     def stopped(self) -> bool:
-        """False: in a live run violations are found afterwards."""
+        """Always False, because the violations of a live run are found only after it ends."""
         return False
 
     @property
@@ -241,7 +244,7 @@ class LiveRun:
         return self.injector.records
 
     def marked(self, name: str) -> bool:
-        """Whether a server has made that mark."""
+        """Return whether a server has recorded this mark, after waiting a few seconds for it if necessary."""
         return self.supervisor.wait_for_mark(name, PROBE_MARGIN_S)
 
     def heal(self) -> None:
@@ -249,7 +252,7 @@ class LiveRun:
         self.injector.heal()
 
     def rest(self, length: int) -> None:
-        """Let the system run for so many ns."""
+        """Let the system run for ``length`` nanoseconds."""
         self.injector.run(monotonic_ns() + length)
 
     def split(self, fault: Partition) -> None:
@@ -257,17 +260,19 @@ class LiveRun:
         self.injector.split_servers(msgspec.structs.replace(fault, at=monotonic_ns() - self._start))
 
     def settle_opinions(self) -> None:
-        """Let every server find out who is up, after faults, in the time that the family promises to need."""
+        """After faults, give the failure detectors their promised time to learn which servers are up."""
         opinions = self.family.opinions
         assert opinions is not None
         needed = round(opinions.settles(self.server_config, self.trial.nodes) * 1e9)
         since = monotonic_ns()
         if self.injector.records:
             self.injector.run(since + min(needed, self.timing.liveness))
-        self._quiet.append((since, monotonic_ns(), not self.injector.records or needed <= self.timing.liveness))
+        self._detector_waits.append(
+            (since, monotonic_ns(), not self.injector.records or needed <= self.timing.liveness)
+        )
 
     def unserved(self) -> int:
-        """How many clients did not complete some operations, each after the other, within the time granted."""
+        """Probe the clients, and return how many did not complete ``PROBES`` operations within the limit."""
         overdue = self.injector.overdue
         overdue.clear()
         count = self._probe()
@@ -286,18 +291,18 @@ class LiveRun:
         return "loss" if "loss" in seen else "nothing" if seen == {"nothing"} else "answers"
 
     def _ask_clients(self, call: str, given: Any, limit: int, what: str, margin_s: float = PROBE_MARGIN_S) -> list[Any]:
-        """The answers of the generators to a call that takes up to ``limit`` ns."""
+        """Call a method that takes up to ``limit`` ns on every generator, and return their answers."""
         asked = self.supervisor.ask_generators(call, given)
         end = monotonic_ns() + limit
         while monotonic_ns() < end and not answered(asked):
-            self.injector.run(min(end, monotonic_ns() + LOOK))  # nodes go on fencing each other, and come back
+            self.injector.run(min(end, monotonic_ns() + POLL_NS))  # keep fencing and restarting nodes meanwhile
         found = answers(asked, margin_s, what)
         self.supervisor.wait(0)
         return list(found.values())
 
     # --- the record --------------------------------------------------------------------------------------------------
 
-    def _collect(self, start: int, load_end: int, dead: str) -> RunRecord:
+    def _collect(self, start: int, load_end: int, liveness_failure: str) -> RunRecord:
         supervisor = self.supervisor
         supervisor.effects.collect(wait=True)
         run_end = monotonic_ns() - start
@@ -308,27 +313,27 @@ class LiveRun:
             for name, answer in answers(load_refs, ANSWER_S, "for the history").items()
         }
         load = whole_load(loads.values())
-        of_dead = answers(supervisor.ask_the_dead(), ANSWER_S, "for the report of its predecessor")
+        successor_answers = answers(supervisor.ask_the_dead(), ANSWER_S, "for the report of its predecessor")
         supervisor.clocks.finish()
         reports = {
             name: _decode(answer, type=HostReport) for name, answer in answers(refs, ANSWER_S, "for its report").items()
         }
         nodes = {node.name: node for report in reports.values() for node in report.nodes}
-        successors = [_decode(answer, type=HostReport) for answer in of_dead.values()]
+        successors = [_decode(answer, type=HostReport) for answer in successor_answers.values()]
         nodes |= {node.name: node for report in successors for node in report.nodes}
         nodes |= {name: spent_since(before, nodes[name]) for name, before in self._preloaded.items() if name in nodes}
         marks = sorted(
             (
                 Mark(at, name, mark.name, mark.fields)
                 for name, node in nodes.items()
-                for at, mark in zip(self._moved(name, [mark.at for mark in node.marks]), node.marks, strict=True)
+                for at, mark in zip(self._to_load_time(name, [mark.at for mark in node.marks]), node.marks, strict=True)
             ),
             key=lambda mark: mark.at,
         )
         emitted = [
             Emitted(at, name, note.name, note.fields)
             for name, node in nodes.items()
-            for at, note in zip(self._moved(name, [each.at for each in node.emitted]), node.emitted, strict=True)
+            for at, note in zip(self._to_load_time(name, [each.at for each in node.emitted]), node.emitted, strict=True)
         ]
         servers = [nodes[name] for name in supervisor.servers if name in nodes]
         senders = [*servers, *(nodes[name] for name in supervisor.services)]
@@ -344,7 +349,7 @@ class LiveRun:
                 self.trial.faults,
                 load_end,
             ),
-            verdicts=self._verdicts(nodes, dead),
+            verdicts=self._verdicts(nodes, liveness_failure),
             offered=load.offered,
             shed=load.shed,
             failures=load.failures,
@@ -366,7 +371,8 @@ class LiveRun:
         )
         record.figures |= spans.figures(spans_of(record))
         record.quiet = [
-            (agreed(record, self.trial.nodes, since - start, at - start), granted) for since, at, granted in self._quiet
+            (agreed(record, self.trial.nodes, since - start, at - start), granted)
+            for since, at, granted in self._detector_waits
         ]
         self._complete(record, nodes.values())
         if self.trial.record_bytes:
@@ -374,29 +380,29 @@ class LiveRun:
                 batch
                 for report in (*reports.values(), *successors)
                 for data in report.messages
-                for batch in read_batches(data, partial(self._moved, report.nodes[0].name))
+                for batch in read_batches(data, partial(self._to_load_time, report.nodes[0].name))
             ]
             names = (*supervisor.servers, *supervisor.clients, *supervisor.services)
             record.recorded = partial(recording, batches, names, self.family, record)
         return record
 
     def _verdicts(self, nodes: Mapping[str, NodeReport], dead: str) -> list[Verdict]:
-        """What the runtime itself has judged."""
+        """Return the runtime's own verdicts, on handler crashes and on liveness. ``dead`` is why liveness failed."""
         crashes = [text for node in nodes.values() for text in node.crashes]
         return [handler_verdict(crashes, len(nodes)), liveness_verdict(self.trial, dead)]
 
     def _complete(self, record: RunRecord, nodes: Collection[NodeReport]) -> None:
-        """Add what only a subclass knows to the record."""
+        """Add further data to the record. Only subclasses have any."""
 
-    def _moved(self, node: str, times: list[int]) -> list[int]:
-        """Times of a node's clock, as ns from the start of the load by ours."""
+    def _to_load_time(self, node: str, times: list[int]) -> list[int]:
+        """Convert times on a node's clock to nanoseconds from the start of the load on the driver's clock."""
         worker = self.supervisor.where[node].worker
         found = None if worker is None else self.supervisor.clocks.of(worker)
         return self.supervisor.recorders.moved(times, found)
 
 
 def rescue(supervisor: Supervisor) -> History:
-    """The history of a trial that failed, as far as it can be recovered: from its generators, or from their files.
+    """Recover as much of a failed trial's history as possible, from its generators or from their files.
 
     If one generator's part were missing, the others' reads would seem to see values that nobody wrote. So the history
     comes from all generators, or from the files.
@@ -414,7 +420,7 @@ def rescue(supervisor: Supervisor) -> History:
 
 
 def kills(fault: Any, servers: int, hosts: int) -> int:
-    """The most processes that a fault can kill, of the ``hosts`` that ``servers`` share.
+    """Return the maximum number of processes that a fault can kill, if ``servers`` nodes share ``hosts`` processes.
 
     A fault that crashes only some nodes of a process does not kill it.
     """
@@ -445,7 +451,7 @@ def spares_for(faults: Iterable[spec.AnyFault], nodes: int, processes: int) -> i
 
 
 def whole_load(loads: Iterable[LoadReport]) -> LoadReport:
-    """The reports of all generators merged into one, without the history; ``cpu`` is that of the busiest."""
+    """Merge the reports of all generators, without their histories. ``cpu`` is that of the busiest generator."""
     every = list(loads)
     failures: dict[str, list[int]] = {}
     for load in every:
@@ -464,7 +470,7 @@ def whole_load(loads: Iterable[LoadReport]) -> LoadReport:
 
 
 def bound_by_generator(load: LoadReport) -> str:
-    """Why the generator, not the system, limited a run; empty if it did not."""
+    """Return why the generator rather than the system limited a run, or an empty string if it did not."""
     if load.cpu >= GENERATOR_BUSY:
         return f"it used {load.cpu:.0%} of one core"
     late = quantile(load.lateness, 0.5)

@@ -1,4 +1,4 @@
-"""Live trials, one after the other on one set of host processes."""
+"""Runs live trials one after another, and reuses the host processes between them."""
 
 from __future__ import annotations
 
@@ -40,13 +40,14 @@ Progress = Callable[[str], None]
 
 
 class RaySession:
-    """A connection to Ray with the processes that run live trials; use it as a context manager.
+    """A connection to Ray, with the processes that run live trials. Use it as a context manager.
 
     Attributes:
-        pids: of the last trial, node -> the processes that ran it, one a life.
-        recovered: of the last trial, node -> records found on disk at its last boot.
-        partial_history: of the last trial, if it failed: what its generators had recorded up to some 50 ms before.
-        turnaround_s: time between the last two trials: leaving the one, and booting the nodes of the other.
+        pids: for each node of the last trial, the ids of the processes that ran it, in order.
+        recovered: for each node of the last trial, the number of records found on disk at its last boot.
+        partial_history: if the last trial failed, the history that its generators had recorded until about 50 ms before
+            the failure.
+        turnaround_s: the seconds between the last two trials, spent on ending one and booting the nodes of the next.
     """
 
     demand = staticmethod(demand_of)
@@ -68,7 +69,7 @@ class RaySession:
             quiet: keep Ray's own messages from the terminal.
             besides: Ray nodes of that cluster that this session must not use.
             wait_s: see :mod:`bench.waiting`.
-            name: begins the names of its actors and placement groups.
+            name: the prefix of the names of its actors and placement groups.
             embedded: see :class:`..workers.cluster.Cluster`.
 
         Raises:
@@ -81,16 +82,16 @@ class RaySession:
         if self.cluster.embedded:
             self.cluster.started_ray(ray_processes())
         self.pool = Pool(self.cluster, self.reservations.lost, name)
-        self._held: list[Place] | None = None
+        self._reserved_places: list[Place] | None = None
         self._distances = Distances()
         self.pids: dict[str, list[int]] = {}
         self.recovered: dict[str, int] = {}
         self.turnaround_s: float | None = None
         self.partial_history: History | None = None
-        self._leaving_s: float | None = None
+        self._teardown_s: float | None = None
         self._floors: dict[int, Floor] = {}
-        self._recalled: set[int] = set()
-        if not self.cluster.embedded:  # here, a sweep is refused as a whole instead of trial by trial
+        self._floors_from_disk: set[int] = set()
+        if not self.cluster.embedded:  # check now, so that a sweep fails once and not in every trial
             with ExitStack() as stack:
                 stack.callback(self.close)
                 require_route(machines(besides))
@@ -105,7 +106,7 @@ class RaySession:
         self.close()
 
     def close(self) -> None:
-        """End all processes and remove all folders. Can be called again."""
+        """End all processes and remove all folders. It is safe to call this more than once."""
         try:
             if self.cluster.alive():
                 self.reservations.close()
@@ -120,44 +121,44 @@ class RaySession:
         self.pool.begin(nodes + 2 - self.pool.count)
 
     def prepare_for(self, trial: Trial) -> None:
-        """As :meth:`prepare`, on the machines of this trial and under the names of its nodes."""
+        """Like :meth:`prepare`, but on the machines that this trial will use, and named after its nodes."""
         if trial.restart != "ray":
             layout = self._layout(demand_of(trial))
             roles = [placement.role for placement in placements_of(trial, layout.nodes_per_process).values()]
             self.pool.ensure(self.pool.plan(layout.zones), roles=roles)
 
     def _layout(self, demand: Demand) -> Layout:
-        """The processes of a trial on the CPUs that are held. A machine that joins meanwhile does not change them."""
-        return fit(demand, machines(self.pool.lost) if self._held is None else self._held).layout
+        """Lay out a trial's processes on the reserved CPUs, if any. A machine that joins later changes nothing."""
+        return fit(demand, machines(self.pool.lost) if self._reserved_places is None else self._reserved_places).layout
 
     @contextmanager
     def holding(self, demand: Demand, granted: Sequence[str] | None = None) -> Iterator[Cpus]:
-        """A context in which processes run on CPUs that are reserved for them. Inside another, it changes nothing.
+        """Reserve CPUs for the processes of a trial while the context is open. A nested call reserves nothing more.
 
         Args:
-            demand: see :meth:`demand`.
-            granted: the Ray node of each CPU, if another process has reserved them for this one.
+            demand: the processes that the trial needs, from :meth:`demand`.
+            granted: the Ray node of each CPU, if another process has already reserved them for this session.
 
         Raises:
             UsageError: see :meth:`.reserving.Reservations.wait`.
         """
         with ExitStack() as stack:
-            if self._held is None:
+            if self._reserved_places is None:
                 if granted is None:
                     reservation, granted = self.reservations.wait(demand)
                     stack.callback(self.reservations.give_back, reservation)
-                self._held, self.pool.reserved = held(machines(self.pool.lost), granted), granted
-                stack.callback(self._let_go)
+                self._reserved_places, self.pool.reserved = held(machines(self.pool.lost), granted), granted
+                stack.callback(self._clear_reservation)
             zones, nodes_per_process = self._layout(demand)
             reserved = min(len(zones), len(self.pool.reserved))
             cluster = sum(place.cpus for place in machines(self.pool.lost))
             yield Cpus(processes=len(zones), reserved=reserved, nodes_per_process=nodes_per_process, cluster=cluster)
 
-    def _let_go(self) -> None:
-        self._held, self.pool.reserved = None, ()
+    def _clear_reservation(self) -> None:
+        self._reserved_places, self.pool.reserved = None, ()
 
     def located(self, trial: Trial) -> Trial:
-        """The trial with the round trip to the hosts that it may use now, from which its timeouts are derived.
+        """Return the trial with the longest round trip to its hosts filled in. Its timeouts are derived from that.
 
         Raises:
             UsageError, HarnessError: the cluster has too few usable machines, or one does not answer.
@@ -182,16 +183,16 @@ class RaySession:
         """Run one trial.
 
         Args:
-            trial: what to run; validated.
-            progress: called with a few words whenever the run enters another phase, and once a second of load.
+            trial: what to run. It must have been validated.
+            progress: called with a few words when the run enters another phase, and once per second during the load.
             history: the history is streamed to this path + ``.unfinished`` during the run, and stays there even if this
                 process dies; see :func:`bench.history.storage.finish_history`.
-            early: use the broken runtime that sends before writes are durable; for tests.
-            unchecked: with ``early``, without the assertion that would catch it at once.
-            corrected: if not, all machines' clocks are taken to agree with this one's; for tests.
+            early: for tests, use a deliberately broken runtime that sends messages before writes are durable.
+            unchecked: with ``early``, turn off the assertion that would detect this at once.
+            corrected: tests set this to False to assume that all machines' clocks agree with this one's.
 
         Raises:
-            UsageError: the protocol, mutant or a parameter cannot be.
+            UsageError: the protocol, the mutant or a parameter is invalid.
             HarnessError: the runtime, not the protocol, failed.
         """
         with self.holding(demand_of(trial)):
@@ -212,13 +213,13 @@ class RaySession:
         family = load_family(trial.protocol, trial.mutant)
         server_config, client_config = build_configs(family, timing_of(trial, family).params, trial.nodes)
         self.partial_history = None
-        sharing = self._layout(demand_of(trial)).nodes_per_process
-        shipped = msgspec.structs.replace(with_timeouts(trial, family), actor_nodes=sharing)
+        nodes_per_process = self._layout(demand_of(trial)).nodes_per_process
+        shipped = msgspec.structs.replace(with_timeouts(trial, family), actor_nodes=nodes_per_process)
         supervisor = Supervisor(shipped, family, self.pool, early=early, unchecked=unchecked, corrected=corrected)
-        say = progress or (lambda text: None)
+        show_progress = progress or (lambda text: None)
         promised = family.models(server_config, client_config, trial.nodes, kind_of(trial.workload, family).name)
         run_type = ProgramRun if supervisor.runs_programs else LiveRun
-        run = run_type(trial, family, server_config, supervisor, say, promised)
+        run = run_type(trial, family, server_config, supervisor, show_progress, promised)
         follower: Follower | None = None
         try:
             with run.watched():
@@ -226,9 +227,9 @@ class RaySession:
                 if self.cluster.embedded:
                     self.cluster.started_ray(ray_processes())
                 if history is not None:
-                    others = kind_of(trial.workload, family).name != REGISTER
-                    follower = Follower(history, supervisor, say, details=others)
-                self.turnaround_s = None if self._leaving_s is None else self._leaving_s + time.monotonic() - began
+                    with_details = kind_of(trial.workload, family).name != REGISTER
+                    follower = Follower(history, supervisor, show_progress, details=with_details)
+                self.turnaround_s = None if self._teardown_s is None else self._teardown_s + time.monotonic() - began
                 run.settle()
                 record = run.load()
             record.took_s = time.monotonic() - began
@@ -242,51 +243,53 @@ class RaySession:
             supervisor.abandon()
             raise
         finally:
-            leaving = time.monotonic()
+            teardown_began = time.monotonic()
             if follower is not None:
                 follower.close()
             self.pids = {node: list(placement.pids) for node, placement in supervisor.where.items()}
             self.recovered = dict(supervisor.recovered)
             run.end()
-            self._leaving_s = time.monotonic() - leaving
+            self._teardown_s = time.monotonic() - teardown_began
         return record
 
     def known_floor(self, clients: int = FLOOR_CLIENTS) -> Floor | None:
-        """The floor for so many clients, if it has been measured."""
+        """Return the floor for this number of clients if the session has one, without measuring it."""
         return self._floors.get(clients)
 
     def use_floor(self, floor: Floor) -> None:
-        """Take over a floor that another session has measured on this cluster."""
+        """Use a floor that another session has measured on this cluster."""
         self._floors[floor.clients] = floor
 
     def floor(self, clients: int = FLOOR_CLIENTS, *, anew: bool = False, progress: Progress | None = None) -> Floor:
-        """The floor of this cluster: measured once per day, within one host, in about 2 s.
+        """Return the cluster's floor: the performance of the harness alone, without a protocol, on one host.
 
-        One that was disturbed serves this session, and other sessions only while the machine is still busy.
+        It is measured once per day, which takes about 2 s. If other load disturbed the measurement, this session still
+        uses it, but other sessions do so only while the machine remains busy.
 
         Args:
-            clients: of the closed loops of null protocol and bare log. The default serves trials with any number.
-            anew: measure it unless this session has.
-            progress: told if it has to be measured.
+            clients: the number of closed-loop clients with which the null protocol and the bare log are measured. The
+                default suits trials with any number of clients.
+            anew: ignore a stored floor, unless this session measured it.
+            progress: called with a message if the floor has to be measured.
         """
         found = self._floors.get(clients)
-        if found is not None and not (anew and clients in self._recalled):
+        if found is not None and not (anew and clients in self._floors_from_disk):
             return found
-        found = None if anew else self._recall(clients)
+        found = None if anew else self._load_stored_floor(clients)
         if found is None:
             from .measuring import measure
 
             if progress is not None:
                 progress("measuring the floor, once per day (--no-floor skips it)")
-            measured = (floor for count, floor in self._floors.items() if count not in self._recalled)
+            measured = (floor for count, floor in self._floors.items() if count not in self._floors_from_disk)
             found = measure(self, clients, known=next(measured, None))
-            self._recalled.discard(clients)
+            self._floors_from_disk.discard(clients)
         else:
-            self._recalled.add(clients)
+            self._floors_from_disk.add(clients)
         self._floors[clients] = found
         return found
 
-    def _recall(self, clients: int) -> Floor | None:
+    def _load_stored_floor(self, clients: int) -> Floor | None:
         place = keptfloor.place_of(self.cluster)
         if (found := keptfloor.recall(place, clients)) is not None:
             return found

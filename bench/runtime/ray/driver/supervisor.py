@@ -1,4 +1,8 @@
-"""The supervisor: it gives a trial's nodes to host processes, kills and restarts them. Every wait is bounded."""
+"""The supervisor assigns a trial's nodes to host processes, and kills and restarts them.
+
+A placement is a group of nodes that share one process, and a worker is the process that currently runs them. Every wait
+in this module has a timeout.
+"""
 
 from __future__ import annotations
 
@@ -37,13 +41,14 @@ _encode = msgspec.msgpack.Encoder().encode
 
 
 class Supervisor(Crew):
-    """The processes of one trial, dead or alive.
+    """Manages the processes of one trial, including those that faults have killed.
 
     Attributes:
-        clocks: of all machines; ``recorders``: those of the generators, once they have processes.
+        clocks: the clock offsets of all machines.
+        recorders: the history recorders of the generators, available once those have processes.
         by_ray: whether Ray restarts the servers' processes.
-        troubles: the faults in force on links, nodes, disks and clocks; :meth:`impose` sends each host its part.
-        recovered: node -> records found on its disk at its last boot.
+        troubles: returns a placement's active faults on links, nodes, disks and clocks. :meth:`impose` sends them.
+        recovered: for each node, the number of records found on its disk at its last boot.
         sent_files: whether a machine runs a copy of a user's program.
     """
 
@@ -66,25 +71,24 @@ class Supervisor(Crew):
         self._signing, self._verifying = make_keys((*self.servers, *self.clients, *self.services))
         self._version = 1
         self._spares = 0
-        self._commands: dict[str, tuple[str, ...]] = {}  # of a user's program, by Ray node
+        self._commands: dict[str, tuple[str, ...]] = {}  # the command of a user's program, by Ray node
         self.sent_files = False
         bundle = collect([trial.protocol])
         self._bundle = bundle.packed if bundle.protocols else b""
         self._early, self._unchecked = early, unchecked
         self.by_ray = trial.restart == "ray"
-        # every trial of a session has folders of its own: a slow removal cannot hit its successor
+        # Each trial has its own folder, so that a slow removal cannot delete the files of the next trial.
         self.folder = pool.cluster.folder / secrets.token_hex(4)
 
     # --- the beginning and the end -----------------------------------------------------------------------------------
 
     def start(self, spares: int) -> None:
-        """Fill all places and boot all nodes; ``spares`` more processes are kept ready for restarts.
+        """Give each placement a process, and boot all nodes. Keep ``spares`` more processes ready for restarts.
 
         Raises:
             HarnessError: a process does not start.
         """
         self._spares = 0 if self.runs_programs else spares
-        # the spares too: creating one during the load would disturb what is measured
         trial = self.trial
         machines = self.pool.plan(process_zones(trial, self.placements.values()))
         if len(self.pool.reserved) < len(machines):  # else each process stays on its reserved CPU
@@ -93,13 +97,13 @@ class Supervisor(Crew):
         for placement, machine in zip(self.placements.values(), machines, strict=True):
             placement.machine = machine
         count = len(self.placements) - len(self.generators)
-        if not self.runs_programs:  # beside the hosts, because a process takes seconds to start on a distant machine
+        if not self.runs_programs:  # start the processes that send signals now: on a distant machine it is slow
             self.pool.prepare_faults(machines[:count], ahead=bool(trial.distance))
-        if self.by_ray:  # only servers: a load's process must not be restarted, so that its death is noticed
+        if self.by_ray:  # Ray must not restart a generator's process, or its death would go unnoticed
             self.pool.ensure(machines[count:], roles=roles[count:])
             workers = self.pool.take(machines[:count], restarts=True, roles=roles[:count])
             workers += self.pool.take(machines[count:], roles=roles[count:])
-        else:
+        else:  # start the spares now, because starting one during the load would disturb the measurement
             workers = self.pool.take([*machines, *self._spare_machines()], roles=roles)
         self.pool.trim()
         warm = {
@@ -113,14 +117,14 @@ class Supervisor(Crew):
             cache, hosts = self.pool.cluster.folder / "programs", workers[: count - len(self.services)]
             self._commands, self.sent_files = deliver(trial, hosts, lambda worker: self.pool.folder(worker, cache))
         for placement, worker in zip(self.placements.values(), workers, strict=False):
-            self._worker(placement, worker)
+            self._assign_worker(placement, worker)
         answers({name: placement.prepared for name, placement in self.placements.items()}, ANSWER_S, "to prepare")
         self.clocks.begin(placement.worker for placement in self.placements.values() if placement.worker is not None)
         self.recorders = Recorders(self.generators, self.clocks)
         self._boot(self.placements.values())
 
     def _spare_machines(self) -> list[str]:
-        """The Ray nodes of the spares: each can only take over places of its own machine, so each machine gets some."""
+        """Return the Ray node of each spare. A spare replaces only processes on its machine, so each gets some."""
         servers = Counter(placement.machine for placement in self.placements.values() if not placement.generator)
         if len(servers) == 1:
             return self._spares * list(servers)
@@ -128,7 +132,8 @@ class Supervisor(Crew):
         rounds = math.ceil(self._spares / servers.total())
         return [machine for machine, here in servers.items() for _ in range(min(self._spares, here * rounds))]
 
-    def _worker(self, placement: Placement, worker: Worker) -> None:
+    def _assign_worker(self, placement: Placement, worker: Worker) -> None:
+        """Make the worker the placement's process, and send it its plan. The nodes are not booted yet."""
         self.clocks.admit(worker)
         placement.worker = worker
         placement.life += 1
@@ -170,7 +175,7 @@ class Supervisor(Crew):
         return Peers(self._version, tuple(addresses))
 
     def _boot(self, placements: Iterable[Placement], at: int = 0, nodes: Collection[str] = ()) -> int:
-        """Boot these places, or only these ``nodes`` there, at ``at`` or now; returns when they booted, ns."""
+        """Boot the placements, or only these ``nodes`` in them, at time ``at`` or now. Return the boot time in ns."""
         chosen = list(placements)
         self._version += 1
         peers = _encode(self._peers())
@@ -182,37 +187,37 @@ class Supervisor(Crew):
             if (worker := placement.worker) is not None:
                 names = [node for node in placement.nodes if node in nodes]
                 ref = worker.actor.boot.remote(at + worker.offset, names)
-                booted = partial(self._booted, placement, worker, names or placement.nodes)
-                orders.append(Order(placement.name, worker, ref, self._started, booted))
+                booted = partial(self._on_booted, placement, worker, names or placement.nodes)
+                orders.append(Order(placement.name, worker, ref, self._record_started, booted))
         when = self.effects.carry_out(orders, "to boot")
         for placement in chosen:
             placement.up = placement.worker is not None
         return when
 
-    def _started(self, answer: bytes) -> int:
+    def _record_started(self, answer: bytes) -> int:
         started = msgspec.msgpack.decode(answer, type=Started)
         self.recovered |= started.recovered
         return started.at
 
-    def _booted(self, placement: Placement, worker: Worker, nodes: Iterable[str], at: int) -> None:
+    def _on_booted(self, placement: Placement, worker: Worker, nodes: Iterable[str], at: int) -> None:
         self.lived(nodes, at, up=True)
         if placement.worker is worker:  # a later fault may have killed it already
             self._watch(placement)
 
     def end(self) -> None:
-        """End the trial: live processes leave it and go back to the pool, and dead ones are replaced."""
+        """End the trial. Running processes return to the pool, and dead ones are replaced."""
         self.clocks.close()
         self.effects.at_once()
         missing = 0
         refs = {}
         for placement in self.placements.values():
-            if placement.heir is not None:  # Ray need not finish
+            if placement.heir is not None:  # cancel the restart that Ray has begun
                 self.pool.kill(placement.heir)
                 placement.heir = None
             if placement.worker is None or not placement.worker.alive:
                 missing += 1
                 continue
-            with suppress(HarnessError):  # then it does not answer either, and is killed below
+            with suppress(HarnessError):  # a process that fails here will not answer below either, and is killed
                 signals = self.pool.signals
                 self.effects.carry_out(signals.slow(placement.worker, 1.0), "to restore the speed of a process")
                 self.effects.carry_out(signals.resume([placement.worker]), "to resume a process")
@@ -228,7 +233,7 @@ class Supervisor(Crew):
                 self.pool.kill(worker)  # it hangs, so the next trial gets another one
                 missing += 1
         if refs and missing:
-            # ready by the time the next trial begins, perhaps
+            # Start the replacements now, so that they may be ready when the next trial begins.
             servers = [placement.machine for placement in self.placements.values() if not placement.generator]
             load = [placement.machine for placement in self.generators]
             roles = [placement.role for placement in self.placements.values()]
@@ -240,7 +245,7 @@ class Supervisor(Crew):
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def abandon(self) -> None:
-        """Kill all processes of the trial, when there is no time to ask them to leave."""
+        """Kill all processes of the trial, when there is no time for an orderly end."""
         for placement in self.placements.values():
             for worker in (placement.worker, placement.heir):
                 if worker is not None and worker.alive:
@@ -249,7 +254,7 @@ class Supervisor(Crew):
     # --- killing and reviving ----------------------------------------------------------------------------------------
 
     def impose(self) -> int:
-        """Send the faults in force to the hosts for which they have changed; returns when the last applied them."""
+        """Send the active faults to each host for which they changed. Return when the last host applied them."""
         self._version += 1
         calls = []
         for placement in self.placements.values():
@@ -263,12 +268,15 @@ class Supervisor(Crew):
         return self.effects.took_effect(calls)
 
     def _await_plans(self, placements: Iterable[Placement]) -> None:
-        """Ray keeps no order among calls, and none may overtake the plan. One that is sent ahead waits at the host."""
+        """Wait until the hosts have their plans, because Ray does not order calls and none may overtake a plan.
+
+        There is no need to wait before an order that is sent ahead of its time, because the host holds it back.
+        """
         if not self.effects.due:
             answers({placement.name: placement.prepared for placement in placements}, ANSWER_S, "to prepare")
 
     def request(self, nodes: Iterable[str], request: Any) -> int:
-        """Give these nodes a request of the operator; returns when the last of them got it."""
+        """Send an operator's request to these nodes. Return the time at which the last of them received it."""
         workers = {node: worker for node in nodes if (worker := self.where[node].worker) is not None}
         return self.effects.took_effect(
             (worker, worker.actor.admin.remote(node, request, self.effects.due_at(worker)))
@@ -276,138 +284,141 @@ class Supervisor(Crew):
         )
 
     def kill(self, nodes: Iterable[str]) -> Hit:
-        """Kill those of the nodes that are up, all at once; returns which were hit.
+        """Kill those of the nodes that are up, all at once, and return which were hit.
 
-        A process dies (SIGKILL) if all its nodes are to be killed. Else only the nodes die and the process goes on:
-        what they had in memory is lost, and their peers are told.
+        A process gets SIGKILL if all of its nodes are to be killed. Otherwise the process keeps running and only the
+        nodes crash: they lose what they had in memory, and their peers are notified.
 
         Raises:
-            HarnessError: a process does not carry that out.
+            HarnessError: a process does not carry out the order.
         """
-        meant = set(nodes)
-        struck: dict[Worker, Placement] = {}
+        targets = set(nodes)
+        to_kill: dict[Worker, Placement] = {}
         logical: list[str] = []
         orders = []
         for placement in self.placements.values():
-            mine = [node for node in placement.nodes if node in meant and node not in self.down]
-            if not mine or (worker := placement.worker) is None:
+            victims = [node for node in placement.nodes if node in targets and node not in self.down]
+            if not victims or (worker := placement.worker) is None:
                 continue
-            if placement.within(meant):
-                placement.killed = set(mine)
-                struck[worker] = placement
+            if placement.within(targets):
+                placement.killed = set(victims)
+                to_kill[worker] = placement
                 continue
-            ref = worker.actor.crash.remote(mine, self.effects.due_at(worker))
+            ref = worker.actor.crash.remote(victims, self.effects.due_at(worker))
             placement.crashes += 1
-            logical += mine
-            if worker.stopped:  # it gets the order first when it continues
-                self.lived(mine, up=False, at=self.effects.due)
+            logical += victims
+            if worker.stopped:  # the process is paused, and handles this order first when it resumes
+                self.lived(victims, up=False, at=self.effects.due)
             else:
-                orders.append(Order(placement.name, worker, ref, then=partial(self.lived, mine, up=False)))
+                orders.append(Order(placement.name, worker, ref, then=partial(self.lived, victims, up=False)))
         processes = []
-        for order in self.pool.signals.kill(struck, self.effects.due):
-            placement = struck[order.worker]
-            mine = [node for node in placement.nodes if node in placement.killed]
-            processes += mine
-            order.then = partial(self.lived, mine, up=False)
+        for order in self.pool.signals.kill(to_kill, self.effects.due):
+            placement = to_kill[order.worker]
+            victims = [node for node in placement.nodes if node in placement.killed]
+            processes += victims
+            order.then = partial(self.lived, victims, up=False)
             orders.append(order)
         at = self.effects.carry_out(orders, "to crash nodes")
         self.down.update(processes, logical)
-        for worker, placement in struck.items():
+        for worker, placement in to_kill.items():
             placement.vacate(self.pool.crashed(worker))
-        for placement in struck.values():
+        for placement in to_kill.values():
             self._prepare_successor(placement)
         return Hit(processes, logical, at)
 
     def _prepare_successor(self, placement: Placement) -> None:
-        """Give the place to a process that is ready: a spare, or the one that Ray has restarted.
+        """Give the placement a process that is ready: a spare, or the one that Ray has restarted.
 
-        It boots its nodes when it is told to; their disks are read only then.
+        The process reads the nodes' disks only later, when it is ordered to boot them.
         """
         if placement.heir is not None:
-            self._inherit(placement)
+            self._assign_restarted_worker(placement)
             return
         worker = self.pool.spare(placement.machine)
         if worker is not None:
-            self._worker(placement, worker)
+            self._assign_worker(placement, worker)
         else:
             self.pool.ensure([placement.machine])
 
-    def _inherit(self, placement: Placement, timeout_s: float = 0.0) -> None:
-        """Give the place to the process that Ray starts there, if it is ready in time."""
+    def _assign_restarted_worker(self, placement: Placement, timeout_s: float = 0.0) -> None:
+        """Give the placement the process that Ray is restarting for it, if that is ready within the timeout."""
         heir = placement.heir
         if heir is not None and self.pool.reborn(heir, timeout_s):
             placement.heir = None
-            self._worker(placement, heir)
+            self._assign_worker(placement, heir)
 
     def can_boot(self, nodes: Iterable[str]) -> bool:
-        """Whether there are processes for all of those that are down; missing ones are being created."""
+        """Return whether each of these nodes that is down has a process to boot in. Start the missing processes."""
         dead = [node for node in nodes if node in self.down]
         ready = True
         for placement in {self.where[node].name: self.where[node] for node in dead}.values():
-            if placement.up:  # the process lives, but takes no orders while it is stopped
+            if placement.up:  # the process is alive, but takes no orders while it is paused
                 ready = ready and not (placement.worker is not None and placement.worker.stopped)
             elif placement.killed.isdisjoint(dead):
-                ready = False  # crashed before its process was killed, which has to be back first
+                ready = False  # the node crashed before its process was killed, so the process must return first
             elif placement.worker is None:
                 self._prepare_successor(placement)
                 ready = ready and placement.worker is not None
         return ready
 
     def boot(self, nodes: Iterable[str], at: int = 0) -> int:
-        """Boot those of the nodes that are down, from their disks; waits until there are processes for them.
+        """Boot those of the nodes that are down from their disks, after waiting for processes to run them.
 
         Args:
-            nodes: up or down.
-            at: ns before which none boots.
+            nodes: the nodes to boot. Those that are up are ignored.
+            at: the earliest time to boot, in ns.
 
         Returns:
-            When the last of them booted, ns.
+            The time at which the last node booted, in ns.
 
         Raises:
             HarnessError: a process does not start.
         """
         dead = {node: self.where[node] for node in nodes if node in self.down}
         placements = {placement.name: placement for placement in dead.values()}
-        fresh = [placement for placement in placements.values() if not placement.up]
-        # nodes whose process lives on: they share it, or crashed by themselves
-        others = [placement for placement in placements.values() if placement.up]
-        for placement in fresh:
-            self._fill(placement)
-        self._await_plans(fresh)
+        in_new_process = [placement for placement in placements.values() if not placement.up]
+        # A process outlives a node if other nodes share it, or if the node crashed by itself.
+        in_same_process = [placement for placement in placements.values() if placement.up]
+        for placement in in_new_process:
+            self._ensure_worker(placement)
+        self._await_plans(in_new_process)
         at = max(at, self.effects.due)
         booted = 0
-        if fresh:
-            booted = self._boot(fresh, at, dead)
-            for placement in fresh:
+        if in_new_process:
+            booted = self._boot(in_new_process, at, dead)
+            for placement in in_new_process:
                 placement.killed.clear()
-        if others:
-            booted = max(booted, self._revive(others, at, dead))
+        if in_same_process:
+            booted = max(booted, self._reboot_in_process(in_same_process, at, dead))
         self.down.difference_update(dead)
         return booted or self.effects.due or monotonic_ns()
 
     def ask_the_dead(self) -> dict[str, Any]:
-        """Ask for the reports of places whose process is dead: a successor reads their files, and boots nobody."""
+        """Request the reports of placements whose process is dead. A new process reads their files without booting."""
         dead = [each for each in self.placements.values() if not (each.up or each.generator)]
         for placement in dead:
-            self._fill(placement)
+            self._ensure_worker(placement)
         answers({each.name: each.prepared for each in dead}, ANSWER_S, "to prepare")
         return {each.name: each.worker.actor.report.remote() for each in dead if each.worker is not None}
 
-    def _fill(self, placement: Placement) -> None:
+    def _ensure_worker(self, placement: Placement) -> None:
+        """Wait until the placement has a process."""
         if placement.worker is None and placement.heir is not None:
-            self._inherit(placement, CREATE_S)
+            self._assign_restarted_worker(placement, CREATE_S)
             if placement.worker is None:
                 who = enumeration(placement.nodes)
                 raise HarnessError(f"Ray did not restart the process of {who} within {CREATE_S:g} s")
         elif placement.worker is None:
-            self._worker(placement, self.pool.take([placement.machine])[0])
+            self._assign_worker(placement, self.pool.take([placement.machine])[0])
 
-    def _revive(self, placements: Iterable[Placement], at: int, nodes: Collection[str]) -> int:
-        """Boot these nodes of processes that are up; returns when they booted, ns."""
+    def _reboot_in_process(self, placements: Iterable[Placement], at: int, nodes: Collection[str]) -> int:
+        """Boot these nodes in processes that are still running. Return the boot time in ns."""
         orders = []
         for placement in placements:
             if (worker := placement.worker) is not None:
                 names = [node for node in placement.nodes if node in nodes]
                 ref = worker.actor.revive.remote(names, at and at + worker.offset, placement.crashes)
-                orders.append(Order(placement.name, worker, ref, self._started, partial(self.lived, names, up=True)))
+                orders.append(
+                    Order(placement.name, worker, ref, self._record_started, partial(self.lived, names, up=True))
+                )
         return self.effects.carry_out(orders, "to boot again")

@@ -1,4 +1,4 @@
-"""The generator of a live trial: it drives :class:`bench.workload.generator.Load` against its host's client nodes."""
+"""The load generator of a live trial. It gives the operations of the workload to the client nodes on its host."""
 
 from __future__ import annotations
 
@@ -31,17 +31,20 @@ from .saving import DETAILS, UP_TO
 from .storage import append_note
 
 RETRY = 50_000_000
-"""ns until a closed loop whose client is down tries again."""
-_SAMPLE = 20_000
+"""Nanoseconds after which a closed loop tries again if its client is down."""
+_LATENESS_SAMPLES = 20_000
 
 _encode = msgspec.msgpack.Encoder().encode
 
 HandOver = Callable[[LocalNode, int, Any], None]
-"""(client, operation, request)."""
+"""Gives a request to a client node. The arguments are the client, the operation's number and the request."""
 
 
 class Generator:
-    """The generator. Times are ns from the start of the load, unless CLOCK_MONOTONIC is named."""
+    """Issues the operations of a :class:`bench.workload.generator.Load`, and records their outcomes.
+
+    Times are nanoseconds from the start of the load, except where CLOCK_MONOTONIC is named.
+    """
 
     def __init__(
         self,
@@ -52,10 +55,10 @@ class Generator:
         hand_over: HandOver,
         part: Part | None = None,
     ) -> None:
-        most = in_flight(trial, family).of(part, trial.workload.clients)
-        how: dict[str, Any] = {"max_open": most, "part": part, "ahead": True, "params": trial.params}
-        self.load = make_load(trial.workload, trial.seed, trial.duration, family, faults=trial.faults, **how)
-        self._ahead = self.load if isinstance(self.load, ClosedLoad) else None
+        max_open = in_flight(trial, family).of(part, trial.workload.clients)
+        arguments: dict[str, Any] = {"max_open": max_open, "part": part, "ahead": True, "params": trial.params}
+        self.load = make_load(trial.workload, trial.seed, trial.duration, family, faults=trial.faults, **arguments)
+        self._closed_load = self.load if isinstance(self.load, ClosedLoad) else None
         self._kind = kind_of(trial.workload, family)
         self._closed_loop = trial.workload.closed
         self._threads = trial.workload.threads
@@ -63,22 +66,22 @@ class Generator:
         self._alarm = alarm
         first = part.first if part is not None else 0
         self._mine = range(first, first + len(clients))
-        # by number; clients of other generators are never looked up
+        # Indexed by client number. The entries for other generators' clients are padding, and are never read.
         self._clients = [*(clients[0] for _ in range(first)), *clients]
         self._numbers = {id(client): number for number, client in zip(self._mine, clients, strict=True)}
-        self._hand_over = hand_over
+        self._submit = hand_over
         self._started = 0
-        self._over = False
+        self._ended = False
         self._probing = False
         self._final: FinalRead | None = None
         self._preload = preload.Preload(self.load, trial.workload.keys, part) if trial.workload.preloaded else None
-        self._probes: set[int] = set()  # operations of the liveness phase under way
-        self._wanted: dict[int, int] = {}
+        self._probes: set[int] = set()  # operations of the liveness phase that are in flight
+        self._probes_left: dict[int, int] = {}
         self._served: asyncio.Event = asyncio.Event()
         self._lateness: array[int] = array("q")
         self._cpu_began = 0
         self._cpu = 0.0
-        self._saved = 0
+        self._saved_rows = 0
         self._saving = False
         self._opened = 0
 
@@ -94,7 +97,7 @@ class Generator:
         if self._closed_loop:
             for client in self._mine:
                 for _ in range(self._threads):
-                    self._again(client)
+                    self._start_next_operation(client)
         else:
             self._next_arrival()
 
@@ -104,7 +107,7 @@ class Generator:
     def _now(self) -> int:
         return monotonic_ns() - self._started
 
-    # --- preloading: its times are those of CLOCK_MONOTONIC, until the start of the load is known ---------------------
+    # --- preloading: times are on CLOCK_MONOTONIC, because the start of the load is not known yet --------------------
 
     async def write_keys(self, limit: int) -> int:
         """See :class:`bench.runtime.preloading.Loader`."""
@@ -128,9 +131,9 @@ class Generator:
         if (begun := self._preload.write(client, self._now())) is None:
             self._alarm.at(monotonic_ns() + preload.RETRY, self._write_key, client)
         else:
-            self._hand_over(self._clients[client], *begun)
+            self._submit(self._clients[client], *begun)
 
-    def _written(self, keys: preload.Preload, operation: int, outcome: Outcome, client: int) -> None:
+    def _on_key_written(self, keys: preload.Preload, operation: int, outcome: Outcome, client: int) -> None:
         self._alarm.at(monotonic_ns() + keys.ended(operation, outcome), self._write_key, client)
         if not keys.left:
             self._served.set()
@@ -143,21 +146,21 @@ class Generator:
     # --- operations --------------------------------------------------------------------------------------------------
 
     def _next_arrival(self) -> None:
-        """Hand over all operations that are due; each keeps the time at which it was meant to start."""
+        """Start all operations that are due, and set an alarm for the next. Each keeps its intended start time."""
         while (arrival := self.load.next_arrival()) is not None:
             intended, client = arrival
             now = self._now()
             if intended > now:
-                self._alarm.at(self._started + intended, self._due, client, intended)
+                self._alarm.at(self._started + intended, self._on_arrival_due, client, intended)
                 return
             self._begin(client, intended, now)
 
-    def _due(self, client: int, intended: int) -> None:
+    def _on_arrival_due(self, client: int, intended: int) -> None:
         self._begin(client, intended, self._now())
         self._next_arrival()
 
     def _begin(self, client: int, intended: int, now: int) -> None:
-        if self._over:
+        if self._ended:
             return
         begun: tuple[int, Any] | None
         if self._probing:
@@ -168,82 +171,85 @@ class Generator:
             if not self._closed_loop:
                 self._lateness.append(now - intended)
         if begun is None:
-            return  # shed: too many under way
+            return  # shed, because too many operations are in flight
         operation, request = begun
         node = self._clients[client]
         if node.engine is None:
-            # There is no client to send it, so it definitely does not happen.
+            # The client is down and cannot send the request, so the operation definitely fails.
             self.load.finish(operation, Fail("the client is down"), now)
         else:
-            self._hand_over(node, operation, request)
+            self._submit(node, operation, request)
 
     def reply(self, operation: int, outcome: Outcome) -> tuple[int, Any] | None:
-        """Record the end of a client's operation; returns its next one, (operation, request), if due at once."""
+        """Record the end of an operation. Return the client's next (operation, request) if that is due at once."""
         now = monotonic_ns() - self._started
         client = self.load.finish(operation, outcome, now)
-        if self._closed_loop and client >= 0 and now < self._duration and not self._probing and not self._over:
+        if self._closed_loop and client >= 0 and now < self._duration and not self._probing and not self._ended:
             if self._clients[client].engine is not None:
                 return self.load.start(client, now, now)
-            self._again(client)
+            self._start_next_operation(client)
         elif self._probing and client >= 0:
             if self._preload is None:
-                self._probed(operation, outcome, client)
+                self._on_probe_reply(operation, outcome, client)
             else:
-                self._written(self._preload, operation, outcome, client)
+                self._on_key_written(self._preload, operation, outcome, client)
         return None
 
     def follow(self, replies: Sequence[Reply]) -> Iterable[tuple[int, Any]]:
-        """As :meth:`reply` for each, with operation 0 where none follows.
+        """Like :meth:`reply` for a batch of replies. Operation 0 in the result means that no operation follows.
 
-        The history may lag until :meth:`settle`, which must be called in the same tick.
+        The history may be incomplete until :meth:`settle`, which must be called in the same tick.
         """
-        if self._ahead is not None and not self._probing and not self._over:
+        if self._closed_load is not None and not self._probing and not self._ended:
             now = monotonic_ns() - self._started
-            if now < self._duration and (following := self._ahead.follow(replies, now)) is not None:
+            if now < self._duration and (following := self._closed_load.follow(replies, now)) is not None:
                 return following
         return (self.reply(operation, outcome) or (0, None) for operation, outcome, _, _ in replies)
 
     def follow_one(self, operation: int, outcome: Outcome) -> tuple[int, Any] | None:
-        """As :meth:`reply`, but faster, for a client that is up."""
-        if type(outcome) is Ok and self._ahead is not None and not self._probing and not self._over:
+        """A faster :meth:`reply` for a client that is known to be up."""
+        if type(outcome) is Ok and self._closed_load is not None and not self._probing and not self._ended:
             now = monotonic_ns() - self._started
-            if now < self._duration and (following := self._ahead.follow_one(operation, outcome, now)) is not None:
+            if (
+                now < self._duration
+                and (following := self._closed_load.follow_one(operation, outcome, now)) is not None
+            ):
                 return following
         return self.reply(operation, outcome)
 
     def settle(self) -> None:
-        """Do what :meth:`follow` has put off; once the requests have left, this overlaps with the servers' work."""
-        if self._ahead is not None:
-            self._ahead.settle()
+        """Do the recording that :meth:`follow` deferred. Call it after sending, to overlap with the servers' work."""
+        if self._closed_load is not None:
+            self._closed_load.settle()
 
-    def _probed(self, operation: int, outcome: Outcome, client: int) -> None:
+    def _on_probe_reply(self, operation: int, outcome: Outcome, client: int) -> None:
         """Record that an operation has ended in the liveness phase."""
-        if operation in self._probes:  # else it began before the heal, and its end proves nothing
+        if operation in self._probes:  # otherwise it began before this probe, and proves nothing
             self._probes.remove(operation)
             if type(outcome) is Ok and not (self._final and self._final.goes_on(client, outcome.value)):
-                self._wanted[client] -= 1
-            if self._wanted[client] > 0:
-                self._again(client)
-            elif all(left <= 0 for left in self._wanted.values()):
+                self._probes_left[client] -= 1
+            if self._probes_left[client] > 0:
+                self._start_next_operation(client)
+            elif all(left <= 0 for left in self._probes_left.values()):
                 self._served.set()
 
     def refused(self, operation: int) -> None:
-        """Record that the client died before it took up the operation."""
+        """Record that the client died before it received the operation."""
         following = self.reply(operation, Fail("the client is down"))
         assert following is None, "nobody is there to be asked"
 
-    def _again(self, client: int) -> None:
-        """Start the next operation of a closed loop, or of a probe."""
+    def _start_next_operation(self, client: int) -> None:
+        """Start the client's next operation in a closed loop or in the liveness phase."""
         now = self._now()
-        if self._over or (not self._probing and now >= self._duration):
+        if self._ended or (not self._probing and now >= self._duration):
             return
         if self._clients[client].engine is None:
-            self._alarm.at(monotonic_ns() + RETRY, self._again, client)
+            self._alarm.at(monotonic_ns() + RETRY, self._start_next_operation, client)
         else:
             self._begin(client, now, now)
 
     def client_died(self, node: LocalNode) -> None:
-        """End a dead client's operations as unknown: they may still happen."""
+        """End a dead client's operations with an unknown outcome, because they may still take effect."""
         number = self._numbers[id(node)]
         now = self._now()
         for operation in self.load.under_way(number):
@@ -252,12 +258,12 @@ class Generator:
                 self._preload.ended(operation, Info("the client died"))
             elif operation in self._probes or (self._closed_loop and not self._probing):
                 self._probes.discard(operation)
-                self._alarm.at(monotonic_ns() + 1, self._again, number)
+                self._alarm.at(monotonic_ns() + 1, self._start_next_operation, number)
 
     # --- the end -----------------------------------------------------------------------------------------------------
 
     async def probe(self, limit: int) -> list[str]:
-        """Have every client complete some operations; returns the names of those that did not within ``limit`` ns."""
+        """Have each client complete ``PROBES`` operations. Return the names of those that take over ``limit`` ns."""
         return await self._probe(limit, None)
 
     async def read_back(self, order: Order) -> Seen:
@@ -265,7 +271,7 @@ class Generator:
         if (final := self._final_read(order)) is None:
             return "answers"
         await self._probe(order.limit, final)
-        # A read that is stuck keeps retrying, and a run that does not end quietly cannot show what it is stuck on.
+        # Wait for reads that are still retrying. The run must end without traffic to show why a read is stuck.
         with suppress(TimeoutError):
             async with asyncio.timeout(order.limit / 1e9):
                 while self._probes:
@@ -281,39 +287,40 @@ class Generator:
         self._probing = True
         self._probes.clear()
         self._served.clear()
-        self._wanted = dict.fromkeys(self._mine, PROBES)
-        for client in self._wanted:
-            self._again(client)
+        self._probes_left = dict.fromkeys(self._mine, PROBES)
+        for client in self._probes_left:
+            self._start_next_operation(client)
         try:
             async with asyncio.timeout(limit / 1e9):
                 await self._served.wait()
         except TimeoutError:
             pass
-        late = [self._clients[client].name for client, left in self._wanted.items() if left > 0]
-        self._wanted = dict.fromkeys(self._wanted, 0)
+        late = [self._clients[client].name for client, left in self._probes_left.items() if left > 0]
+        self._probes_left = dict.fromkeys(self._probes_left, 0)
         return late
 
     def unsaved(self) -> bytes:
-        """The rows recorded since the last call, and the time up to which they go, encoded; see :mod:`.saving`.
+        """Encode the rows recorded since the last call, and the time up to which they go (see :mod:`.saving`).
 
-        An operation that has begun since then and is still under way gets a row that says it may have happened; its end
-        becomes another row (see :func:`bench.history.storage.settle`). So the saved rows always are a whole history.
+        An operation that began since the last call and is still in flight gets a row with an unknown outcome. Its end
+        later becomes another row (see :func:`bench.history.storage.settle`). The saved rows therefore always form a
+        complete history.
         """
         if not self._started:
             return b""
         columns = self.load.builder.columns
-        first, self._saved = self._saved, len(self.load.builder)
+        first, self._saved_rows = self._saved_rows, len(self.load.builder)
         opened, self._opened = self.load.opened(self._opened)
         note = {UP_TO: self._now().to_bytes(8, "little", signed=True)}
-        if first != self._saved or len(opened):
+        if first != self._saved_rows or len(opened):
             for name, column in columns.items():
-                note[name] = (column[first : self._saved] + opened.columns[name]).tobytes()
-            if told := self.load.told(columns["argument"][first : self._saved] + opened.columns["argument"]):
-                note[DETAILS] = told
+                note[name] = (column[first : self._saved_rows] + opened.columns[name]).tobytes()
+            if details := self.load.told(columns["argument"][first : self._saved_rows] + opened.columns["argument"]):
+                note[DETAILS] = details
         return _encode(note)
 
     def save(self, path: Path) -> None:
-        """Write unsaved rows to the file, off the event loop: so a killed generator leaves its history."""
+        """Append the unsaved rows to the file in another thread, so that the history survives if this process dies."""
         if not self._saving and (rows := self.unsaved()):
             self._saving = True
             asyncio.get_running_loop().run_in_executor(None, self._append, path, rows)
@@ -326,11 +333,11 @@ class Generator:
             self._saving = False
 
     def report(self) -> LoadReport:
-        """End the load, and report; operations under way may have happened."""
-        self._over = True
+        """End the load and return its report. Operations that are still in flight get an unknown outcome."""
+        self._ended = True
         abandoned = self.load.abandon(self._now())
         self._end_preloading(self._now() + preload.GAP)  # if the trial ended before its load
-        step = max(1, len(self._lateness) // _SAMPLE)
+        step = max(1, len(self._lateness) // _LATENESS_SAMPLES)
         columns = self.load.builder.columns
         return LoadReport(
             columns={name: column.tobytes() for name, column in columns.items()},

@@ -1,0 +1,228 @@
+"""The state of a running sweep: which trials are done, its stored description, and its progress display."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+
+import msgspec
+
+from ..errors import UsageError
+from ..execution.executor import Executor
+from ..execution.runner import Runner
+from ..provenance import provenance
+from ..results.grid import Cell, Point, same
+from ..results.repeats import key_of, superseded
+from ..results.result import Options, SweepResult
+from ..results.searches import asks_capacity, is_search, with_capacities
+from ..results.store import Description, Row, RunFolder, Search
+from ..stats.knee import Saturation
+from ..stats.looks import Precision
+from ..stats.machine import worth_repeating
+from ..trial.capacity import CAPACITY, MAX, RATE
+from ..trial.remedies import round_trips
+from ..units import plural
+from .generators import with_added
+from .plan import CellJob
+from .preparing import default_folder
+from .progress import Board, Progress
+
+
+class Bookkeeping:
+    """Keeps the folder and the progress display up to date, while :class:`.phases.Phases` decides what runs.
+
+    ``code`` is the code version of the trials. The other arguments are those of :class:`.phases.Phases`.
+
+    Attributes:
+        searches: whether the sweep searches for the capacity of each cell (``rate=max``).
+        notes: sentences for the report about how the sweep went.
+    """
+
+    def __init__(
+        self,
+        description: Description,
+        cells: Sequence[Cell],
+        options: Options,
+        code: str,
+        at: Callable[[Point], Cell] | None,
+    ) -> None:
+        self.cells = list(cells)
+        self._make_cell = at
+        self.options = options
+        self.code = code
+        self.folder = RunFolder(options.out or default_folder(description.name))
+        self.searches = is_search(description.command, (cell.point for cell in cells))
+        if self.searches:
+            description = msgspec.structs.replace(description, metric=CAPACITY, searches=())
+        self.description = description
+        self.seeds, self.live = description.seeds, description.live
+        self.precision: Precision | None = description.precision
+        self.saturation: Saturation | None = description.saturation
+        self.notes: list[str] = []
+        self.ended_early = False
+        self.began = time.monotonic() if options.began is None else options.began
+        self.deadline = None if options.budget_s is None else self.began + options.budget_s
+        ends = None if options.exact else self.deadline
+        self.board = Board(self.cells, description.metric, self.seeds, self.live, deadline=ends, began=self.began)
+        self.progress: Progress
+        self.runner: Runner[CellJob]
+        self._executor: Executor | None = None
+        self._live_executor: Executor | None = None
+        self._stored_searches: Sequence[Search] = ()
+        self._just_finished: list[CellJob] = []
+        self._rows: dict[str, Row] | None = None  # all trials so far, loaded when a race first needs them
+        self._noted_round_trip = 0  # the longest round trip between hosts that a note has mentioned, in ns
+
+    # --- the folder ---------------------------------------------------------------------------------------------------
+
+    def _open_folder(self) -> None:
+        """Create or reopen the folder, and add this invocation to the stored description."""
+        before = self.folder.description()
+        if before is not None and before.name != self.description.name:
+            raise UsageError(f"{self.folder} holds the sweep {before.name}: give another folder with --out")
+        self.folder.create()
+        sittings = () if before is None else before.sittings
+        if before is not None and before.code_version == self.code:
+            self._stored_searches = before.searches or ()
+        self.description = msgspec.structs.replace(
+            self.description,
+            points=self._restore_points(before),
+            code_version=self.code,
+            sittings=(*sittings, provenance() | {"code_version": self.code}),
+        )
+        self._save_description(finished=False)
+
+    def _restore_points(self, before: Description | None) -> tuple[Point, ...]:
+        """Return the grid's points, and those that searches added in earlier invocations.
+
+        The cells that a search for the knee added are created again.
+        """
+        if self.searches and before is not None:
+            grid = [cell.point for cell in self.cells]
+            return *grid, *(each for each in before.points if each not in grid and each | {RATE: MAX} in grid)
+        if self.saturation is not None and before is not None:
+            axis = self.saturation.axis
+            for point in before.points:
+                same_setting = next((c for c in self.cells if same(c.point, point | {axis: c.point[axis]})), None)
+                if same_setting is not None and not any(same(c.point, point) for c in self.cells):
+                    self._add_cell(point)
+        return tuple(cell.point for cell in self.cells)
+
+    def _reuse_stored_trials(self) -> None:
+        """Mark the trials that earlier invocations finished as done.
+
+        A trial that failed, or that is void because the machine disturbed it, runs again and its row is replaced.
+        """
+        rows = self.folder.rows()
+        if not rows:
+            return
+        points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
+        reused = failed = void = 0
+        outdated, replaced = [], superseded(rows)
+        for row in rows:
+            cell = points.get(repr(sorted((row.point | {RATE: MAX} if self.searches else row.point).items())))
+            if cell is None or row.code_version != self.code:
+                continue
+            if self.searches and not asks_capacity(row.point):
+                cell = self._cell_at(row.point)
+            # A cell's trial can change with a notebook's function or a file of latencies, even in one code version.
+            trial = cell.trial(row.result.runtime, row.result.seed)
+            if row.key != key_of(with_added(trial, row.attempt) if self.searches else trial, self.code, row.attempt):
+                outdated.append(row.key)
+                continue
+            if row.result.error is not None:
+                failed += 1
+                continue
+            if worth_repeating(row.result) and row.key not in replaced:
+                void += 1
+                continue
+            reused += 1
+            self.runner.recorder.mark_done(row)
+            if not self.searches:  # with rate=max the board counts whole searches, not their probes
+                self.board.tallies[cell.index].add(row.result, self.board.metric)
+        self.description = msgspec.structs.replace(self.description, outdated=tuple(outdated))
+        self._save_description(finished=False)
+        repeats = f"; repeating {plural(failed, 'failed trial')}" if failed else ""
+        repeats += f"; repeating {plural(void, 'trial')} that the machine made void" if void else ""
+        unused = len(rows) - reused - failed - void
+        ignored = f"; {unused} of other code versions or other cells are not reused" if unused else ""
+        self.progress.note(f"resuming {self.folder}: {reused} trials are done{repeats}{ignored}")
+        self._note_round_trip([row for row in rows if row.key in self.runner.recorder.done])
+
+    def _cell_at(self, point: Point) -> Cell:
+        assert self._make_cell is not None
+        return self._make_cell(point)
+
+    def _add_cell(self, point: Point) -> Cell:
+        """Add a cell that is not in the grid."""
+        cell = replace(self._cell_at(point), index=len(self.cells))
+        self.cells.append(cell)
+        self.board.add()
+        return cell
+
+    def _save_description(self, *, finished: bool) -> None:
+        self.description = msgspec.structs.replace(
+            self.description,
+            notes=tuple(self.notes),
+            took_s=time.monotonic() - self.began,
+            finished=finished,
+            ended_early=self.ended_early,
+        )
+        self.folder.describe(self.description)
+
+    def _result_so_far(self) -> SweepResult:
+        """Return the sweep's result with the trials that have finished. The folder is read only once."""
+        if self._rows is None:
+            self._rows = {row.key: row for row in SweepResult.load(self.folder.path).rows}
+        rows = with_capacities(list(self._rows.values()), self.description.searches or ())
+        return SweepResult(self.folder.path, self.description, rows)
+
+    # --- progress -----------------------------------------------------------------------------------------------------
+
+    def _finished(self, batch: Sequence[tuple[CellJob, Row]]) -> None:
+        """Update the progress display with trials that the runner has just stored."""
+        self._note_round_trip([row for _, row in batch])
+        if self._rows is not None:
+            self._rows |= {row.key: row for _, row in batch}
+        if self.searches:
+            self._just_finished = [job for job, _ in batch]
+            return
+        self.board.remaining_s = self._estimate_remaining_s()
+        for job, row in batch:
+            self.progress.finished(job.cell, row.result)
+
+    def _note_round_trip(self, rows: Sequence[Row]) -> None:
+        """Add a note on the round trip between these trials' hosts, if it is over 10% above the last one noted."""
+        distance = max((row.result.spec.distance for row in rows), default=0)
+        if distance > 1.1 * self._noted_round_trip:
+            self._noted_round_trip = distance
+            self._add_note(f"Round trip: {round_trips(distance, (cell.template for cell in self.cells))}.")
+
+    def _add_note(self, text: str) -> None:
+        """Show a note now, and keep it for the report."""
+        self.notes.append(text)
+        self.progress.note(text)
+
+    def _show_race_status(self, text: str) -> None:
+        if text != self.board.race:
+            self.board.race = text
+            self.progress.note(text)
+
+    def _estimate_remaining_s(self) -> float | None:
+        """Estimate the seconds until all requested trials are done, from the trials of this invocation."""
+        seconds = 0.0
+        seeds = self.precision.first if self.precision is not None else self.seeds
+        for runtime, wanted in (("ray", self.live), ("sim", seeds)):
+            left = sum(
+                max(0, wanted * cell.lives - tally.live if runtime == "ray" else cell.of(wanted) - tally.sim)
+                for cell, tally in zip(self.cells, self.board.tallies, strict=True)
+            )
+            if not left:
+                continue
+            if runtime == "sim" and not self.runner.took[runtime].count:
+                return None
+            each = self.runner.expected_s(msgspec.structs.replace(self.cells[0].template, runtime=runtime))
+            executor = self._live_executor if runtime == "ray" else self._executor
+            seconds += left * each / (1 if executor is None else executor.workers)
+        return seconds

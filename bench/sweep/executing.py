@@ -1,0 +1,121 @@
+"""Runs a sweep as a command: prints its answer, writes its report, and chooses the exit code."""
+
+from __future__ import annotations
+
+import os
+import sys
+import time
+from dataclasses import replace
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ..durations.settings import echo
+from ..errors import (
+    EXIT_HARNESS,
+    EXIT_THRESHOLD,
+    EXIT_USAGE,
+    EXIT_VALID,
+    HarnessError,
+    UsageError,
+    storage_exit,
+    worst_exit,
+)
+from ..execution.runner import stop_on_sigterm
+from ..literal import escaped_output
+from ..report.conclusions import concluded
+from ..results import mirror
+from ..results.result import Options
+from ..summary import summarize
+from . import publishing
+from .dryrun import dry_run
+from .explain import refusal
+from .phases import how_to_resume, stopped_before_report
+from .preparing import typed_name
+
+if TYPE_CHECKING:
+    from .api import Sweep
+
+EXIT_INTERRUPTED = 130
+REPORT_S = 12.0
+"""Seconds of the budget that are reserved for writing the report, but at most a tenth of the budget."""
+
+
+def process_start() -> float:
+    """Return when this process started, on the monotonic clock, so that imports count against the budget."""
+    import psutil
+
+    created: float = psutil.Process(os.getpid()).create_time()
+    return time.monotonic() - (time.time() - created)
+
+
+@escaped_output()
+def execute(sweep: Sweep, options: Options, script: str = "", path: Path | None = None) -> int:
+    """Run a sweep, print its answer and write its report. Return the exit code, which is 130 after Ctrl-C."""
+    try:
+        echo(options.overrides, sweep.files, sweep.grid)
+        if options.dry_run:
+            dry_run(sweep, options)
+            return EXIT_VALID
+        return _execute(sweep.under(options), options, script, path)
+    except UsageError as error:
+        print(f"bench: {refusal(error, script)}", file=sys.stderr)
+        return 2
+    except HarnessError as error:
+        print(f"bench: {error}", file=sys.stderr)
+        print("finished trials are stored; to resume, run the same command with --out and the folder of the run")
+        return EXIT_HARNESS
+    except OSError as error:
+        return storage_exit(error)
+
+
+def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> int:
+    from ..compare.show import against, baseline
+    from ..compare.sides import of_sweep, tolerances
+    from ..report import render
+    from ..report.first_screen import opening
+
+    stop_on_sigterm()
+    target = None if options.publish is None else publishing.target_for(sweep, path, options)
+    done = None if target is None else publishing.finished(sweep, options)
+    options = replace(sweep.resolve(options), script="" if path is None else typed_name(path), reports=True)
+    before = None if options.baseline is None else baseline(options.baseline, force=options.force)
+    budget = options.budget_s
+    if budget is not None:
+        options = replace(options, budget_s=budget - min(REPORT_S, 0.1 * budget))
+    result = done or sweep.run(options, script)
+    if result.interrupted:
+        folder = mirror.shown(result.folder)
+        print(f"stopped: {len(result.rows)} trials are kept; to resume, run the same command with --out {folder}")
+        return EXIT_INTERRUPTED
+    conclusion, problem = concluded(result, sweep.conclude)
+    broken = [sentence for threshold in sweep.thresholds for sentence in threshold.broken_by(result)]
+    for sentence in broken:
+        print(f"threshold: {sentence}")
+    for sentence in result.uncounted():
+        print(f"trials: {sentence}")
+    print()
+    print(opening(result, conclusion.answer, conclusion.table).text(), flush=True)
+    try:  # The plots take seconds to draw, so the answer is printed first.
+        report = render(result, result.folder / "report.html", conclusion=conclusion)
+    except KeyboardInterrupt:
+        print(stopped_before_report(result.folder))
+        return EXIT_INTERRUPTED
+    mirror.push(report)
+    print(f"report: {mirror.shown(report)}")
+    if result.ended_early:
+        print(how_to_resume(result.folder))
+    if conclusion.invitation:
+        print(conclusion.invitation)
+    if problem:
+        print(f"bench: {problem}", file=sys.stderr)
+        return EXIT_USAGE
+    if target is not None:
+        record = publishing.publish(sweep, options, result, target)
+        print(f"published: {os.path.relpath(target.folder)}, as {record.command}")
+    missed = bool(options.want) and not summarize(result).goal_met
+    codes = [result.exit_code(options.fail_on_harm)] + [EXIT_THRESHOLD] * (bool(broken) or missed)
+    if before is not None:
+        codes.append(against(before, of_sweep(result), tolerances(sweep.thresholds), force=options.force))
+        if codes[-1] == EXIT_USAGE:
+            return EXIT_USAGE
+    return worst_exit(codes)
