@@ -301,7 +301,8 @@ DISTRIBUTION = (
     "Cluster",
     "--generators",
     type=int,
-    help="Number of load generator processes, on separate machines if possible.  "
+    help="Number of load generator processes, on separate machines if possible. Those of real servers run on this "
+    "machine.  "
     "[default: 1; rate=max adds more while they are the limit]",
 )
 def command(

@@ -36,12 +36,20 @@ def overloaded(trial: Trial, record: RunRecord) -> bool:
         return False
     end = record.load_end or trial.duration
     changes = [at for fault in record.faults for at in (fault.start, fault.end) if at is not None and at < end]
+    if record.shed and not changes and _serves_at_the_end(record.history, end):
+        return True  # its backlog stopped growing only because it had reached the limit on requests in flight
     periods = [(0, min(changes, default=end))]
     if changes and trial.nemesis is None:
         periods.append((max(changes), end))
     if any(backlog_grows(record.history, *period) for period in periods):
         return True
     return never_drained(record.history, record.faults, end)
+
+
+def _serves_at_the_end(history: History, end: int) -> bool:
+    """Whether the last part of the load had an answer. A system that has stopped is not overloaded, but stuck."""
+    answered = history.completed[history.outcome == OK]
+    return bool(((answered >= end - end // PARTS) & (answered <= end)).any())
 
 
 def never_drained(history: History, faults: Sequence[FaultRecord], end: int) -> bool:

@@ -167,6 +167,7 @@ def _where(result: SweepResult) -> str:
         text += " Trials ran side by side, each on its own CPUs. With --jobs 1 they share no disk or network either."
         if any(each.member_hosts for each in trials):
             text += " The load generators of real servers shared the sweep's own machine."
+            text += " Each server reserved one CPU, but may have used more."
     return text
 
 

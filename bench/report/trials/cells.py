@@ -50,7 +50,7 @@ class Listed:
     @property
     def key(self) -> str:
         """As much of its key as a command needs."""
-        return self.row.key[: KEY]
+        return self.row.key[:KEY]
 
     @property
     def remark(self) -> str:
@@ -124,13 +124,11 @@ class CellTrials:
 
     def command(self, row: Row) -> str:
         """The command that writes the page of one of its trials."""
-        return shlex.join(
-            ["bench", "report", shown(self.result.folder_of(row.sitting)), "--trial", row.key[: KEY]]
-        )
+        return shlex.join(["bench", "report", shown(self.result.folder_of(row.sitting)), "--trial", row.key[:KEY]])
 
     def _anchor_of(self, row: Row) -> str:
         # A live trial that ran in two of the joined sweeps has the same key in both.
-        return f"trial-{row.key[: KEY]}" + f"-{row.sitting}" * bool(self.result.sources)
+        return f"trial-{row.key[:KEY]}" + f"-{row.sitting}" * bool(self.result.sources)
 
     def _flags(self, trial: Result) -> tuple[str, ...]:
         slow = any(self.times_worse(each, trial) >= SLOW for each in self.speeds)

@@ -3,7 +3,10 @@
 from __future__ import annotations
 
 from bench.history import OK, History, HistoryBuilder
-from bench.metrics.backlog import backlog_grows
+from bench.metrics.backlog import backlog_grows, overloaded
+from bench.trial import Trial
+from bench.trial.record import RunRecord
+from bench.workload.spec import Workload
 
 MS = 1_000_000
 SECOND = 1000 * MS
@@ -35,3 +38,16 @@ def test_one_overloaded_server_among_fast_ones_is_overload() -> None:
         read = {"process": number, "client": 0, "function": 0, "key": 0, "argument": 0, "expected": 0, "result": 0}
         builder.add(**read, intended=due, invoked=due, completed=free if hot else due + 2 * MS, outcome=OK)
     assert backlog_grows(builder.build(), 0, 20 * SECOND)
+
+
+def test_a_backlog_that_only_the_limit_on_requests_in_flight_stops_is_overload() -> None:
+    """The requests that were sent all take equally long, so their history alone shows no growth."""
+    history = queue(paused_until=0, slow_from=20 * SECOND)
+
+    def judged(seconds: int, shed: int) -> bool:
+        trial = Trial(protocol="raft", duration=seconds * SECOND, workload=Workload(rate=200))
+        return overloaded(trial, RunRecord(history=history, shed=shed))
+
+    assert judged(20, shed=2000)
+    assert not judged(20, shed=0)
+    assert not judged(40, shed=6000)  # it stopped after half of the load, which liveness judges

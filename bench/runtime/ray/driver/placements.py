@@ -6,6 +6,8 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Any, Literal, NamedTuple
 
+import msgspec
+
 from ....faults.targets import zones_of
 from ....limits import PROCESSES
 from ....plugins import protocol_names
@@ -102,10 +104,13 @@ def placements_of(trial: Trial, nodes_per_process: int = 0) -> dict[str, Placeme
     return found
 
 
+def _is_real_system(trial: Trial) -> bool:
+    return not is_program(trial.protocol) and trial.protocol not in protocol_names()
+
+
 def _sharing(trial: Trial) -> Sequence[int]:
     """The numbers of nodes per process that the trial accepts, in ascending order."""
-    real_system = not is_program(trial.protocol) and trial.protocol not in protocol_names()
-    if real_system or trial.machine_per_server:
+    if _is_real_system(trial) or trial.machine_per_server:
         return (1,)
     if trial.actor_nodes or trial.nodes <= ALONE_UP_TO:
         return (min(trial.actor_nodes, trial.nodes) or 1,)
@@ -114,6 +119,8 @@ def _sharing(trial: Trial) -> Sequence[int]:
 
 def demand_of(trial: Trial) -> Demand:
     """What the trial needs of a cluster."""
+    if _is_real_system(trial):  # its generators run on the driver's machine, so more of them need no more of Ray's CPUs
+        trial = msgspec.structs.replace(trial, generators=0)
     layouts = (Layout(process_zones(trial, placements_of(trial, each).values()), each) for each in _sharing(trial))
     return Demand(tuple(layouts), trial.nodes if trial.machine_per_server else 0)
 

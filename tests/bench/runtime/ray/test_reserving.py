@@ -31,6 +31,7 @@ def test_a_trial_asks_for_one_cpu_per_process() -> None:
     assert len(demand_of(Trial(protocol="raft", nodes=30))) == 31
     assert len(demand_of(Trial(protocol="raft", nodes=30, actor_nodes=10))) == 4
     assert len(demand_of(Trial(protocol="raft", nodes=4, actor_nodes=2, generators=3))) == 5
+    assert len(demand_of(Trial(protocol="etcd", nodes=3, generators=8))) == 4  # they run beside the driver
 
 
 def test_a_small_cluster_gives_what_it_has_and_leaves_no_zone_out() -> None:
