@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from itertools import compress
 from typing import TYPE_CHECKING
 
 from ..execution.runner import LIVE_OVERHEAD_S
@@ -39,10 +40,11 @@ def dry_run(sweep: Sweep, options: Options) -> None:
         return
     simulated_s, live_s = estimate_s(cells, seeds, live, workers, sweep.runs)
     simulated, lives = sum(cell.of(seeds) for cell in cells), live * sum(cell.lives for cell in cells)
-    print(
-        f"{plural(len(cells), 'cell')}, {plural(simulated, 'simulated trial')} (about {simulated_s:.0f} s on "
-        f"{plural(workers, 'core')}) and {plural(lives, 'live trial')} (about {live_s:.0f} s)"
-    )
+    parts = [
+        f"{plural(simulated, 'simulated trial')} (about {simulated_s:.0f} s on {plural(workers, 'core')})",
+        f"{plural(lives, 'live trial')} (about {live_s:.0f} s)",
+    ]
+    print(f"{plural(len(cells), 'cell')}, {' and '.join(compress(parts, (simulated, lives))) or 'no trials'}")
     if precision is not None and seeds:
         print(
             f"precision: after {precision.first} seeds per cell, {precision.step} more up to {precision.most} where "
@@ -69,8 +71,9 @@ def _searches(cells: Sequence[Cell], seeds: int, live: int, workers: int, entry:
     simulated, lives = expected_probes(seeds), expected_probes(live)
     simulated_s, _ = estimate_s(cells, simulated, 0, workers, entry)
     lengths_s = [max(LIVE_S, cell.template.duration / 1e9) + LIVE_OVERHEAD_S for cell in cells if cell.lives]
-    print(
-        f"{plural(len(cells), 'cell')}; the searches take about {plural(simulated * len(cells), 'simulated probe')} "
-        f"({simulated_s:.0f} s on {plural(workers, 'core')}) and {plural(lives * len(lengths_s), 'live probe')} "
-        f"({lives * sum(lengths_s):.0f} s)"
-    )
+    parts = [
+        f"{plural(simulated * len(cells), 'simulated probe')} ({simulated_s:.0f} s on {plural(workers, 'core')})",
+        f"{plural(lives * len(lengths_s), 'live probe')} ({lives * sum(lengths_s):.0f} s)",
+    ]
+    probes = " and ".join(compress(parts, (simulated, lives)))
+    print(f"{plural(len(cells), 'cell')}; the searches take about {probes}")

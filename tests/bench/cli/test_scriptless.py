@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import shlex
 from pathlib import Path
 
@@ -120,7 +121,12 @@ def test_the_option_chooses_the_protocol_over_the_sweep(bench):
 
 @pytest.mark.parametrize(("arguments", "cells"), [("epaxos paxos", "2 cells"), ("epaxos --rate 5", "1 cell")])
 def test_a_name_is_the_protocol_where_no_script_would_fit(bench, arguments, cells):
-    assert f"{cells}, 0 simulated trials" in bench("sweep", *arguments.split(), "--dry-run").output
+    assert re.search(rf"{cells}, \d live trials", bench("sweep", *arguments.split(), "--dry-run").output)
+
+
+def test_the_help_of_a_real_server_lists_only_axes_that_it_takes(bench):
+    real, ours = (bench("sweep", name, "--help").output for name in ("etcd", "raft"))
+    assert "generators" in real and "actor_nodes" not in real and "actor_nodes" in ours
 
 
 @pytest.mark.parametrize("rate", ["rate=max", "rate=100,max", "rate=100..max", "--across rate=100,max"])
