@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any
 from unittest import mock
 
+import msgspec
 import pytest
 
-from bench.execution.parallel_live import CHOICE, IDLE_ROUNDS, Lanes, _Job, _Lane
+from bench.execution import parallel_live, runner
+from bench.execution.executor import Done
+from bench.execution.parallel_live import CHOICE, IDLE_ROUNDS, Lanes, Live, _Job, _Lane
+from bench.execution.plan import Job, Listed
 from bench.runtime.ray.driver.placements import demand_of
 from bench.trial import Trial
+
+from ..sweep import fake
 
 
 class Unstarted(Lanes):
@@ -58,3 +65,44 @@ def test_a_lane_that_is_no_longer_needed_ends(lanes: Unstarted) -> None:
         lanes.finish(4)
         lanes._end_idle_lanes()
     assert list(lanes._lanes) == [kept] and unneeded.close.called
+
+
+class Slow(Unstarted):
+    """Two lanes with a clock of their own, on which every trial takes ten seconds."""
+
+    def __init__(self) -> None:
+        super().__init__(2, bundle=mock.Mock())
+        self.now = 0.0
+
+    def submit(self, tag: Any, trial: bytes) -> None:
+        super().submit(tag, trial)
+        self._waiting[-1].demand = demand_of(self._waiting[-1].trial)
+        self._demands.add(self._waiting[-1].demand)
+
+    def collect(self, timeout_s: float) -> list[Done]:
+        self._hand_out()
+        self.now += 10
+        jobs = [lane.job for lane in self._lanes.values() if lane.job is not None]
+        for lane in self._lanes.values():
+            lane.job = None
+        return [(job.tag, msgspec.json.encode(fake.result(job.trial, took_s=10.0))) for job in jobs]
+
+
+def test_waiting_trials_do_not_outlast_a_budget(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Until one has finished, these trials are expected to take only two seconds."""
+    lanes = Slow()
+    monkeypatch.setattr(runner, "time", SimpleNamespace(monotonic=lambda: lanes.now))
+    monkeypatch.setattr(runner, "stop_on_sigterm", lambda: None)
+    trials = [Trial(protocol="raft", runtime="ray", nodes=nodes, duration=10**9) for nodes in (3, 5)] * 20
+    plan = Listed(Job(trial, {}) for trial in trials)
+    runner.Runner(mock.Mock(done={}, version="v"), lambda _: None, print).run(plan, lambda: lanes, runner.Budget(30))
+    assert lanes.now == 30
+
+
+@pytest.mark.parametrize(("cpus", "most", "trials"), [(2, 16, 1), (48, 16, 12), (128, 16, 16), (128, 2, 2)])
+def test_a_study_learns_how_many_trials_fit(monkeypatch: pytest.MonkeyPatch, cpus: int, most: int, trials: int) -> None:
+    monkeypatch.setattr(parallel_live, "way_to", lambda _: mock.sentinel.way)
+    monkeypatch.setattr(parallel_live.run, "session_alive", lambda _: True)
+    session = SimpleNamespace(demand=demand_of, reservations=SimpleNamespace(cpus=lambda: cpus))
+    samples = [Trial(protocol="raft", nodes=nodes) for nodes in (5, 3)]
+    assert Live(mock.Mock(session=session), most, mock.Mock(), samples).capacity() == trials
