@@ -12,6 +12,7 @@ from ..faults.notation import exact_duration, format_fault, format_latency
 from ..faults.spec import StoredFault
 from ..network.latency import Latency
 from ..results.grid import axis_title, listed, show
+from ..results.hosts import nodes_per_process
 from ..trial import Result
 from ..units import plural
 from .sides import Side
@@ -62,7 +63,7 @@ def differences(before: Side, after: Side, cells: Mapping[str, str]) -> list[Dif
                 found.setdefault(("want", before.bounds or "none", after.bounds or "none", "load"), []).append(cell)
         else:
             fields = _of_trials(before.cells[cell], after.cells[other])
-        for path, (old, new) in fields.items():
+        for path, (old, new) in _with_processes(fields, before.cells[cell], after.cells[other]).items():
             field = ".".join(path)
             key = field, _text(field, old), _text(field, new), CONDITIONS.get(path[0], "")
             found.setdefault(key, []).append(cell)
@@ -75,6 +76,21 @@ def conditions_text(found: Sequence[Difference]) -> str:
     names = list(dict.fromkeys(each.condition for each in found if each.condition))
     verb = "differs" if len(names) == 1 and names != ["faults"] else "differ"
     return f"{listed([f'the {name}' for name in names])} {verb}" if names else ""
+
+
+def _with_processes(
+    fields: Mapping[Path, tuple[Any, Any]], before: Sequence[Result], after: Sequence[Result]
+) -> dict[Path, tuple[Any, Any]]:
+    """These differences, and those in the processes, which a search and the size of the cluster decide."""
+    old, new = (
+        {
+            ("generators",): max((each.spec.generators or 1 for each in side), default=1),
+            ("nodes_per_process",): max(map(nodes_per_process, side), default=1),
+        }
+        for side in (before, after)
+    )
+    others = {path: values for path, values in fields.items() if path not in old}
+    return others | {path: (old[path], new[path]) for path in old if old[path] != new[path]}
 
 
 def _of_trials(before: Sequence[Result], after: Sequence[Result]) -> dict[Path, tuple[Any, Any]]:

@@ -63,7 +63,7 @@ def test_every_plain_field_of_a_trial_is_compared() -> None:
                 yield from ((at, msgspec.structs.replace(value, **{name: new})) for at, new in changed(old, f"{name}."))
 
     one = range(1, 2)
-    for field, trial in changed(raft()):
+    for field, trial in changed(msgspec.structs.replace(raft(), generators=1)):  # the default of 0 also means one
         found = compare(side(raft(), seeds=one), side(trial, seeds=one), metrics=["p99_s"])
         assert [each.field for each in found.differences] == [field] * (field != "seed")
 

@@ -10,6 +10,7 @@ import msgspec
 from rich.console import Console
 
 from bench.cli.summary import print_summary
+from bench.compare import Side, compare
 from bench.report.first_screen import opening
 from bench.report.render import single
 from bench.sweep import Description, Row, SweepResult
@@ -94,3 +95,9 @@ def test_what_a_machine_per_server_does_not_prevent_is_said() -> None:
     assert "the load ran on one of these" in cautions(ran(3, 3, machine_per_server=True))
     assert "some of these were on one host" in cautions(ran(3, 2, machine_per_server=True))
     assert cautions(ran(3, 3, load_apart=True, machine_per_server=True)) == ""
+
+
+def test_a_comparison_says_that_the_cluster_placed_the_nodes_differently() -> None:
+    small, large = (Side("run", {"raft": (ran(15, per_process=each),)}) for each in (10, 1))
+    assert [each.text() for each in compare(small, large).differences] == ["nodes per process: 10 -> 1"]
+    assert not compare(small, small).differences

@@ -14,6 +14,8 @@ import pytest
 from msgspec.structs import replace
 
 import bench
+from bench.compare import compare
+from bench.compare.sides import of_sweep
 from bench.execution.executor import Done, Executor, Tag
 from bench.report.first_screen import opening
 from bench.results.result import SweepResult
@@ -128,6 +130,14 @@ def test_a_search_resumes_with_the_generators_that_it_had_added(tmp_path: Path) 
     resumed = search(MadeUp(128, most=len(whole.rows) - 5), tmp_path / "parts", clients=7)
     assert [row.key for row in resumed.rows] == [row.key for row in whole.rows] and found(resumed) == found(whole)
     assert found(search(MadeUp(4, most=0), tmp_path / "parts", clients=7)) == found(whole)
+
+
+@pytest.mark.parametrize(("clients", "added"), [(8, "1 -> 4"), (7, "1 -> 7")])
+def test_a_comparison_names_the_generators_that_a_search_added(tmp_path: Path, clients: int, added: str) -> None:
+    """With seven clients, the probes of one search differ in their generators."""
+    small, large = (of_sweep(search(MadeUp(cpus), tmp_path / str(cpus), clients=clients)) for cpus in (4, 128))
+    assert [each.text() for each in compare(small, large).differences] == [f"generators: {added}"]
+    assert not compare(large, large).differences
 
 
 @pytest.mark.parametrize(("now", "cpus", "number"), [(1, 64, 2), (2, 6, 3), (4, 10, 4), (4, 11, 8), (8, 64, 8)])
