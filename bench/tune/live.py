@@ -17,6 +17,7 @@ import numpy as np
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..provenance import code_version, provenance
+from ..report import sharing
 from ..results.store import RunFolder
 from ..stats.significance import p_value
 from ..units import plural
@@ -182,6 +183,7 @@ def compared(
     void = sum(one.trial != "complete" for one in every)
     answer = _answer(study, result, rows, orders, broken, len(every), violations, stuck, void)
     answer += [f"Live, {each.title} did {lost}." for each in chosen if (lost := harm_of(live[each.name]).text())]
+    answer += sharing.cautions([(each.title, [one.result for one in live[each.name] if one.result]) for each in chosen])
     return LiveResult(
         answer=tuple(answer),
         rows=tuple(rows),

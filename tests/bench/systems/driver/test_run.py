@@ -242,3 +242,10 @@ def test_a_timeout_that_is_given_stays_even_if_it_is_the_default(params: dict[st
     trial = Trial(protocol="memory", runtime="ray", duration=50 * MS, params=params)
     run_system(trial, system, family, build_configs(family, params, 3)[0])
     assert started == [told]
+
+
+@pytest.mark.parametrize("single_threaded", [False, True])
+def test_a_result_says_whether_the_server_can_use_several_cores(single_threaded: bool) -> None:
+    system: Any = Memory()
+    system.single_threaded = single_threaded
+    assert run(system).bias.multithreaded is not single_threaded

@@ -1,0 +1,38 @@
+"""A study says so if the nodes of its live trials shared a process."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from bench.execution.executor import Done
+from bench.execution.pools import Here
+from bench.trial import Result
+from bench.trial.harness import Cpus
+from bench.tune import TuneOptions, api, exports, measuring
+
+from . import studies
+
+
+class Small(Here):
+    """A cluster on which three nodes share a process."""
+
+    def collect(self, timeout_s: float) -> list[Done]:
+        ((tag, answer),) = super().collect(timeout_s)
+        result = msgspec.json.decode(answer, type=Result)
+        cpus = Cpus(processes=2, reserved=2, nodes_per_process=3)
+        return [(tag, msgspec.json.encode(msgspec.structs.replace(result, cpus=cpus)))]
+
+
+@pytest.mark.parametrize("how", [{"runtime": "ray"}, {"live": 2}], ids=["searched live", "repeated live"])
+def test_a_study_says_that_its_nodes_shared_a_process(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], how: dict
+) -> None:
+    study = studies.trials(candidates=3, confirm=2, finalists=1, sampler="random")
+    monkeypatch.setattr(measuring, "choose_live", lambda *_, **__: Small(study.entry))
+    monkeypatch.setattr(measuring, "check_live", lambda *_: None)
+    monkeypatch.setattr(exports, "write_report", lambda _, folder: (folder / "report.html",))
+    api.execute(study, TuneOptions(out=tmp_path, jobs=1, plain=True, **how))
+    assert "Nodes shared a process" in " ".join(capsys.readouterr().out.split())
