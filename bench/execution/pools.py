@@ -21,7 +21,7 @@ from ..platforms import is_linux, usable_cores
 from ..runtime import gcs, ownray, receiving
 from ..runtime.embedded import start_forkserver
 from ..runtime.sending import Sender
-from ..waiting import limits, no_worker
+from ..waiting import EMPTY_FACTOR, limits, no_worker
 from .cluster import all_reserved, check_simulation, has_cluster
 from .cluster import connect as connect
 from .executor import RETRIES, ClusterLost, Done, Executor, Lost, Tag
@@ -240,7 +240,8 @@ class RayTasks(Executor):
         if self._told:
             return
         if not cores:
-            why = f"up to {self._limits.empty_s:g} s (--wait) for CPUs: the cluster has no worker yet"
+            limit = f"{self._limits.empty_s:g} s ({EMPTY_FACTOR} times --wait)"
+            why = f"up to {limit} for CPUs: the cluster has no worker yet"
         elif all_reserved():
             why = "for CPUs: other work has reserved all of them"
         else:

@@ -119,7 +119,8 @@ def _despite_the_option(trials: Sequence[Result]) -> Iterator[str]:
             "host. Start one Ray node per host; on Kubernetes, give the workers a podAntiAffinity."
         )
     elif beside := sum(map(_load_beside_a_server, trials)):
+        some = f" in {plural(beside, 'trial')}" * (beside < len(trials))
         yield (
-            f"Each server had its own machine, but in {plural(beside, 'trial')} the load ran on one of these, "
+            f"Each server had its own machine, but{some} the load ran on one of these, "
             "because the cluster had no other."
         )

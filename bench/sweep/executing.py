@@ -26,6 +26,7 @@ from ..report.conclusions import concluded
 from ..results import mirror
 from ..results.result import Options
 from ..summary import summarize
+from ..units import were
 from . import publishing
 from .dryrun import dry_run
 from .explain import refusal
@@ -85,7 +86,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     result = done or sweep.run(options, script)
     if result.interrupted:
         folder = mirror.shown(result.folder)
-        print(f"stopped: {len(result.rows)} trials are kept; to resume, run the same command with --out {folder}")
+        print(f"stopped: {were(len(result.rows), 'trial')} kept; to resume, run the same command with --out {folder}")
         return EXIT_INTERRUPTED
     conclusion, problem = concluded(result, sweep.conclude)
     broken = [sentence for threshold in sweep.thresholds for sentence in threshold.broken_by(result)]

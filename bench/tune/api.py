@@ -348,7 +348,7 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
         result, folder = finished
     place = mirror.shown(folder)
     if not result.finished:
-        print(f"stopped: {result.trials} trials are kept; to resume, run the same command with --out {place}")
+        print(f"stopped: {were(result.trials, 'trial')} kept; to resume, run the same command with --out {place}")
         return EXIT_INTERRUPTED
     live = None
     if options.live and not result.real:

@@ -92,7 +92,7 @@ def test_more_hosts_for_more_servers_are_no_reason_to_warn() -> None:
 
 
 def test_what_a_machine_per_server_does_not_prevent_is_said() -> None:
-    assert "the load ran on one of these" in cautions(ran(3, 3, machine_per_server=True))
+    assert "but the load ran on one of these" in cautions(ran(3, 3, machine_per_server=True))
     assert "some of these were on one host" in cautions(ran(3, 2, machine_per_server=True))
     assert cautions(ran(3, 3, load_apart=True, machine_per_server=True)) == ""
 

@@ -312,7 +312,7 @@ def test_ctrl_c_keeps_what_is_done_and_says_how_to_resume(
     out = tmp_path / "run"
     code = sweep().main(["--out", str(out), "--jobs", "1", "--plain"])
     assert code == 130
-    assert f"stopped: 4 trials are kept; to resume, run the same command with --out {out}" in capsys.readouterr().out
+    assert f"stopped: 4 trials were kept; to resume, run the same command with --out {out}" in capsys.readouterr().out
     assert SweepResult.load(out).interrupted
     assert len(run(sweep(), out).rows) == 6
 

@@ -114,7 +114,7 @@ def test_ctrl_c_keeps_what_is_done(
     assert main(studies.study(), ["--out", str(out), "--jobs", "1", "--plain"]) == 130
     printed = capsys.readouterr().out
     kept = len(lines(out / "trials.jsonl"))
-    assert f"stopped: {kept} trials are kept; to resume, run the same command with --out {out}" in printed
+    assert f"stopped: {kept} trials were kept; to resume, run the same command with --out {out}" in printed
     assert not StudyResult.load(out).finished
     assert main(studies.study(), ["--out", str(out), "--jobs", "1", "--plain"]) == 0
     assert f"resuming {out}: {kept} trials were already run" in capsys.readouterr().out

@@ -111,7 +111,7 @@ class Crew:
         if not workers:
             return ""
         shipped = sum(worker["shipped"] for worker in workers)
-        brought = f", brought to {shipped} of {len(workers)} processes" if shipped else ""
+        brought = f", sent to {shipped} of {len(workers)} processes" if shipped else ""
         parts = [f"{enumeration(nodes)} at {ip}" for ip, nodes in there.items()]
         return f"{'; '.join(parts)}; code {workers[0]['code']}{brought}"
 

@@ -19,7 +19,7 @@ from uuid import uuid4
 from ....errors import UsageError
 from ....trial.demand import Demand
 from ....units import plural
-from ....waiting import Limits, limits, no_worker, too_few_machines
+from ....waiting import EMPTY_FACTOR, Limits, limits, no_worker, too_few_machines
 from ... import gcs
 from ..workers.shipping import ZONE, machines
 from .fitting import Fit, Request, fit, ways_to_pack
@@ -153,7 +153,8 @@ class Reservations:
                         break
                 if why != said:
                     said = why
-                    _say(f"Waiting up to {limit:g} s (--wait) for {needed}: {why}.")
+                    option = "--wait" if offer.possible is not None else f"{EMPTY_FACTOR} times --wait"
+                    _say(f"Waiting up to {limit:g} s ({option}) for {needed}: {why}.")
             return self._lend(reservation), found
 
     def _ray_is_behind(self) -> bool:

@@ -75,7 +75,7 @@ def test_a_trial_runs_on_three_machines_with_the_code_it_is_given(raylets: Rayle
     options = ["--runtime", "ray", "--address", raylets.address, "--duration", "2"]
     done = bench(raylets, "run", "raft", *options, "--fault", "crash leader at 0.5s for 0.5s", "--json", "out.json")
     assert done.returncode == 0, done.stderr
-    assert "brought to 4 of 4 processes" in done.stderr
+    assert "sent to 4 of 4 processes" in done.stderr
     result = json.loads((raylets.folder / "home" / "out.json").read_text())
     assert result["verdict"] == "valid" and result["operations"]["ok"] > 100
     assert [fault["kind"] for fault in result["faults"]] == ["crash"]
