@@ -6,6 +6,7 @@ and are only pinned to the group's machines. They outlive a group, so a trial of
 
 from __future__ import annotations
 
+import math
 import sys
 import threading
 import time
@@ -92,6 +93,7 @@ class Reservations:
         limits(wait_s)  # refuses an invalid one before Ray starts
         self._idle: list[Reservation] = []
         self._lent: set[Reservation] = set()
+        self._freed_at = -math.inf  # a request that waited for our own CPUs can be placed only from then on
         self._lock = threading.RLock()
         self._timer: threading.Timer | None = None
 
@@ -126,7 +128,7 @@ class Reservations:
                     self._limits = self._limits._replace(small_s=0.0)
                     request, too_small = offer.possible, False
                 reservation = self._covering(request)
-                placing = time.monotonic() - reservation.asked_at < PLACING_S
+                placing = time.monotonic() - max(reservation.asked_at, self._freed_at) < PLACING_S
                 found = reservation.machines(LOOK_S if placing or said else 0.0)
                 if found and offer.possible is None and demand.machines:
                     continue  # the machines have just joined, and this request has no CPU for the load
@@ -195,6 +197,8 @@ class Reservations:
                 missing[each.request] -= 1
                 kept.append(each)
             else:
+                if each.machines():
+                    self._freed_at = time.monotonic()
                 each.release()
         self._idle = kept
         for request in missing.elements():  # one by one, so that an interrupt leaves none unknown

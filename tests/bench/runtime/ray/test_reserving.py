@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -15,7 +16,7 @@ from bench.errors import UsageError
 from bench.run import open_session, run_trial
 from bench.runtime.ray.driver.fitting import what_fits
 from bench.runtime.ray.driver.placements import demand_of
-from bench.runtime.ray.driver.reserving import Reservations
+from bench.runtime.ray.driver.reserving import PLACING_S, Reservations
 from bench.runtime.ray.workers.shipping import Place, spread
 from bench.sweep import SweepResult
 from bench.trial import Trial
@@ -87,6 +88,19 @@ def test_closing_releases_what_an_interrupted_trial_kept(ray_session: Any) -> No
     reservations.close()
     groups = ray.util.placement_group_table().values()
     assert [group["state"] for group in groups if group["name"].startswith("interrupted")] == ["REMOVED"]
+
+
+@pytest.mark.live
+def test_the_cpus_of_our_last_trial_are_not_taken_for_other_work(ray_session: Any, capsys: Any) -> None:
+    with closing(Reservations("sizes", wait_s=30)) as reservations:
+        whole = anywhere(reservations.cpus())
+        small, _ = reservations.wait(anywhere(1))
+        reservations.request([whole])
+        reservations._idle[0].asked_at -= PLACING_S  # it was pending while the small trial ran
+        reservations.give_back(small)
+        capsys.readouterr()
+        assert len(reservations.wait(whole)[1]) == len(whole)
+    assert "other work" not in capsys.readouterr().err
 
 
 def run_with_cpus(cpus: int, program: str, home: Path) -> None:
