@@ -85,12 +85,12 @@ def _unequal_hosts(cells: Cells, named: bool) -> Iterator[str]:
     if len(set(counts)) < 2 or not crowded:
         return
     places = [
-        f"{name} ({_span([hosts for hosts, _ in found])} for {max(nodes for _, nodes in found)} servers)"
+        f"{name} ({max(nodes for _, nodes in found)} servers on {_span([hosts for hosts, _ in found])})"
         for name, found in crowded
     ]
     where = f", and servers shared a host in {_cells(places)}" if named else ""
     yield (
-        f"The trials differ in their number of hosts. Their servers ran on {_span(counts)}"
+        f"The trials differ in their number of hosts. Their servers ran on {_span(counts)} hosts"
         f"{where}. To give each server its own, use --machine-per-server."
     )
 

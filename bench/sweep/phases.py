@@ -170,7 +170,7 @@ class Phases(Bookkeeping):
             raise
         except KeyboardInterrupt:
             interrupted = True
-            self.notes.append("It was stopped before its end.")
+            self.notes.append("The sweep was stopped before its end.")
         finally:
             self._close_executor()
             self.progress.close()

@@ -80,8 +80,8 @@ def test_an_older_result_had_ten_nodes_per_process_above_ten() -> None:
 
 def test_trials_on_unequally_many_hosts_get_a_warning() -> None:
     assert cautions(ran(3, 3), ran(5, 5), ran(5, 4)) == (
-        "The trials differ in their number of hosts. Their servers ran on 3 to 5, and servers shared a host in "
-        "1 cell: nodes 5 (4 to 5 for 5 servers). To give each server its own, use --machine-per-server."
+        "The trials differ in their number of hosts. Their servers ran on 3 to 5 hosts, and servers shared a host in "
+        "1 cell: nodes 5 (5 servers on 4 to 5). To give each server its own, use --machine-per-server."
     )
     assert "The load shared one with a server in 1 of 2 trials" in cautions(ran(3, 3), ran(3, 3, load_apart=True))
 
