@@ -142,8 +142,8 @@ class Bench(click.Group):
             code = _say(str(error), EXIT_HARNESS)
         except Interrupted as error:
             code = _say(f"interrupted: {error}", EXIT_INTERRUPTED)
-        except (KeyboardInterrupt, click.Abort):
-            code = _say("interrupted: nothing was stored", EXIT_INTERRUPTED)
+        except (KeyboardInterrupt, click.Abort):  # only the verb knows what it has stored by now
+            code = _say("interrupted", EXIT_INTERRUPTED)
         except MemoryError:
             code = _say("out of memory: this input is within the limits, but too large for this machine", EXIT_HARNESS)
         except Exception as error:

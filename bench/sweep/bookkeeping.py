@@ -147,7 +147,8 @@ class Bookkeeping:
         repeats += f"; repeating {plural(void, 'trial')} that the machine made void" if void else ""
         unused = len(rows) - reused - failed - void
         ignored = f"; {unused} of other code versions or other cells are not reused" if unused else ""
-        self.progress.note(f"resuming {self.folder}: {reused} trials are done{repeats}{ignored}")
+        done = "1 trial is done" if reused == 1 else f"{reused} trials are done"
+        self.progress.note(f"resuming {self.folder}: {done}{repeats}{ignored}")
         self._note_round_trip([row for row in rows if row.key in self.runner.recorder.done])
 
     def _cell_at(self, point: Point) -> Cell:

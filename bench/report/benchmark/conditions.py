@@ -164,7 +164,8 @@ def _where(result: SweepResult) -> str:
     elif crowded := [name for name, count in cores.items() if 0 < count < nodes[name]]:
         text += " Processes shared cores" + f" on {len(crowded)} of them" * (len(cores) > 1) + "."
     if any(each.side_by_side for each in reservations):
-        text += " Trials ran side by side, each on its own CPUs. With --jobs 1 they share no disk or network either."
+        text += " Trials ran side by side, each on CPUs that Ray reserved for it."
+        text += " With --jobs 1 they share no disk or network."
         if any(each.member_hosts for each in trials):
             text += " The load generators of real servers shared the sweep's own machine."
             text += " Each server reserved one CPU, but may have used more."

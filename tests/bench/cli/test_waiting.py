@@ -51,3 +51,13 @@ def test_the_answer_comes_before_the_plots_and_ctrl_c_then_loses_nothing(bench, 
     assert stopped.output.endswith("all trials are kept; for the report, run the same command with --out out\n")
     assert bench(*command).exit_code == 0
     assert (tmp_path / "out" / "report.html").is_file()
+
+
+def test_ctrl_c_after_the_report_does_not_say_that_nothing_was_stored(bench, monkeypatch, tmp_path):
+    def interrupt(codes):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr("bench.sweep.executing.worst_exit", interrupt)
+    stopped = bench(*SWEEP)
+    assert (tmp_path / "out" / "report.html").is_file()
+    assert (stopped.exit_code, stopped.stderr.splitlines()[-1]) == (130, "bench: interrupted")
