@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import importlib
 import threading
 from collections.abc import Iterator
@@ -16,11 +17,20 @@ def imported_meanwhile() -> Iterator[None]:
     """Import them in a thread during the block, which must not measure anything.
 
     The block ends only when the thread has, because a process that forks during an import may hang.
+
+    Garbage collection is off meanwhile. It could free a reference to one of Ray's objects in that thread while the
+    block stops Ray, and Ray would then end the process with exit code 1.
     """
-    thread = threading.Thread(target=_import_all, name="report libraries", daemon=True)
-    thread.start()
-    yield
-    thread.join()
+    collected = gc.isenabled()
+    gc.disable()
+    try:
+        thread = threading.Thread(target=_import_all, name="report libraries", daemon=True)
+        thread.start()
+        yield
+        thread.join()
+    finally:
+        if collected:
+            gc.enable()
 
 
 def _import_all() -> None:
