@@ -36,7 +36,7 @@ full nemesis (--torture) unless other options shape the trial. Some mutants set 
 --param overrides. A mutant without --fault gets the nemesis, unless --nemesis none is given.
 
 PROTOCOL may also be a .py file that declares a Family, the script of a scenario, as written by 'bench shrink' and
-'bench explore', or a real system (etcd, see 'bench list systems'), which runs as processes of this machine; latency and
+'bench explore', or a real system (etcd, see 'bench list systems'), which runs as server processes; latency and
 faults of links reach its clients as they reach a protocol's. Several names run one after the other, under the same load
 and faults, and end in one table: bench run etcd pysyncobj raft.
 

@@ -83,8 +83,7 @@ Examples:
     "--seeds",
     type=int,
     help="Exact number of simulated trials per cell, or of live ones if none is simulated. Each cell gets its "
-    "first seed before any gets its second, but live trials that run side by side are grouped by size.  "
-    "[default: the script's; 3 live or 20 simulated]",
+    "first seed before any gets its second.  [default: the script's; 3 live or 20 simulated]",
 )
 @option(
     "Size",

@@ -12,6 +12,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
+from itertools import takewhile
 from multiprocessing.connection import Connection, wait
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -35,8 +36,6 @@ if TYPE_CHECKING:
 
 WAITING = 3
 """Trials that mostly wait, at once on one machine, where ``--jobs`` gives no other number."""
-CHOICE = 16
-"""So many trials wait at least if they differ in size, so that a lane usually finds one that suits its actors."""
 IDLE_ROUNDS = 4
 """A lane ends, and its actors with it, once it has been idle while the lanes started so many trials each."""
 
@@ -113,7 +112,6 @@ class _Job:
     trial: Trial
     demand: Demand = NOTHING
     reservation: Reservation | None = None
-    overtaken: int = 0
 
 
 @dataclass
@@ -155,7 +153,6 @@ class Lanes(Executor):
         self._trials = trials
         self._arguments = (None if trials is None else way_to(trials), entry, (bundle or bundle_of(entry)).packed)
         self._waiting: list[_Job] = []
-        self._demands: set[Demand] = set()  # of all trials so far
         self._lanes: dict[Connection, _Lane] = {}
         self._floors: dict[tuple[str, bool], Floor | None] = {}
         self._deaths = 0
@@ -168,11 +165,6 @@ class Lanes(Executor):
             if _floor_key(trial) not in self._floors:
                 self._floors[_floor_key(trial)] = self._trials.floor(trial)
         self._trials.session.pool.end_idle()
-
-    @property
-    def slots(self) -> int:
-        """See :class:`Executor`."""
-        return max(super().slots, self.workers + CHOICE * (len(self._demands) > 1))
 
     @property
     def _busy(self) -> int:
@@ -189,23 +181,22 @@ class Lanes(Executor):
         decoded = msgspec.json.decode(trial, type=Trial)
         demand = NOTHING if self._trials is None else self._trials.session.demand(decoded)
         self._waiting.append(_Job(tag, decoded, demand))
-        self._demands.add(demand)
 
     def _following(self) -> list[_Job]:
         """The trials that may start now, first those of the size that an idle lane last ran.
 
         Such a trial gets that lane's CPUs and actors, whereas another would be placed anew and have to start its own.
-        A trial that has often been overtaken goes before all others, so that the cells of a sweep still take turns.
+        It overtakes only trials with its own seed. The cells of a sweep thus take turns, and a machine that slows down
+        affects them alike.
         """
-        if overdue := [job for job in self._waiting if job.overtaken >= 2 * max(CHOICE, self.workers)]:
-            return overdue[: self._most - self._busy]
+        turn = list(takewhile(lambda job: job.trial.seed == self._waiting[0].trial.seed, self._waiting))
         free = Counter(lane.demand for lane in self._lanes.values() if lane.job is None)
         first: list[_Job] = []
         rest: list[_Job] = []
-        for job in self._waiting:
+        for job in turn:
             (first if free[job.demand] > 0 else rest).append(job)
             free[job.demand] -= 1
-        return [*first, *rest][: self._most - self._busy]
+        return [*first, *rest, *self._waiting[len(turn) :]][: self._most - self._busy]
 
     def _hand_out(self) -> None:
         if not self._waiting:  # the CPUs stay ours for a moment, so a study's next batch finds its actors
@@ -247,8 +238,6 @@ class Lanes(Executor):
         pipe = min(idle, key=lambda each: _differences(idle[each].machines, machines)) if idle else self._new_lane()
         for lane in idle.values():
             lane.passed_over += 1
-        for earlier in self._waiting[: self._waiting.index(job)]:
-            earlier.overtaken += 1
         self._waiting.remove(job)
         job.reservation = reservation
         self._lanes[pipe] = _Lane(self._lanes[pipe].process, job, machines, job.demand)

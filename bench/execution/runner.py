@@ -21,7 +21,7 @@ from ..results.repeats import key_of
 from ..results.store import Row
 from ..stats.assess import failed
 from ..trial import Result, Trial
-from .executor import AHEAD, RETRIES, Answer, Executor, Lost, Tag
+from .executor import RETRIES, Answer, Executor, Lost, Tag
 from .plan import J, Plan
 from .recorder import Recorder
 
@@ -160,9 +160,6 @@ class Runner(Generic[J]):
         stop_on_sigterm()
 
         def take(running: int) -> _Task[tuple[str, J]] | None:
-            # A trial that is handed over always runs, so a long queue would multiply any error in the expected time.
-            if budget.ends < math.inf and running >= AHEAD * active.workers:
-                return None
             if not queue.ready(running / active.workers):
                 return None
             key, job = queue.pop()

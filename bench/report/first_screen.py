@@ -149,6 +149,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None) -> Openi
     note, scores, ruled, command = "", None, "", ""
     measures: Sequence[Measure] = ()
     raced: list[str] = []
+    undecided = False
     if trial is not None and trial.protocol and not groups and table is None:
         table = trial_digest(trial)
         lines = [*violations, *lines] if lines else [single_trial.answer(trial)]
@@ -161,7 +162,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None) -> Openi
         else:
             ruled = recommendation(summary) if result.rows else "No trial has finished."
             lines = lines or ruled.splitlines()
-        if lines == ruled.splitlines() and summary.form == UNDECIDED:
+        if undecided := lines == ruled.splitlines() and summary.form == UNDECIDED:
             command = _deciding_command(result)
         raced = _race(result, summary)
         winners = [each.winner for each in summary.decisions if each.winner] if lines == ruled.splitlines() else []
@@ -175,11 +176,12 @@ def opening(result: SweepResult, answer: str, table: Comparison | None) -> Openi
     found = Opening.of([*violations, *lines], table, note, advice.harmed(result))
     if lines == ruled.splitlines():  # its last sentences qualify the first, so none is folded away
         found = replace(found, lead="\n".join([*violations, *lines]), rest=())
+    marked = partial(replace, mark="leads so far" if undecided else "recommended")
     found = replace(
         found,
         command=command,
-        scores=scores() if scores else None,
-        all_scores=partial(scores, whole=True) if scores else None,
+        scores=marked(scores()) if scores else None,
+        all_scores=(lambda: marked(scores(whole=True))) if scores else None,
         facts=(*method, *conditions.facts(result, groups), *raced),
         cautions=tuple(conditions.cautions(result, groups, measures)),
     )

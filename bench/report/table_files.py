@@ -39,7 +39,7 @@ def table(made: Table, *, most: int | None = MOST_ROWS, published: bool = False)
         texts = [written(cell.text, cell.below, cell.look) for cell in cells]
         if at in made.recommended:
             texts[: made.labels] = (f"**{label}**" for label in texts[: made.labels])
-            texts[0] += " (recommended)" * (not published)
+            texts[0] += f" ({made.mark})" * (not published)
         rows.append(texts)
     if most is not None and len(made.rows) > most:
         rows.append([f"{len(made.rows) - most} more", *[""] * (len(made.columns) - 1)])

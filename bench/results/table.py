@@ -65,7 +65,7 @@ class Column:
 class Table:
     """Columns and rows of cells, a note on how to read them, and the indices of the recommended rows.
 
-    ``labels`` is the number of leading columns that together name a row.
+    ``labels`` is the number of leading columns that together name a row. ``mark`` is the word beside a recommended row.
     """
 
     columns: list[Column]
@@ -73,6 +73,7 @@ class Table:
     note: str = ""
     recommended: tuple[int, ...] = ()
     labels: int = 1
+    mark: str = "recommended"
 
     def text(self, width: int) -> str:
         """Aligned columns for a terminal, with ``>`` before the recommended rows.

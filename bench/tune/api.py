@@ -208,8 +208,8 @@ class Tuning:
         return self._write(measuring, result)
 
     def _begin_generation(self, sizes: tuple[int, ...]) -> None:
-        if sizes[-1] > max((self.study.generation, *sizes[:-1])):
-            self.progress.note(f"trying {sizes[-1]} candidates at a time instead of {self.study.generation}")
+        if (size := min(sizes[-1], self.study.candidates)) > max((self.study.generation, *sizes[:-1])):
+            self.progress.note(f"trying {size} candidates at a time instead of {self.study.generation}")
         self.header = msgspec.structs.replace(self.header, generations=sizes)
         self._save(self.header)
 

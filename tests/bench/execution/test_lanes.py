@@ -11,7 +11,7 @@ import pytest
 
 from bench.execution import parallel_live, runner
 from bench.execution.executor import Done
-from bench.execution.parallel_live import CHOICE, IDLE_ROUNDS, Lanes, Live, _Job, _Lane
+from bench.execution.parallel_live import IDLE_ROUNDS, Lanes, Live, _Job, _Lane
 from bench.execution.plan import Job, Listed
 from bench.runtime.ray.driver.placements import demand_of
 from bench.trial import Trial
@@ -24,8 +24,8 @@ class Unstarted(Lanes):
         self._lanes[pipe := mock.Mock()] = _Lane(mock.Mock())
         return pipe
 
-    def add(self, *sizes: int) -> None:
-        trials = (Trial(protocol="raft", nodes=size) for size in sizes)
+    def add(self, *sizes: int, seed: int = 1) -> None:
+        trials = (Trial(protocol="raft", nodes=size, seed=seed) for size in sizes)
         self._waiting += [_Job(trial.nodes, trial, demand_of(trial)) for trial in trials]
 
     def finish(self, size: int) -> list[Any]:
@@ -51,9 +51,10 @@ def test_a_lane_gets_a_trial_of_the_size_that_it_has_actors_for(lanes: Unstarted
     assert lanes.finish(6) == [4, 8]
 
 
-def test_no_trial_is_overtaken_for_ever(lanes: Unstarted) -> None:
-    lanes.add(8, *[6] * 100)
-    assert [lanes.finish(6)[1] for _ in range(2 * CHOICE + 1)] == [*[6] * 2 * CHOICE, 8]
+def test_every_cell_gets_its_trial_before_any_gets_the_next(lanes: Unstarted) -> None:
+    lanes.add(8)
+    lanes.add(4, 6, 8, seed=2)
+    assert lanes.finish(6) == [4, 8]
 
 
 def test_a_lane_that_is_no_longer_needed_ends(lanes: Unstarted) -> None:
@@ -77,7 +78,6 @@ class Slow(Unstarted):
     def submit(self, tag: Any, trial: bytes) -> None:
         super().submit(tag, trial)
         self._waiting[-1].demand = demand_of(self._waiting[-1].trial)
-        self._demands.add(self._waiting[-1].demand)
 
     def collect(self, timeout_s: float) -> list[Done]:
         self._hand_out()

@@ -179,9 +179,7 @@ def test_dark_is_dark_and_paper_is_white(tab: Page, sweep_page: Path) -> None:
 def test_a_table_is_sorted_by_its_headings(tab: Page, sweep_page: Path) -> None:
     tab.look()
     tab.open(sweep_page.as_uri())
-    column = tab.run(
-        "[...document.querySelectorAll('#table-cells th')].findIndex(h => h.textContent === 'unavailable')"
-    )
+    column = tab.run("[...document.querySelectorAll('#table-cells th')].map(h => h.textContent)").index("outage")
     values = (
         f"[...document.querySelectorAll('#table-cells tbody tr')]"
         f".map(r => r.cells[{column}].dataset.v).filter(v => v !== '').map(Number)"

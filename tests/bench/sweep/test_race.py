@@ -144,6 +144,8 @@ def test_the_printed_command_decides(script: bool, tmp_path: Path) -> None:
     words += ["--fault", "crash leader at 300ms", "--want", "p50 <= 1s, then outage", "--runtime", "sim"]
     printed = output_of(["sweep", *words, "--seeds", "1", "--jobs", "1", "--out", str(tmp_path / "a run")])
     assert "\nUndecided between " in printed
+    page = (tmp_path / "a run" / "report.html").read_text()
+    assert "<small>leads so far" in page and "<small>recommended" not in page
     (command,) = (line.removeprefix("To decide: ") for line in printed.splitlines() if line.startswith("To decide: "))
     printed = output_of(shlex.split(command)[1:])
     assert "2 of 2 settings remain" in printed and "\nChoose " in printed and "To decide" not in printed
