@@ -12,7 +12,6 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass
-from itertools import takewhile
 from multiprocessing.connection import Connection, wait
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -112,6 +111,7 @@ class _Job:
     trial: Trial
     demand: Demand = NOTHING
     reservation: Reservation | None = None
+    overtaken: int = 0
 
 
 @dataclass
@@ -186,17 +186,18 @@ class Lanes(Executor):
         """The trials that may start now, first those of the size that an idle lane last ran.
 
         Such a trial gets that lane's CPUs and actors, whereas another would be placed anew and have to start its own.
-        It overtakes only trials with its own seed. The cells of a sweep thus take turns, and a machine that slows down
-        affects them alike.
+        No trial is overtaken by more than run at once. The cells of a sweep thus still take turns, and a machine that
+        slows down affects them alike.
         """
-        turn = list(takewhile(lambda job: job.trial.seed == self._waiting[0].trial.seed, self._waiting))
+        if self._waiting[0].overtaken >= self.workers:
+            return self._waiting[: self._most - self._busy]
         free = Counter(lane.demand for lane in self._lanes.values() if lane.job is None)
         first: list[_Job] = []
         rest: list[_Job] = []
-        for job in turn:
+        for job in self._waiting:
             (first if free[job.demand] > 0 else rest).append(job)
             free[job.demand] -= 1
-        return [*first, *rest, *self._waiting[len(turn) :]][: self._most - self._busy]
+        return [*first, *rest][: self._most - self._busy]
 
     def _hand_out(self) -> None:
         if not self._waiting:  # the CPUs stay ours for a moment, so a study's next batch finds its actors
@@ -238,6 +239,8 @@ class Lanes(Executor):
         pipe = min(idle, key=lambda each: _differences(idle[each].machines, machines)) if idle else self._new_lane()
         for lane in idle.values():
             lane.passed_over += 1
+        for earlier in self._waiting[: self._waiting.index(job)]:
+            earlier.overtaken += 1
         self._waiting.remove(job)
         job.reservation = reservation
         self._lanes[pipe] = _Lane(self._lanes[pipe].process, job, machines, job.demand)

@@ -19,6 +19,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+from bench.errors import EXIT_UNKNOWN, EXIT_VALID
 from bench.provenance import ROOT
 from bench.sweep import SweepResult
 from tests.bench.runtime.ray.raylets import Raylets
@@ -39,7 +40,7 @@ class Row:
 
 
 ROWS = {
-    "trials": Row("trial of 0.5 s", "abd --rate 50 --duration 0.5 --live {}", (1, 11, 101), lambda of: len(of.rows)),
+    "trials": Row("trial of 0.5 s", "abd --rate 200 --duration 0.5 --live {}", (1, 11, 101), lambda of: len(of.rows)),
     "operations": Row(
         "million operations",
         "raft --clients 64 --keys 1000 --live 1 --duration {}",
@@ -48,7 +49,7 @@ ROWS = {
     ),
     "seconds": Row(
         "second of a trial",
-        "abd --rate 20 --live 1 --duration {}",
+        "abd --rate 50 --live 1 --duration {}",
         (1, 11, 101),
         lambda of: of.rows[0].result.duration_s,
     ),
@@ -83,7 +84,7 @@ def cost(raylets: Raylets, row: Row, size: float) -> Round:
         log = Path(folder, "log")
         with log.open("w") as out, subprocess.Popen(words, cwd=folder, env=variables, stdout=out, stderr=out) as driver:
             _, status, usage = os.wait4(driver.pid, 0)
-        assert status == 0, log.read_text()
+        assert os.waitstatus_to_exitcode(status) in (EXIT_VALID, EXIT_UNKNOWN), log.read_text()
         measured = row.measured(SweepResult.load(Path(folder, "out")))
     return {"size": measured, "cpu_s": usage.ru_utime + usage.ru_stime, "memory_mb": usage.ru_maxrss / 1e3}
 

@@ -24,8 +24,8 @@ class Unstarted(Lanes):
         self._lanes[pipe := mock.Mock()] = _Lane(mock.Mock())
         return pipe
 
-    def add(self, *sizes: int, seed: int = 1) -> None:
-        trials = (Trial(protocol="raft", nodes=size, seed=seed) for size in sizes)
+    def add(self, *sizes: int) -> None:
+        trials = (Trial(protocol="raft", nodes=size) for size in sizes)
         self._waiting += [_Job(trial.nodes, trial, demand_of(trial)) for trial in trials]
 
     def finish(self, size: int) -> list[Any]:
@@ -51,10 +51,9 @@ def test_a_lane_gets_a_trial_of_the_size_that_it_has_actors_for(lanes: Unstarted
     assert lanes.finish(6) == [4, 8]
 
 
-def test_every_cell_gets_its_trial_before_any_gets_the_next(lanes: Unstarted) -> None:
-    lanes.add(8)
-    lanes.add(4, 6, 8, seed=2)
-    assert lanes.finish(6) == [4, 8]
+def test_no_trial_is_overtaken_by_more_than_run_at_once(lanes: Unstarted) -> None:
+    lanes.add(8, *[6] * 100)
+    assert [lanes.finish(6)[1] for _ in range(3)] == [6, 6, 8]
 
 
 def test_a_lane_that_is_no_longer_needed_ends(lanes: Unstarted) -> None:
