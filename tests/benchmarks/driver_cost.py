@@ -2,9 +2,9 @@
 
     python -m tests.benchmarks.driver_cost [--rounds 3] [ROWS]
 
-Each row runs a sweep at a size and at ten times that size, and subtracts a sweep that is as small as can be. What
-remains is divided by the size. The cluster is one raylet that declares enough CPUs, and its processes do not count.
-One round takes about ten minutes on two cores.
+Each row runs a sweep at a size and at ten times that size. The CPU time includes checking and storing the histories,
+but not the start of the command or its report. The cluster is one raylet that declares enough CPUs, and its processes
+do not count. One round takes about ten minutes on two cores.
 """
 
 from __future__ import annotations
@@ -19,44 +19,47 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
+import psutil
+
 from bench.errors import EXIT_UNKNOWN, EXIT_VALID
 from bench.provenance import ROOT
 from bench.sweep import SweepResult
 from tests.bench.runtime.ray.raylets import Raylets
 
 from .harness import Round, environment, show
+from .quick_start import RESULT
 
 CPUS = 64
 
 
 @dataclass(frozen=True)
 class Row:
-    """Three sweeps that differ in one size, and how that size is read from a result."""
+    """Two sweeps that differ in one size, and how that size is read from a result."""
 
     unit: str
     arguments: str
-    sizes: tuple[float, float, float]
+    sizes: tuple[float, float]
     measured: Callable[[SweepResult], float]
 
 
 ROWS = {
-    "trials": Row("trial of 0.5 s", "abd --rate 200 --duration 0.5 --live {}", (1, 11, 101), lambda of: len(of.rows)),
+    "trials": Row("trial of 0.5 s", "abd --rate 200 --duration 0.5 --live {}", (10, 100), lambda of: len(of.rows)),
     "operations": Row(
         "million operations",
         "raft --clients 64 --keys 1000 --live 1 --duration {}",
-        (1, 11, 101),
+        (10, 100),
         lambda of: of.rows[0].result.operations.ok / 1e6,
     ),
     "seconds": Row(
         "second of a trial",
         "abd --rate 50 --live 1 --duration {}",
-        (1, 11, 101),
+        (10, 100),
         lambda of: of.rows[0].result.duration_s,
     ),
     "nodes": Row(
         "node in a trial of 10 s",
         "abd --rate 20 --live 1 --duration 10 --nodes {}",
-        (1, 4, 31),
+        (3, 30),
         lambda of: of.rows[0].result.nodes,
     ),
 }
@@ -76,23 +79,21 @@ def cluster() -> Iterator[Raylets]:
 
 
 def cost(raylets: Raylets, row: Row, size: float) -> Round:
-    """The CPU time and the peak memory of one whole command, which includes checking the histories and the report."""
+    """The CPU time per unit from the first trial to the last result, and the peak memory of the whole command."""
     with tempfile.TemporaryDirectory() as folder:
         options = f"--jobs 1 --no-floor --plain --out out --address {raylets.address}"
         words = [sys.executable, "-m", "bench", "sweep", *row.arguments.format(size).split(), *options.split()]
         variables = environment(ROOT, folder) | raylets.variables
-        log = Path(folder, "log")
-        with log.open("w") as out, subprocess.Popen(words, cwd=folder, env=variables, stdout=out, stderr=out) as driver:
+        with subprocess.Popen(words, cwd=folder, env=variables, stdout=subprocess.PIPE, text=True) as driver:
+            assert driver.stdout is not None
+            process = psutil.Process(driver.pid)
+            lines = [(sum(process.cpu_times()[:2]), line) for line in driver.stdout]
             _, status, usage = os.wait4(driver.pid, 0)
-        assert os.waitstatus_to_exitcode(status) in (EXIT_VALID, EXIT_UNKNOWN), log.read_text()
+        assert os.waitstatus_to_exitcode(status) in (EXIT_VALID, EXIT_UNKNOWN), "".join(line for _, line in lines)
         measured = row.measured(SweepResult.load(Path(folder, "out")))
-    return {"size": measured, "cpu_s": usage.ru_utime + usage.ru_stime, "memory_mb": usage.ru_maxrss / 1e3}
-
-
-def per_unit(whole: Round, least: Round) -> Round:
-    """What each unit beyond the smallest sweep has cost."""
-    size = whole["size"] - least["size"]
-    return {"size": size} | {name: (whole[name] - least[name]) / size for name in ("cpu_s", "memory_mb")}
+    began = next(cpu_s for cpu_s, line in lines if "running the trial" in line)
+    ended = max(cpu_s for cpu_s, line in lines if RESULT.search(line))
+    return {"size": measured, "cpu_s": (ended - began) / measured, "memory_mb": usage.ru_maxrss / 1e3}
 
 
 def main(arguments: list[str]) -> int:
@@ -109,11 +110,9 @@ def main(arguments: list[str]) -> int:
         for name in given.rows or ROWS:
             row = ROWS[name]
             rounds = [[cost(raylets, row, size) for size in row.sizes] for _ in range(given.rounds)]
-            print(f"{name}: CPU time and memory per {row.unit}")
-            show("least", [each[0] for each in rounds], "cpu_s", " s", ", {memory_mb:.0f} MB in all")
-            for label, index in (("size", 1), ("tenfold", 2)):
-                found = [per_unit(each[index], each[0]) for each in rounds]
-                show(label, found, "cpu_s", " s", ": {cpu_s:.3g} s and {memory_mb:.3g} MB each, of {size:.3g}")
+            print(f"{name}: CPU time per {row.unit}")
+            for label, found in zip(("size", "tenfold"), zip(*rounds, strict=True), strict=True):
+                show(label, found, "cpu_s", " s", ": {cpu_s:.3g} s each of {size:.3g}; peak memory {memory_mb:.0f} MB")
     return 0
 
 
