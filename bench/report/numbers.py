@@ -28,7 +28,7 @@ def value_text(measure: Measure, value: float) -> str:
     if measure.unit == "s":
         return seconds_text(value)
     if measure.unit == "share":
-        return f"{_number(100 * value)}%"
+        return f"{_number(100 * value, 100)}%"
     return _number(value) + "/s" * (measure.unit == "operations/s")
 
 
@@ -51,10 +51,12 @@ def interval_text(measure: Measure, found: Estimate) -> str:
     scale = SCALES.get(value_text(measure, found.value).lstrip(" -0123456789.,"))
     if scale is None or not found.value or math.isinf(found.high) or found.low < 0:
         return f"({low if found.low else 0} to {high})"
-    return f"({_number(found.low * scale)}-{_number(found.high * scale)})"
+    whole = 100 if measure.unit == "share" else 1
+    return f"({_number(found.low * scale, whole)}-{_number(found.high * scale, whole)})"
 
 
-def _number(value: float) -> str:
-    if 0.99 < value < 1:  # the nines of an availability matter
-        return f"{value:.6g}"
+def _number(value: float, whole: float = 1) -> str:
+    """Just below ``whole``, the nines of an availability are kept, with two digits of what is missing."""
+    if 0.99 * whole < value < whole:
+        return f"{round(value, 1 - math.floor(math.log10(whole - value))):.9g}"
     return f"{value:,.0f}" if abs(value) >= 100 else shown(value)

@@ -55,9 +55,9 @@ def plain_log(axes: Axes, which: str, values: Sequence[float]) -> None:
     axis.set_minor_locator(NullLocator())
 
 
-def round_steps(axis: Any, most: int | Literal["auto"] = "auto") -> None:
-    """Steps of 1, 2 or 5 on a linear axis, so that what is counted has whole numbers; thousands have commas."""
+def round_steps(axis: Any, most: int | Literal["auto"] = "auto", *, whole: bool = False) -> None:
+    """Steps of 1, 2 or 5 on a linear axis, which with ``whole`` are whole numbers. Thousands have commas."""
     from matplotlib.ticker import FuncFormatter, MaxNLocator
 
-    axis.set_major_locator(MaxNLocator(most, steps=[1, 2, 5, 10]))
+    axis.set_major_locator(MaxNLocator(most, steps=[1, 2, 5, 10], integer=whole))
     axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,.10g}"))

@@ -153,7 +153,7 @@ def set_scale(
     bottom, top = min(0.0, low), max(0.0, high) or 1.0
     margin = (top - bottom) * 0.04
     axes.set(**{f"{which}lim": unit.within(bottom - margin * (low < margin), top + headroom * (top - bottom))})
-    round_steps(axis, ticks)
+    round_steps(axis, ticks, whole=all(each.is_integer() for each in finite))
 
 
 def log_ticks(axis: Axis, most: int) -> None:

@@ -53,7 +53,7 @@ def _room_for_arrows(place: Place, points: pd.DataFrame, limits: tuple[float | N
     low, high = scale.transform(place.axes.get_ylim())
     arrow = 0.18 * (high - low) / place.height
     lowest, highest = (scale.transform(points["y"][points["bound"] == way].to_numpy(float)) for way in (-1, 1))
-    if limits[0] is None and place.axes.get_yscale() == "log":
+    if limits[0] is None:
         low = min([low, *(lowest - arrow)])
     if limits[1] is None:
         high = max([high, *(highest + arrow)])

@@ -51,6 +51,19 @@ def test_a_line_does_not_pass_through_a_bound() -> None:
     assert legend(figure) == ["upper bound"]
 
 
+def test_the_arrow_of_a_small_bound_has_room_below_zero() -> None:
+    result = changed(grid(faults=True, nodes=[3, 5, 7]), 0, unavailable_s=0.0, unavailable_resolution_s=0.01)
+    (axes,) = bench.plot(result, y="outage", y_scale="linear").axes
+    low, _ = axes.get_ylim()
+    assert low < 0 == min(tick for tick in axes.get_yticks() if tick >= low)
+
+
+def test_an_axis_of_counts_has_whole_numbers() -> None:
+    cells = [({"nodes": nodes}, cell(metrics={"retries": count})) for nodes, count in ((3, 0.0), (5, 1.0))]
+    (axes,) = bench.plot(swept(cells), y="retries").axes
+    assert all(tick == round(tick) for tick in axes.get_yticks())
+
+
 @pytest.mark.parametrize(("trials", "style"), [(9, "None"), (10, "-")])
 def test_a_cdf_of_few_trials_has_points(trials: int, style: str) -> None:
     (line,) = bench.plot(swept([({"nodes": 3}, cell(n=trials))]), kind="cdf", y="p99").axes[0].lines
