@@ -34,7 +34,7 @@ def alone(folder: Path) -> Iterator[None]:
             _lock(stack, folder, os.O_RDONLY | os.O_DIRECTORY)
             if not mirror.is_mirrored(folder):  # no other process knows the local copy of a URI
                 held = _lock(stack, folder / LOCK, os.O_RDWR | os.O_CREAT | os.O_NOFOLLOW)
-                with suppress(OSError):  # whoever may write to the folder may resume the run
+                with suppress(OSError):  # every user who may write to the folder may resume the run
                     os.fchmod(held, folder.stat().st_mode & 0o666)
         except BlockingIOError:
             raise UsageError(f"{folder} is in use: wait for the run in it, or give another folder with --out") from None

@@ -1,6 +1,6 @@
 """The ports at which hosts and real servers listen: any free one, or one of a range if there is a firewall.
 
-A real server binds its port long after it was chosen, and again after each crash. So whoever chooses a port first takes
+A real server binds its port long after it was chosen, and again after each crash. So the code that chooses a port takes
 a :func:`claim` on it, which all threads and processes of quorumbench on that machine respect.
 """
 
