@@ -26,7 +26,8 @@ def add_release(folder: Path = snapshot.FOLDER) -> list[str]:
         present = offered({*released, *new_subjects.get(area, ())})
         problems += snapshot.broken(released, present)
         # A released name that is not documented, or a trial that is only an example, gains no further promises.
-        growing = new_subjects.get(area, present)
+        # An example that was just added has none yet, and gets its first ones.
+        growing = {*new_subjects.get(area, present), *(subject for subject, facts in released.items() if not facts)}
         extended[area] = released | {subject: present[subject] for subject in growing if subject in present}
     if not problems:
         for area, facts in extended.items():

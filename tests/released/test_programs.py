@@ -16,6 +16,7 @@ HERE = Path(__file__).parent
 MARKS = {
     "v0_2_live_program.py": [pytest.mark.live, pytest.mark.long],
     "v0_3_capacity_and_conditions.py": [pytest.mark.long],
+    "v0_4_race_and_variants.py": [pytest.mark.long],
 }
 PROGRAMS = [pytest.param(path.name, marks=MARKS.get(path.name, [])) for path in sorted(HERE.glob("programs/v*.py"))]
 

@@ -19,7 +19,7 @@ from click.testing import CliRunner
 import bench
 from bench.cli import main
 from bench.runtime import calibration
-from bench.sweep import SweepResult
+from bench.sweep import SweepResult, summarize
 from tests.released.areas import fields
 
 STORED = Path(__file__).with_name("stored")
@@ -117,6 +117,12 @@ def test_a_capacity_and_the_metrics_of_a_program_are_read() -> None:
     assert bench.load("0.3.0/program-violation")["node.echoes"][0] > 10
 
 
+def test_a_race_keeps_its_variants_and_its_choice() -> None:
+    summary = summarize(SweepResult.load("0.4.0/raced-sweep"))
+    assert summary.form == "decided" and summary.winner is not None
+    assert summary.winner.point == {"protocol": "quick"}
+
+
 def test_an_old_run_is_a_baseline() -> None:
     run = "run raft --duration 0.5 --rate 200 --seed 3 --fault 'crash leader at 200ms for 100ms'"
     assert "verdicts: no change" in output(f"{run} --baseline c21b84f/sim-run --force --tolerate p99_s=900%", 0, 3)
@@ -141,6 +147,7 @@ def test_an_old_run_is_a_baseline() -> None:
         pytest.param("0.3.0/fault-sweep", "slow-link", marks=pytest.mark.long),
         pytest.param("0.3.0/capacity-sweep", "capacity", marks=pytest.mark.long),
         pytest.param("0.3.0/across-study", "limiting condition", marks=pytest.mark.long),
+        pytest.param("0.4.0/raced-sweep", "patient", marks=pytest.mark.long),
     ],
 )
 def test_a_report_is_drawn(folder: str, text: str) -> None:
