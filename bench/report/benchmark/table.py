@@ -168,7 +168,7 @@ def _note(groups: Sequence[Group], measures: Sequence[Measure], cells: Sequence[
     if any(cell.text == "none seen" for cell in cells):
         said.append('"None seen" means that this load can hide a harm.')
     if LONGEST_OUTAGE in names:
-        said.append("The longest outage is the worst case: of all requests, or of one client's or key's reads or writes.")
+        said.append("The longest outage is the worst case: of all requests, or of a client's or key's reads or writes.")
     if measured := _harms(groups):
         how = ", as a share over all trials" * any(each.harm for each in measures)
         said.append(f"Harm measured{how}: {listed(measured)}.")
