@@ -77,8 +77,9 @@ def _held_up(groups: Sequence[Group], measures: Sequence[Measure]) -> list[str]:
     which = _which(len({trial for trial, _, _ in found}), sum(len(group.trials) for group in groups))
     causes = listed([*dict.fromkeys(delay.cause for _, _, delay in found)])
     longest = model.seconds_text(max(delay_s(delay, metric) for _, metric, delay in found))
-    metrics = listed([*dict.fromkeys(metric.title for _, metric, _ in found)])
-    return [f"{which} disturbed by {causes}, for up to {longest}. That may have changed the {metrics}."]
+    titles = [*dict.fromkeys(metric.title for _, metric, _ in found)]
+    metrics = f"{'this metric' if len(titles) == 1 else 'these metrics'}: {listed(titles)}"
+    return [f"{which} disturbed by {causes}, for up to {longest}. That may have changed {metrics}."]
 
 
 def _limited(trials: Sequence[Result]) -> list[str]:

@@ -47,7 +47,7 @@ def test_the_delays_of_an_idle_machine_are_not_mentioned() -> None:
 def test_slow_syncs_are_named_with_the_metric_that_they_may_have_changed() -> None:
     ruined = replace(live(costs=SLOW_DISK)[0], latency_s=Latency(p50=0.002, p99=0.9))
     assert cautions([ruined, *live()[1:]]).startswith(
-        "1 of 6 live trials was disturbed by slow syncs, for up to 30.0 ms. That may have changed the p99. "
+        "1 of 6 live trials was disturbed by slow syncs, for up to 30.0 ms. That may have changed this metric: p99. "
     )
     trials = [ruined, *live()[1:]]
     assert [each is not None for each in disturbances_of(trials, measure("p99_s"))] == [True, False, False]
