@@ -87,8 +87,12 @@ class Opening:
             found["scores"] = self.all_scores() if self.all_scores else self.scores
         return found
 
-    def text(self) -> str:
-        """The end of a terminal's output. A terminal cannot fold, so the rest of the answer stands above the lead."""
+    def text(self, *, with_scores: bool = True) -> str:
+        """The end of a terminal's output. A terminal cannot fold, so the rest of the answer stands above the lead.
+
+        Args:
+            with_scores: if false, ``scores`` is left to the report, for a ``table`` that already has the same rows.
+        """
         parts = ["\n".join(self.rest), self.lead]
         if table := self.whole or self.table:
             note = self.whole_note if self.whole else self.note  # a terminal shows all rows
@@ -97,7 +101,10 @@ class Opening:
         below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *self.cautions]
         if self.scores is not None:
             parts[1] = "\n".join(map(wrapped_text, self.lead.splitlines()))
-            parts += [self.scores.text(terminal_width()), wrapped_text(self.scores.note)]
+            if with_scores:
+                parts += [self.scores.text(terminal_width()), wrapped_text(self.scores.note)]
+            else:
+                below.append("The report also has the throughput, latency and harm of each setting.")
             below = [wrapped_text(each) for each in below]
         parts[1] += f"\nTo decide: {self.command}" * bool(self.command)  # not wrapped, so that it can be copied
         end = "\n" * bool(table or self.scores)

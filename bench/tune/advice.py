@@ -25,9 +25,9 @@ from .conditions import by_condition, under
 from .confirming import NOT_HELD, OUTSIDE, Again, Contest, apart
 from .goals import BREACH, in_words
 from .log import harm_of
-from .outcome import Comparison, Estimate, Finalist, Kept, interval_name
+from .outcome import Comparison, Estimate, Finalist, Kept, StudyResult, interval_name
 from .search import excess
-from .study import YOURS, Objective, Study
+from .study import YOURS, Objective, Study, shown_name
 
 
 def text_of(value: float, unit: str) -> str:
@@ -111,7 +111,7 @@ def answer(contest: Contest, found: Sequence[Finalist]) -> tuple[tuple[str, ...]
 def _first(contest: Contest, found: Sequence[Finalist], best: Finalist) -> str:
     """The first line, whose first words give the form of the answer."""
     standing, study, mine = contest.standing, contest.study, best.name == YOURS
-    leader = f"what you have, {best.settings}" if mine else _named(best)
+    leader = f"{shown_name(YOURS)} ({best.settings})" if mine else _named(best)
     metrics_text = _figures(best, study)
     if standing.form == DECIDED:
         return f"{'Keep' if mine else 'Choose'} {leader}: {metrics_text}."
@@ -227,7 +227,7 @@ def _how(kept: Kept) -> str:
 def ruled_out_by(each: Finalist) -> list[str]:
     """The names of the constraints that a finalist broke, and of its bad outcomes."""
     broken = [in_words(name) for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
-    return [*broken, *(name if name in _NO_OUTCOMES else outcome_noun(name) for name in each.aside)]
+    return [*broken, *(_NO_OUTCOMES.get(name) or outcome_noun(name) for name in each.aside)]
 
 
 def _faults(row: Again, each: Finalist, study: Study) -> list[str]:
@@ -339,7 +339,16 @@ def gain(contest: Contest, found: Sequence[Finalist], best: Finalist, comparison
             parts.append(f"{objective.title} is {change} ({ours} instead of {theirs})")
     faults = in_a_list(_faults(contest.rows[found.index(default)], default, study))
     ruled_out = f" That setting {faults}." if faults else ""
-    return [f"Compared with {default.name} ({default.settings}), {', and '.join(parts)}.{ruled_out}"]
+    return [f"Compared with {shown_name(default.name)} ({default.settings}), {', and '.join(parts)}.{ruled_out}"]
+
+
+def other_comparisons(result: StudyResult) -> list[str]:
+    """A sentence on each default that the answer has not already compared with the recommended setting."""
+    return [
+        f"Compared with {each.text}"
+        for each in result.comparisons
+        if not any(line.startswith(f"Compared with {shown_name(each.default)} (") for line in result.answer)
+    ]
 
 
 def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None, study: Study) -> list[Comparison]:
@@ -368,7 +377,7 @@ def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | N
             parts.append(f"it {in_a_list(faults)}, so it is ruled out")
         if each.passed_over:
             parts.append("it was passed over, because the trials leave a constraint in doubt")
-        text = f"{each.name} ({each.settings}): {'; '.join(parts)}."
+        text = f"{shown_name(each.name)} ({each.settings}): {'; '.join(parts)}."
         listed.append(Comparison(default=each.name, ratios=ratios, told_apart=told, text=text))
     return listed
 

@@ -40,7 +40,7 @@ from .options import resolve as resolve
 from .outcome import FILE, ObjectiveNote, StudyResult, tried
 from .progress import Progress, make_progress
 from .sensitivity import sensitivity
-from .study import LONG_S, Choice, Range, Study
+from .study import LONG_S, YOURS, Choice, Range, Study, shown_name
 from .sustained import Sustaining, rate_parameter
 from .system_limits import to_paste
 from .tie_break import reserves
@@ -304,7 +304,8 @@ def dry_run(study: Study, options: TuneOptions) -> None:
         print(f"condition: {condition_text(condition)}")
     for default in study.defaults:
         outside = "" if study.inside(default.point) else " (outside the ranges, so it is measured but not searched)"
-        print(f"{'default ' * (not study.command)}{default.name}: {study.described(default.point)}{outside}")
+        name = "default " * (not study.command and default.name != YOURS) + shown_name(default.name)
+        print(f"{name}: {study.described(default.point)}{outside}")
     for line in study.stated:
         print(line)
     if study.runtime == "ray":
@@ -359,11 +360,9 @@ def execute(study: Study, options: TuneOptions, script: str = "", path: Path | N
             return EXIT_INTERRUPTED
     print()
     top = opening(result, folder)
-    print(f"{replace(top, rest=()).text()}\n")
-    for line in (*top.rest, *result.steps):
+    print(f"{replace(top, rest=()).text(with_scores=False)}\n")
+    for line in (*top.rest, *result.steps, *advice.other_comparisons(result)):
         print(line)
-    for comparison in result.comparisons:
-        print(f"Compared with {comparison.text}")
     for figure in dict.fromkeys(each.figure for each in result.influences):
         ranked = [each for each in result.influences if each.figure == figure]
         shares = ", ".join(f"{each.parameter} ({each.share:.0%})" for each in ranked)

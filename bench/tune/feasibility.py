@@ -134,6 +134,8 @@ def _reached(study: Study, bound: Bound, best: Finalist | None, at: dict[str, Ag
         return value_text(Estimate.stored(max(parts, key=lambda each: summary.cost(each, bound.more))), bound.unit)
 
     mine = f" With your current setting, it is {figure(YOURS)}." if YOURS in at and best.name != YOURS else ""
+    if not bound.limit and not bound.more and not mine:  # the sentence on the goal has said that there were none
+        return []
     return [f"With the recommended setting, {bound.key} is {figure(best.name)}.{mine}"]
 
 

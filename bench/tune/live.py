@@ -28,7 +28,7 @@ from .measuring import Measuring
 from .outcome import Finalist, StudyResult, fresh_seeds
 from .progress import Progress
 from .search import broken_flags
-from .study import FRESH, Study
+from .study import FRESH, Study, shown_name
 
 FILE = "live.json"
 FOLDER = "live"
@@ -265,7 +265,7 @@ def _answer(
     void: int,
 ) -> list[str]:
     each = trials // max(1, len(broken))
-    called = {one.name: one.name if one.default else one.settings for one in result.finalists}
+    called = {one.name: shown_name(one.name) if one.default else one.settings for one in result.finalists}
     lines = [f"Live, {len(broken)} finalists and defaults, {plural(each, 'trial')} each:"]
     for objective in study.objectives:
         mine = [row for row in rows if row.objective == objective.name]
@@ -292,7 +292,7 @@ def _answer(
         else:
             lines.append(f"{text}. No single candidate shows a significant difference.")
     if orders:
-        other = [f"{o.default} in {result.title_of(o.objective)}" for o in orders if not o.same]
+        other = [f"{shown_name(o.default)} in {result.title_of(o.objective)}" for o in orders if not o.same]
         kept = len(orders) - len(other)
         text = f"Differences between the recommended setting and a default: {kept} of {len(orders)} point the same way"
         lines.append(f"{text} live{'; not ' + ', '.join(other) if other else ''}.")

@@ -21,7 +21,7 @@ from . import metrics
 from .log import Number, harm_of, read, written
 from .resampling import Stability
 from .search import ALWAYS, Search
-from .study import FRESH, YOURS, Study
+from .study import FRESH, YOURS, Study, shown_name
 
 SCHEMA_VERSION = 1
 FILE = "study.json"
@@ -137,7 +137,7 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def title(self) -> str:
         """Its settings, and its name unless that is only a number of the search."""
-        return f"{self.settings} ({self.name})" if self.default else self.settings
+        return f"{self.settings} ({shown_name(self.name)})" if self.default else self.settings
 
 
 class Tried(msgspec.Struct, frozen=True, kw_only=True):

@@ -34,7 +34,7 @@ from .log import read
 from .outcome import Estimate, Finalist, Kept, ObjectiveNote, StudyResult
 from .panels import panels
 from .search import STUCK, VIOLATIONS
-from .study import YOURS
+from .study import YOURS, shown_name
 
 _HARM = Column("harm", "what clients lost, promised or not, summed over the trials", numeric=False)
 _LOOK = {"holds": "valid", "likely": "valid", "unlikely": "invalid", "broken": "invalid", "unknown": "unknown"}
@@ -74,7 +74,7 @@ def page(result: StudyResult, folder: Path) -> str:
             violations=_violations(folder, result),
             violations_total=result.violations,
             comparisons=[each.text for each in result.comparisons],
-            sources=[(each.name, each.source) for each in result.finalists if each.default and each.source],
+            sources=[(shown_name(each.name), each.source) for each in result.finalists if each.default and each.source],
             plot=plot,
             figures=[each for each in figures if each is not plot],
             finalists=finalist_table(result) if result.finalists else None,
@@ -113,7 +113,7 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
         label = each.settings if each.name == YOURS else each.title
         rows.append(Choice(label, tuple(cells), each.name == YOURS, each.name == result.recommended))
     titles = [f"{note.title}{' (worst case)' * bool(result.across)}" for note in result.objectives]
-    columns = (*titles, *["harm"] * harmed, *["ruled out by"] * ruled_out)
+    columns = (*titles, *["harm"] * harmed, *["why it is ruled out"] * ruled_out)
     lines = result.answer or ("The study has not ended yet.",)
     # A recommendation that may break a constraint must not hide that in a folded part.
     doubts = [line for line in lines[1:] if line.startswith(UNSETTLED)]
@@ -203,7 +203,7 @@ def live_table(live: LiveResult, result: StudyResult) -> Table:
         simulated, lived = read(row.simulated), read(row.live)
         table.rows.append(
             [
-                Cell(row.finalist, row.finalist),
+                Cell(shown_name(row.finalist), row.finalist),
                 Cell(result.title_of(row.objective), row.objective),
                 Cell(text_of(simulated, units[row.objective]), min(simulated, 1e300), "number"),
                 Cell(text_of(lived, units[row.objective]), min(lived, 1e300), "number"),
@@ -234,7 +234,7 @@ def finalist_table(result: StudyResult) -> Table:
         chosen = "remark amber" if each.harmful else "remark chosen"
         table.rows.append(
             [
-                Cell(each.name, each.name),
+                Cell(shown_name(each.name), each.name),
                 Cell(_remark(each, result), look=chosen if each.name == result.recommended else "remark"),
                 Cell(each.settings.replace(", ", "\n"), each.settings, "lines"),
                 *(_estimate(each.objectives[note.name], note, result.statistic(note)) for note in result.objectives),
@@ -282,11 +282,11 @@ def tried_table(result: StudyResult) -> Table:
     for each in result.tried[:MOST_TRIED]:
         broken = [in_words(name) for name, excess in each.excess.items() if excess > 0]
         broken += map(outcome_noun, each.aside)
-        remark = each.default or ""
+        remark = shown_name(each.default or "")
         if not each.seeds:
             remark = "these values do not go together"
         elif broken:
-            remark = f"{remark}: ruled out by {', '.join(broken)}".lstrip(": ")
+            remark = f"{remark}: ruled out because of {', '.join(broken)}".lstrip(": ")
         elif each.fate == "beaten":
             remark = f"{remark}: beaten early".lstrip(": ")
         set_to = [(name, each.point[name]) for name in result.parameters]

@@ -14,6 +14,7 @@ from ..results.grid import axis_title
 from ..results.result import Panel
 from .log import read
 from .outcome import Estimate, Finalist, ObjectiveNote, StudyResult
+from .study import shown_name
 
 if TYPE_CHECKING:
     from matplotlib.axes import Axes
@@ -209,7 +210,7 @@ def _name_defaults(axes: Axes, defaults: Sequence[Finalist], names: Sequence[str
     left, right = window.x0 * points, window.x1 * points
     for each in sorted(defaults, key=lambda each: _pair(each, names)):
         x, y = places[each.name]
-        width, height = 4.9 * len(each.name), 9.0
+        width, height = 4.9 * len(shown_name(each.name)), 9.0
         options = [(dx, dy) for dy in (6.0, -14.0, 17.0, -25.0) for dx in (9.0, -9.0 - width)]
         boxes = [(x + dx, y + dy, x + dx + width, y + dy + height) for dx, dy in options]
         free = [
@@ -221,7 +222,7 @@ def _name_defaults(axes: Axes, defaults: Sequence[Finalist], names: Sequence[str
         taken.append(boxes[chosen])
         end = (float(options[chosen][0] < 0), 0.5)  # the line begins at the end of the name that faces its diamond
         axes.annotate(
-            each.name, _pair(each, names), xytext=options[chosen], textcoords="offset points",
+            shown_name(each.name), _pair(each, names), xytext=options[chosen], textcoords="offset points",
             ha="left", fontsize=8.5, color=INK, zorder=7,
             arrowprops={"arrowstyle": "-", "color": INK, "linewidth": 0.5, "shrinkA": 0, "shrinkB": 4, "relpos": end},
         )  # fmt: skip
@@ -239,7 +240,7 @@ def _single(result: StudyResult) -> Figure:
     rows = [each for each in result.finalists if _drawable(each, [note.name])]
     rows.sort(key=lambda each: sign * each.objectives[note.name].number)
     with style() as palette:
-        labels = [f"{each.name}:\n" * each.default + each.settings.replace(", ", "\n") for each in rows]
+        labels = [f"{shown_name(each.name)}:\n" * each.default + each.settings.replace(", ", "\n") for each in rows]
         lines = sum(max(2, label.count("\n") + 1) for label in labels)
         figure = Figure(figsize=(WIDTH, 1.3 + 0.22 * lines))
         axes = figure.subplots()

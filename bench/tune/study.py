@@ -30,7 +30,7 @@ Point = dict[str, Any]
 Sampler = Literal["tpe", "nsga2", "random"]
 
 YOURS = "what you have"
-"""Name of the default that stands for the present setting."""
+"""Name of the default that stands for the present setting. Studies store it; readers see :func:`shown_name`."""
 SEEN = ": seen"
 """Behind a constraint's name: how much of what its rate is counted by was observed."""
 FRESH = 1_000_000
@@ -42,6 +42,11 @@ LONG_S, LONG_REQUESTS = (10, 30), 10_000
 
 
 # --- what may vary --------------------------------------------------------------------------------------------------
+
+
+def shown_name(name: str) -> str:
+    """The name of a candidate or a default as the output shows it."""
+    return "your current setting" if name == YOURS else name
 
 
 @dataclass(frozen=True)
