@@ -6,12 +6,23 @@ from collections import Counter
 from collections.abc import Iterable
 
 from ..results.result import SweepResult
+from ..stats.bottleneck import SHARED_CORES
 from ..trial import Result
+from ..trial.capacity import HEADROOM
 from ..units import plural
 
+PROBES = "Each probe is a trial at one rate. The rate holds if the system keeps up and meets any bounds of --want."
+MARGIN = (
+    f"The capacity is about {1 - HEADROOM:.0%} below the highest rate that held, because a short trial can hide a "
+    "slowly growing backlog."
+)
 NOTE = (
-    "Each number is the median over a cell's searches, and latencies are those at its capacity. The brackets of a "
-    "capacity reach up to a rate that did not hold. The limit is what gave out at that rate."
+    f"{MARGIN} Its brackets reach up to a rate that did not hold, and the limit is the bottleneck at that rate. "
+    "Latencies are measured at the capacity. Each number is the median over a cell's searches."
+)
+SHARED = (
+    f'The limit "{SHARED_CORES}" means that the processes had to wait for a free core on their machine, so the '
+    "capacity may be higher with more cores or hosts."
 )
 
 
@@ -32,10 +43,13 @@ def method(result: SweepResult) -> list[str]:
     if (searches := result.description.searches) is None:
         return []
     count = "1 search" if len(searches) == 1 else f"{len(searches)} searches"
-    said = [f"{count} took {plural(len(result.rows), 'probe')}, and only the probes at capacity are counted here."]
+    probes = plural(len(result.rows), "probe")
+    said = [f"{count} ran {probes} (trials at one rate). Only the probes at capacity are counted here."]
     live = sorted({each.capacity.generators for each in searches if each.capacity and each.runtime == "ray"} - {0})
     if live:
         said.append(f"The load came from {f'{live[0]} to ' * (len(live) > 1)}{plural(live[-1], 'generator')}.")
+    if any(each.capacity and each.capacity.limit == SHARED_CORES for each in searches):
+        said.append(SHARED)
     bounds = (each.capacity for each in searches if each.capacity and each.capacity.reason)
     for limit, reason in dict.fromkeys((each.limit, each.reason) for each in bounds):
         said.append(f"A capacity that is limited by the {limit} is only a lower bound: {reason}.")

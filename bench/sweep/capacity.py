@@ -19,7 +19,7 @@ from ..stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, bottleneck, ge
 from ..stats.knee import KneeSearch, rounded
 from ..summary.goals import Goal
 from ..trial import Result
-from ..trial.capacity import MAX, RATE, Capacity
+from ..trial.capacity import HEADROOM, MAX, RATE, Capacity
 from ..trial.durations import round_trip_s
 from ..trial.in_flight import in_flight
 from ..trial.mutation import load_family
@@ -31,8 +31,8 @@ RESOLUTION = 0.09
 """The bisection ends when a rate that failed is within this share of one that held."""
 FIRST_STEP, LATER_STEP = 1.17, 1.08
 """The first factor by which the rate changes: from a closed loop's throughput, and from what another seed found."""
-HEADROOM, NEAR = 0.93, 0.015
-"""The capacity is this share of the highest rate that held. A rate 25% higher is above one that failed."""
+NEAR = 0.015
+"""A rate that was already probed can be the capacity if it is within this share of the one that the headroom gives."""
 CURVE, SLOWEST = (0.25, 0.6), 200
 """Shares of the capacity that the first search probes too, so that the plot of latency has its flat part; and the
 lowest rate of such a probe, because a slower one takes long."""

@@ -26,11 +26,13 @@ from ..execution.pools import Here, choose, on_cluster
 from ..execution.recorder import Recorder
 from ..execution.runner import Budget, Runner, stop_on_sigterm
 from ..execution.worker import ENTRY, THEN, bundle_of
+from ..report.capacity import MARGIN, PROBES
 from ..report.libraries import imported_meanwhile
 from ..results.evidence import EvidenceStore
 from ..results.grid import Build, Cell, Point, describe
 from ..results.lock import alone
 from ..results.mirror import shown
+from ..results.repeats import key_of
 from ..results.result import Options, SweepResult
 from ..results.store import Description
 from ..runtime import gcs
@@ -200,9 +202,9 @@ class Phases(Bookkeeping):
             live_cells = [replace(cell, enough=None) for cell in self.cells if cell.lives]
             waiting = [cell for cell in live_cells if cell.waits]
             if waiting and not needs_ray(self.options.address, [cell.template for cell in waiting]):
-                self._run_waiting_trials(Fixed(waiting, self.live, "ray"))
+                self._run_waiting_trials(self._missing_live_trials(waiting))
                 live_cells = [cell for cell in live_cells if not cell.waits]
-            self._run_live(self._with_race(Fixed(live_cells, self.live, "ray"), "ray"))
+            self._run_live(self._with_race(self._missing_live_trials(live_cells), "ray"))
         not_run = self._simulate(self._with_race(self._simulation_plan(), "sim")) if self.seeds else 0
         if not_run and self.options.seeds_asked is not None:
             self._add_note(f"The budget left no time for {not_run} of the simulated trials that were asked for.")
@@ -210,6 +212,13 @@ class Phases(Bookkeeping):
             self._simulate(self._knee_search_plan(self.saturation, "sim"))
         elif self.saturation is not None:
             self._run_live(self._knee_search_plan(self.saturation, "ray"))
+
+    def _missing_live_trials(self, cells: Sequence[Cell]) -> Plan[CellJob]:
+        """Plan the live trials of these cells. A resumed sweep omits the stored ones, so that it counts the others."""
+        plan, recorder = Fixed(cells, self.live, "ray"), self.runner.recorder
+        if not any(tally.live for tally in self.board.tallies):
+            return plan
+        return Listed([job for job in iter(plan.take, None) if key_of(job.trial, self.code) not in recorder.done])
 
     def _budget_end(self, runtime: str) -> float:
         """Return when the budget for trials of this runtime ends, on the monotonic clock."""
@@ -349,6 +358,7 @@ class Phases(Bookkeeping):
 
         # A script's own metrics are not known before a trial has run, so probes are judged by the standard metrics.
         goal = goal_of(self.description.want)
+        self.progress.note(f"{PROBES}\n{MARGIN}")
         if self.live:
             live_cells = [cell for cell in self.cells if cell.lives]
             self._searching = Searching(live_cells, self.live, "ray", goal, at, self._on_probe, self._stored_searches)
@@ -366,7 +376,7 @@ class Phases(Bookkeeping):
             executor = self._live_executor or self._executor
             each_s = self.runner.expected_s(job.trial) / (1 if executor is None else executor.workers)
             self.board.remaining_s = plan.wanted() * each_s
-            outcome = {None: "a closed loop gave the first rate", True: "held", False: "did not hold"}[probed.held]
+            outcome = {None: "estimated the rate to start from", True: "held", False: "did not hold"}[probed.held]
             if probed.repeat_with:
                 outcome = f"the load generator was the limit; repeating with {probed.repeat_with} generators"
             left = f" (about {plural(plan.wanted(), 'probe')} to go)" * bool(plan.wanted())

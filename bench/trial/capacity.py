@@ -8,6 +8,8 @@ CAPACITY = "capacity_ops_s"
 """The column of a capacity. As a metric it is also called ``capacity``."""
 RATE, MAX = "rate", "max"
 """The axis and the value that ask for a search."""
+HEADROOM = 0.93
+"""The capacity is this share of the highest rate that held. A rate 25% higher is above one that failed."""
 
 
 class Capacity(msgspec.Struct, frozen=True, kw_only=True):

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import dataclasses
 import functools
 from pathlib import Path
 from typing import Any
 
 import pytest
 from click.testing import CliRunner
+from msgspec.structs import replace
 
 import bench
 from bench.cli import main
@@ -15,6 +17,7 @@ from bench.errors import UsageError
 from bench.report.first_screen import opening
 from bench.results.result import SweepResult
 from bench.run import run_trial
+from bench.stats.bottleneck import SHARED_CORES
 from bench.summary import capacities, measure, summarize
 from bench.summary.goals import Goal
 from bench.sweep.capacity import Searching
@@ -52,6 +55,14 @@ def test_the_higher_capacity_is_chosen_and_its_limit_named(two: SweepResult) -> 
     assert "Choose work 5 ms: it is the fastest, with the highest capacity" in text and "may be chance" not in text
     assert "service time of the busiest node" in summarize(two).groups[0].trials[0].capacity.limit  # type: ignore[union-attr]
     assert "busiest_node_share" in [each.name for each in summarize(two).measures]
+
+
+def test_the_margin_is_explained_and_so_are_shared_cores_if_they_are_the_limit(two: SweepResult) -> None:
+    text = " ".join(opening(two, "", None).text().split())
+    assert "The capacity is about 7% below the highest rate that held" in text and "free core" not in text
+    searches = tuple(replace(e, capacity=replace(e.capacity, limit=SHARED_CORES)) for e in two.description.searches)
+    shared = dataclasses.replace(two, description=replace(two.description, searches=searches))
+    assert '"shared cores" means that the processes had to wait for a free core' in opening(shared, "", None).facts[1]
 
 
 def test_latencies_at_different_rates_do_not_rank_the_cells(two: SweepResult) -> None:

@@ -241,6 +241,17 @@ def test_resuming_repeats_lost_trials_and_replaces_their_rows(tmp_path: Path, mo
     assert len(pd.read_parquet(tmp_path / "run" / "trials")) == 6
 
 
+def test_a_resumed_sweep_counts_only_the_live_trials_that_are_left(
+    tmp_path: Path, fake_live: None, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """The stored trials are not the first of the plan."""
+    run(sweep(grid={"nodes": [2]}, seeds=0, live=2), tmp_path / "run")
+    capsys.readouterr()
+    assert len(run(sweep(seeds=0, live=2), tmp_path / "run").rows) == 4
+    counted = [line.partition("] ")[2] for line in capsys.readouterr().out.splitlines() if "live trial " in line]
+    assert counted == ["live trial 1 of 2: nodes 1", "live trial 2 of 2: nodes 1"]
+
+
 @pytest.mark.alone
 @pytest.mark.parametrize("jobs", [1, 2])
 def test_a_budget_adds_seeds_round_robin_until_it_is_spent(tmp_path: Path, jobs: int) -> None:
