@@ -9,7 +9,7 @@ from typing import Any
 from rich.text import Text
 
 from ..errors import UsageError, worst_exit
-from ..metrics.longest_outage import nobody_waited, outages_text
+from ..metrics.longest_outage import outages_text
 from ..metrics.waits import writes_back
 from ..report import sharing
 from ..report.schedule import remarks
@@ -120,7 +120,7 @@ def _table(results: Sequence[tuple[Result, float | None]]) -> Table:
             number(result.throughput_ops_s),
             duration(result.latency_s.p50),
             duration(result.latency_s.p99),
-            outage + " (no request waited)" * nobody_waited(result),
+            outage,
             duration(back) if result.faults else "",
             closing_line(result, short=True).plain,
         )

@@ -16,7 +16,7 @@ from ..faults.notation import exact_duration
 from ..faults.spec import LOAD_CHANGES
 from ..metrics.catalog import LATENCIES, METRICS
 from ..metrics.fault_end import after_fault_text
-from ..metrics.longest_outage import NO_OUTAGE, nobody_waited, outages_text
+from ..metrics.longest_outage import outages_text
 from ..metrics.terms import KEPT_CONNECTING
 from ..report import sharing
 from ..report.logs import LOGS
@@ -108,8 +108,6 @@ def _outage(result: Result) -> str:
     if result.unavailable_s is None:
         return "-"
     text = duration(result.unavailable_s)
-    if nobody_waited(result):
-        return f"{text} is {NO_OUTAGE}: no request was kept waiting"
     if result.unavailable_censored:
         text += " or more: it had not recovered when the load ended"
     if result.unavailable_resolution_s is not None:

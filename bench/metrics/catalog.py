@@ -54,7 +54,8 @@ _LATENCY = (
 _OUTAGES = (
     Metric(
         OUTAGE, "outage", SECONDS,
-        "The longest gap between two acknowledgements, less one mean gap. It is 0 if the gap is within the resolution.",
+        "The longest gap between two acknowledgements, less one mean gap. It is 0 if the gap is within the resolution, "
+        "or if no request failed in it or waited for a tenth of it.",
         aliases=("outage",), censored_by="unavailable_censored",
     ),
     Metric(

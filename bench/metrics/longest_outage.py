@@ -17,8 +17,6 @@ TOLERANCE = 1.1
 """Up to this multiple of ``unavailable_s``, a client's outage is taken for the same one."""
 SLOWING = ("slow-link", "slow-node", "slow-disk", *LOAD_CHANGES)
 """Kinds of faults that delay requests, but stop none."""
-NO_OUTAGE = "a pause between requests, not an outage"
-"""Said of a gap in which :func:`nobody_waited`."""
 
 
 def had_fault(result: Result) -> bool:
@@ -35,17 +33,6 @@ def is_outage(result: Result, length_s: float) -> bool:
     """Whether a gap that chance does not explain is an outage, rather than a slow response."""
     stopped = any(seconds(each.start) < result.duration_s and each.kind not in SLOWING for each in result.faults)
     return length_s > (0.0 if stopped else slow_response_s(result))
-
-
-def nobody_waited(result: Result) -> bool:
-    """Whether ``unavailable_s`` is only a pause between requests: without a fault, all were served far sooner.
-
-    Random arrivals leave a gap above the resolution in one trial of twenty.
-    """
-    slowest_s = result.latency_s.max  # None if a request was not acknowledged
-    if not result.unavailable_s or result.unavailable_censored or result.faults or slowest_s is None:
-        return False
-    return max(slowest_s, result.connecting.longest_s or 0.0) < result.unavailable_s / 10
 
 
 def _least_s(result: Result) -> float:

@@ -7,7 +7,7 @@ from pathlib import Path
 from ..history.emitted import STORED, Events
 from ..history.history import History
 from ..metrics.fault_end import after_fault_text
-from ..metrics.longest_outage import NO_OUTAGE, longer_outages, nobody_waited, outages_text
+from ..metrics.longest_outage import longer_outages, outages_text
 from ..metrics.terms import KEPT_CONNECTING
 from ..results.files import report_damage
 from ..results.result import UNRECOVERED, SweepResult
@@ -84,8 +84,6 @@ def answer(result: Result) -> str:
         pass
     elif result.unavailable_censored:
         outage = f" It {UNRECOVERED}, after an outage of {seconds_text(result.unavailable_s)}."
-    elif nobody_waited(result):
-        outage = f" Its longest gap, {seconds_text(result.unavailable_s)}, was {NO_OUTAGE}."
     elif result.unavailable_s > 0 and not longer:
         outage = f" Its longest outage lasted {seconds_text(result.unavailable_s)}."
     elif result.faults and not longer:

@@ -45,7 +45,6 @@ from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
 from ..trial.in_flight import in_flight
 from ..trial.leader_region import leader_changes, misplaced_leader
-from ..trial.programs import is_program
 from ..trial.record import RunRecord, events_of
 from ..trial.regions import client_regions
 from ..units import seconds
@@ -98,7 +97,7 @@ def assess(
     leaders = [(at, node) for at, node in record.leaders if at < seen_until]
     metrics = tradeoffs.measure(trial, record, family, requests)
     gap = outage.unavailability(requests, bursts=bool(Replays(trial.network, trial.seed)))
-    if gap is not None and is_program(trial.protocol):  # Maelstrom's default load is so light that it has long pauses
+    if gap is not None:  # random arrivals alone leave a gap above the threshold in one trial of twenty
         gap = outage.if_a_client_waited(gap, history)
     acknowledged = int(np.count_nonzero(history.outcome == OK))
     workload_operations = acknowledged - record.final_reads

@@ -252,3 +252,15 @@ def test_a_load_of_reads_has_a_speed_but_no_verdict() -> None:
     assert (result.verdict, result.exit_code()) == ("unknown", 3)
     assert measure("throughput_ops_s").of([result]).value == 100
     assert measure("p50_s").of([result]).value == pytest.approx(0.02)
+
+
+def test_a_pause_between_random_arrivals_is_no_outage() -> None:
+    """One trial in twenty has a gap above the resolution by chance. No request waits in it."""
+    runs = (bench.run_trial("raft", rate=20, duration=2, seed=seed) for seed in range(1, 200))
+    paused = next(run for run in runs if _longest_pause_s(run) > run.result.unavailable_resolution_s)
+    assert paused.result.unavailable_s == 0
+
+
+def _longest_pause_s(run: bench.Run) -> float:
+    history = run.history()
+    return float(history["completed_s"][history["completed_s"] < 2].sort_values().diff().max())

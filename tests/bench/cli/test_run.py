@@ -154,12 +154,6 @@ def test_exit_codes(bench, runs, changes, code, line):
     assert line in done.stdout.splitlines()
 
 
-@pytest.mark.parametrize(("slowest_s", "excused"), [(0.001, True), (0.3, False), (None, False)])
-def test_a_gap_in_which_no_request_waited_is_not_called_an_outage(bench, runs, slowest_s, excused):
-    runs.answer = lambda trial: outcome_of(trial, latency_s=Latency(p50=0.001, max=slowest_s))
-    assert ("350ms is a pause between requests, not an outage" in bench("run", "raft", "--no-store").stdout) == excused
-
-
 def test_what_is_beyond_what_was_observed_is_said_in_words(bench, runs):
     latency = Latency(p50=0.001, p90=0.002, censored=0.043)
     runs.answer = lambda trial: outcome_of(trial, latency_s=latency, unavailable_censored=True)

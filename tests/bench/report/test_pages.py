@@ -192,7 +192,6 @@ def test_recovery_is_told_fault_by_fault(tmp_path: Path) -> None:
     [
         ({"unavailable_s": 0.25}, "Its longest outage lasted 250 ms. No violation was found."),
         ({"unavailable_s": 0.25, "unavailable_censored": True}, "when the load ended, after an outage of 250 ms"),
-        ({"unavailable_s": 0.25, "faults": (), "latency_s": Latency(max=0.001)}, "250 ms, was a pause between"),
         ({"unavailable_s": 0.0}, "No outage was detected."),
         ({"trial": "void", "void_reason": "only 7 operations"}, "The trial is void and its metrics are meaningless"),
         ({"error": "HarnessError: n2 is gone"}, "failed: HarnessError: n2 is gone"),

@@ -298,7 +298,12 @@ def outlasting(served: int = S, asked: int | None = None) -> History:
     """Service stops at ``served``. The next answer comes at 5 s, one second after the load has ended."""
     at = served if asked is None else asked
     waiting = [{"intended": at + i, "invoked": at + i, "completed": 5 * S} for i in range(20)]
-    return history([*steady(0, served, 10 * MS), *waiting])
+    return history([*steady(0, served, 10 * MS), *[refused(served)] * (asked is not None), *waiting])
+
+
+def refused(at: int) -> dict[str, int]:
+    """A gap is an outage only if a request failed in it or waited."""
+    return {"intended": at, "invoked": at, "completed": at + MS, "outcome": FAIL}
 
 
 def down(start: int, end: int | None) -> FaultRecord:
@@ -331,7 +336,7 @@ def test_an_outage_stays_a_lower_bound_where_its_true_end_was_not_seen(record: R
 
 def test_a_slow_recovery_is_not_void_for_the_operations_that_it_prevented() -> None:
     trial = Trial(protocol="raft", duration=2 * S)
-    rows = [*steady(0, 300 * MS, 30 * MS), *steady(1800 * MS, 2 * S, 30 * MS)]
+    rows = [*steady(0, 300 * MS, 30 * MS), refused(300 * MS), *steady(1800 * MS, 2 * S, 30 * MS)]
     crash = FaultRecord(kind="crash", targets=("n1",), start=300 * MS, end=None)
     result = judge(RunRecord(history=history(rows), faults=[crash]), trial)
     assert (result.operations.ok < 20, result.trial) == (True, "complete") and result.unavailable_s > 1.4
