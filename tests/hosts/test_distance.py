@@ -73,6 +73,7 @@ def test_a_sweep_gives_the_verdicts_of_injected_latency_and_resumes(distant: Hos
     assert f"{len(protocols)} trials are done" in again.stdout + again.stderr
 
 
+@pytest.mark.alone
 def test_rafts_median_is_that_of_injected_latency(distant: Hosts, tmp_path: Path) -> None:
     """Two servers and the clients have a host each, so that every link has the round trip."""
     options: dict[str, Any] = {"nodes": 2, "clients": 4, "duration": 4, "rate": 20}
@@ -86,6 +87,7 @@ def test_rafts_median_is_that_of_injected_latency(distant: Hosts, tmp_path: Path
     assert real.latency_s.p50 == pytest.approx(injected.latency_s.p50, rel=0.1)
 
 
+@pytest.mark.alone
 def test_ten_faults_hit_the_leader_on_time(distant: Hosts, tmp_path: Path) -> None:
     """Short ones end before the answer to their start is back. The load starts on time, and clocks are right."""
     kinds, lengths = ["pause", "pause", "isolate", "pause", "pause"] * 2, [10, 200, 100, 50, 400] * 2
@@ -104,6 +106,7 @@ def test_ten_faults_hit_the_leader_on_time(distant: Hosts, tmp_path: Path) -> No
     assert len(errors_s) == 2 and max(map(abs, errors_s)) < 0.003
 
 
+@pytest.mark.alone
 @pytest.mark.parametrize("actor_nodes", [1, 2], ids=["processes", "shared"])
 def test_overlapping_faults_are_on_time_near_and_far(distant: Hosts, tmp_path: Path, actor_nodes: int) -> None:
     """Some servers are on the driver's host. Nobody leads while all of them are down."""
@@ -125,6 +128,7 @@ def test_overlapping_faults_are_on_time_near_and_far(distant: Hosts, tmp_path: P
     assert len(deaths) == 3 and max(deaths) - min(deaths) < TOLERANCE
 
 
+@pytest.mark.alone
 @pytest.mark.external
 @pytest.mark.skipif(not (shutil.which("etcd") and importlib.util.find_spec("aetcd")), reason="etcd is not installed")
 def test_faults_of_etcd_are_on_time(distant: Hosts, tmp_path: Path) -> None:
