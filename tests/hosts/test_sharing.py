@@ -146,7 +146,7 @@ def test_a_trial_without_cpus_runs_again_after_a_host_is_lost(namespaces: None, 
 
 
 def test_a_sweep_whose_gcs_dies_writes_its_report_and_says_how_to_resume(namespaces: None, tmp_path: Path) -> None:
-    sooner = "RAY_gcs_rpc_server_reconnect_timeout_s=20"
+    sooner = "RAY_gcs_rpc_server_reconnect_timeout_s=40"  # half of this time is left to write the report
     with (
         three_hosts(tmp_path, cpus=1) as hosts,
         hosts.head.start(sooner, *sweep(2, "--live", "8"), cwd=tmp_path, **PIPED) as driver,

@@ -2,13 +2,31 @@
 
 from __future__ import annotations
 
+import os
 import sys
+import time
 from pathlib import Path
 
 from bench.sweep import Options, Sweep
 from bench.trial.presets import closed_loop
 
-LIVE = 4
+from .fake import LOG
+
+LIVE, BEFORE_THE_KILL = 4, 3
+
+
+def wait_for_the_kill(*_: object) -> dict[str, float]:
+    """Hold the sweep after a trial until the test has killed a part of Ray.
+
+    A GCS that dies during a call to it blocks the caller, and then the sweep can only exit in good order.
+    """
+    log = Path(os.environ[LOG])
+    with log.open("a") as lines:
+        lines.write("ended\n")
+    while len(log.read_text().splitlines()) >= BEFORE_THE_KILL and not log.with_name("killed").exists():
+        time.sleep(0.02)
+    return {}
+
 
 sweep = Sweep(
     name="killed_live",
@@ -18,6 +36,7 @@ sweep = Sweep(
     seeds=0,
     live=LIVE,
     metric="p50_s",
+    measure=wait_for_the_kill,
 )
 
 if __name__ == "__main__":

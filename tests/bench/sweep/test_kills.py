@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import select
 import signal
 import subprocess
 import sys
@@ -19,7 +20,7 @@ from bench.sweep import SweepResult
 
 from . import fake
 from .killed import SEEDS
-from .killed_live import LIVE
+from .killed_live import BEFORE_THE_KILL, LIVE
 
 pytestmark = pytest.mark.live
 
@@ -151,16 +152,14 @@ def test_a_driver_that_is_killed_is_resumed(driver: Any) -> None:
 def test_live_trials_go_on_with_another_ray(driver: Any, part: str, cpus: int, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("RAY_OVERRIDE_RESOURCES", f'{{"CPU": {cpus}}}')  # with 8, trials run side by side
     running = driver("killed_live")
-    deadline = time.monotonic() + 90
-    kept = 0
-    while kept < 3 and time.monotonic() < deadline:
-        time.sleep(0.05)
-        assert running.process.poll() is None, running.process.communicate()[0]
-        if (running.out / "sweep.json").exists():
-            kept = len(SweepResult.load(running.out).rows)
+    running.until(BEFORE_THE_KILL)
     victims = [each for each in running.children(part) if Path(each.cmdline()[0]).name == part]
     assert len(victims) == 1
+    exited = os.pidfd_open(victims[0].pid)
     victims[0].send_signal(signal.SIGKILL)
+    assert select.select([exited], [], [], 60)[0]
+    os.close(exited)
+    running.log.with_name("killed").touch()
     printed = running.finish()
     assert f"done {2 * LIVE}" in printed, printed
     rows = SweepResult.load(running.out).rows
