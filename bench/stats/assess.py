@@ -97,7 +97,7 @@ def assess(
     leaders = [(at, node) for at, node in record.leaders if at < seen_until]
     metrics = tradeoffs.measure(trial, record, family, requests)
     gap = outage.unavailability(requests, bursts=bool(Replays(trial.network, trial.seed)))
-    if gap is not None:  # random arrivals alone leave a gap above the threshold in one trial of twenty
+    if gap is not None and not trial.workload.script:  # random arrivals leave such a gap in one trial of twenty
         gap = outage.if_a_client_waited(gap, history)
     acknowledged = int(np.count_nonzero(history.outcome == OK))
     workload_operations = acknowledged - record.final_reads
