@@ -323,6 +323,7 @@ def raylets() -> Iterator[Raylets]:
     try:
         (folder / "disk").mkdir()
         cluster = Raylets(Path(sys.executable), folder, TMPDIR=str(folder / "disk"))
+        cluster.cpus = 2  # too few to reserve one per process, so each generator is placed on a machine of its own
         cluster.start("127.0.0.2")
         cluster.environment[OFFSET] = str(AHEAD_S)
         cluster.start("127.0.0.3")
