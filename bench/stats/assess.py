@@ -96,9 +96,9 @@ def assess(
     marks = [mark for mark in record.marks if mark.at < seen_until]
     leaders = [(at, node) for at, node in record.leaders if at < seen_until]
     metrics = tradeoffs.measure(trial, record, family, requests)
-    gap = outage.unavailability(requests, bursts=bool(Replays(trial.network, trial.seed)))
-    if gap is not None and not trial.workload.script:  # random arrivals leave such a gap in one trial of twenty
-        gap = outage.if_a_client_waited(gap, history)
+    pause = outage.unavailability(requests, bursts=bool(Replays(trial.network, trial.seed)))
+    # Scripts pause on purpose, and random arrivals leave a pause that looks like an outage in one trial of twenty.
+    gap = None if pause is None else outage.if_a_client_waited(pause, history)
     acknowledged = int(np.count_nonzero(history.outcome == OK))
     workload_operations = acknowledged - record.final_reads
     per_operation = (
@@ -119,7 +119,9 @@ def assess(
     elif unwritten := not_preloaded(trial, with_preload):
         void = Void(unwritten)
     else:
-        void = why_void(trial, record, family, counted, gap, metrics.get("refused_requests", 0))
+        # A script's own pauses excuse a low number of operations, as an outage does.
+        excuse = pause if trial.workload.script else gap
+        void = why_void(trial, record, family, counted, excuse, metrics.get("refused_requests", 0))
     if gap is not None and not Replays(trial.network, trial.seed):  # a replayed trace ends with the load, like a fault
         boots = [at for at, _, booted in detection.lives(record) if booted]
         gap = outage.followed_to_its_end(gap, requests.history, end, faults, boots)

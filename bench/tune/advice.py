@@ -176,7 +176,7 @@ def _extremes(found: Sequence[Finalist], best: Finalist, study: Study) -> list[s
             continue
         lost = f", with {harm_in(extreme.harmful, extreme.trials, extreme.harm)}" if extreme.harmful else ""
         values = _figures(extreme, study)
-        lines.append(f"{EXTREME}{objective.title} alone counts: {_named(extreme)}, with which {values}{lost}.")
+        lines.append(f"{EXTREME}only {objective.title} matters, choose {_named(extreme)}: {values}{lost}.")
     return lines
 
 
@@ -344,11 +344,10 @@ def gain(contest: Contest, found: Sequence[Finalist], best: Finalist, comparison
 
 def other_comparisons(result: StudyResult) -> list[str]:
     """A sentence on each default that the answer has not already compared with the recommended setting."""
-    return [
-        f"Compared with {each.text}"
-        for each in result.comparisons
-        if not any(line.startswith(f"Compared with {shown_name(each.default)} (") for line in result.answer)
-    ]
+    best = next((each for each in result.finalists if each.name == result.recommended), None)
+    in_answer = None if best is None else baseline(result.finalists, best)
+    others = [each for each in result.comparisons if in_answer is None or each.default != in_answer.name]
+    return [f"Compared with {each.text}" for each in others]
 
 
 def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None, study: Study) -> list[Comparison]:

@@ -20,11 +20,14 @@ def told(found: Sequence[Finalist], study: Study) -> list[str]:
         return []
     first, second = study.objectives
     front.sort(key=lambda each: each.objectives[first.name].number, reverse=first.maximise)
-    lines = [f"The front begins at {front[0].title}."]
+    lines = [
+        f"The best {first.title} comes with {front[0].title}. "
+        f"Each setting below gives up some of it for a better {second.title}, and is compared with the one before it."
+    ]
     for before, after in pairwise(front):
-        changes = ", ".join(_change(before, after, each) for each in (first, second))
+        changes = ", and ".join(_change(before, after, each) for each in (first, second))
         luck = "; these trials do not distinguish the two" * (after.name in before.alike)
-        lines.append(f"The step to {after.title}: {changes}{luck}.")
+        lines.append(f"With {after.title}: {changes}{luck}.")
     return lines if study.want or len(front) < 3 else [*lines, _knee(front, study)]
 
 
@@ -32,7 +35,7 @@ def _change(before: Finalist, after: Finalist, objective: Objective) -> str:
     old, new = (each.objectives[objective.name] for each in (before, after))
     exact = old.number > 0 and all(math.isfinite(each.number) and not each.at_most for each in (old, new))
     share = f" ({new.number / old.number - 1:+.0%})" if exact else ""
-    return f"{objective.title} {value_text(new, objective.unit)}{share}"
+    return f"{objective.title} is {value_text(new, objective.unit)}{share}"
 
 
 def _knee(front: Sequence[Finalist], study: Study) -> str:
@@ -46,7 +49,7 @@ def _knee(front: Sequence[Finalist], study: Study) -> str:
     whole = of(front)
     if moved := sorted({of(front[1:]), of(front[:-1])} - {whole}):
         return (
-            f"The knee is {whole}, but without one end of the front it is {', or '.join(moved)}: "
-            "choose by the steps, or state your goal with --want."
+            f"The best compromise is {whole}, but without the first or the last of these settings it would be "
+            f"{', or '.join(moved)}. Choose from the list, or state your goal with --want."
         )
-    return f"The knee is {whole}, also without either end of the front."
+    return f"The best compromise is {whole}, even without the first or the last of these settings."

@@ -18,7 +18,7 @@ from bench.stats.bias import doubts
 from bench.trial import Bias, Floor, Result, Trial
 from bench.trial.mutation import load_family
 from bench.trial.record import Mark, RunRecord
-from bench.workload.spec import Workload
+from bench.workload.spec import Call, Workload
 from protocols.family import Family
 from protocols.node import Node
 
@@ -332,6 +332,14 @@ def test_an_outage_stays_a_lower_bound_where_its_true_end_was_not_seen(record: R
     result = judge(record)
     assert result.unavailable_censored
     assert result.unavailable_s == pytest.approx(3.0, abs=0.02)
+
+
+def test_a_pause_in_a_script_is_no_outage_and_does_not_make_the_trial_void() -> None:
+    rows = [*steady(0, 300 * MS, 30 * MS), *steady(1800 * MS, 2 * S, 30 * MS)]
+    script = tuple(Call(at=row["intended"], client=0, function="read") for row in rows)
+    trial = Trial(protocol="raft", duration=2 * S, workload=Workload(script=script))
+    result = judge(RunRecord(history=history(rows), faults=[down(300 * MS, None)]), trial)
+    assert (result.operations.ok < 20, result.trial, result.unavailable_s) == (True, "complete", 0)
 
 
 def test_a_slow_recovery_is_not_void_for_the_operations_that_it_prevented() -> None:

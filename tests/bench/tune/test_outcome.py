@@ -66,7 +66,7 @@ def test_the_recommendation_lies_on_the_front_and_names_what_to_set(result: Stud
     best = of(result, result.recommended)
     assert best.front and best.settings in result.answer[0]
     assert result.answer[0].startswith("Choose x ")
-    assert any(line.startswith("Where cost alone counts: ") for line in result.answer)
+    assert any(line.startswith("Where only cost matters, choose ") for line in result.answer)
 
 
 def test_defaults_are_compared_and_a_broken_one_is_no_choice(result: StudyResult) -> None:

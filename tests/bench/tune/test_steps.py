@@ -30,5 +30,6 @@ def test_each_step_has_its_price_and_its_gain() -> None:
 
 
 def test_a_knee_that_hangs_on_an_end_is_called_so() -> None:
-    assert words((10, 50), (11, 30), (12, 12), (30, 11), (50, 10))[-1].startswith("The knee is x 2, also without")
-    assert "x 2, but without one end of the front it is x 1" in words((10, 20), (11, 15), (15, 12), (55, 11))[-1]
+    assert "compromise is x 2, even without" in words((10, 50), (11, 30), (12, 12), (30, 11), (50, 10))[-1]
+    moved = words((10, 20), (11, 15), (15, 12), (55, 11))[-1]
+    assert "compromise is x 2, but without" in moved and "it would be x 1." in moved
