@@ -23,7 +23,7 @@ def throughput(requests: Requests, periods: Sequence[Period] | None = None, lost
     if length <= 0:
         return 0.0
     if requests.loops:
-        return _of_closed_loop(requests, periods, length)
+        return _of_closed_loop(requests, periods)
     if requests.overloaded:
         return answers(requests, periods) / seconds(length)
     counted = requests.due_in(periods) & requests.served & ~requests.late
@@ -47,21 +47,25 @@ def backlog_growth(requests: Requests) -> int:
     return requests.operations().ok - answers(requests, [(requests.start, requests.end)])
 
 
-def _of_closed_loop(requests: Requests, periods: Sequence[Period], length: int) -> float:
+def _of_closed_loop(requests: Requests, periods: Sequence[Period]) -> float:
     """N loops whose requests take R seconds each have the throughput N / R (Little's law), however short the period.
 
-    So a request at the edge of a period counts with the share of its time that lies within, and the time that the loops
-    spent on connecting is not counted. A request that was held up made its progress just before its answer.
+    So a request at the edge of a period counts with the share of its time that lies within. A request that was held up
+    made its progress just before its answer.
+
+    Counting begins when all loops have connected, and at the latest in the middle of the first period. It must begin
+    for all loops at once: if they share a queue, the others use the capacity while one waits for its first answer.
     """
     history, took = requests.history, np.maximum(requests.took, 1)
-    rows = requests.served & ~requests.connecting & (history.intended < requests.end)
+    rows = requests.served & (history.intended < requests.end)
     if not rows.any():
         return 0.0
+    (start, end), *later = sorted(periods)
+    connected = int(history.completed[requests.connecting].max(initial=start))
+    periods = [(min(connected, (start + end) // 2), end), *later]
     working = np.minimum(took[rows], int(np.median(took[rows])))
     done = float((_overlap(history.completed[rows], working, periods) / working).sum())
-    connecting = _overlap(history.completed[requests.connecting], took[requests.connecting], periods).sum()
-    remaining = length - float(connecting) / requests.loops
-    return done / seconds(remaining) if remaining > 0 else 0.0
+    return done / seconds(sum(end - start for start, end in periods))
 
 
 def _overlap(

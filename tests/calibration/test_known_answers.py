@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 import bench
+from bench.history import OK
 from bench.results.figure import figure_of
 from bench.summary.metrics import measure
 
@@ -130,6 +131,14 @@ def test_a_closed_loop_saturates_that_server() -> None:
     result, _ = run("ring", clients=4, duration=1, **QUEUE)
     assert result.throughput_ops_s == pytest.approx(1 / SERVICE_S, rel=0.02)
     assert result.latency_s.mean == pytest.approx(4 * SERVICE_S, rel=1e-3)
+
+
+def test_a_closed_loop_on_an_unfair_lock_has_the_rate_of_its_holds() -> None:
+    """Some clients wait long for their first turn, while the others hold the lock back to back."""
+    lock = {"work_s": "5ms", "poll_s": "5ms", "operation_timeout_s": "10s"}
+    result, record = run("setnx", clients=16, keys=1, latency="lognormal(500us,0.2)", duration=1.5, param=lock)
+    served = (record.history.outcome == OK) & (record.history.completed < 1.5e9)
+    assert result.throughput_ops_s == pytest.approx(served.sum() / 1.5, rel=0.02)
 
 
 def test_the_capacity_lies_just_below_that_of_the_service_time(tmp_path: Path) -> None:

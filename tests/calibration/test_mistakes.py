@@ -27,7 +27,7 @@ MISTAKES = {
     "the warm-up is measured": ("metrics/requests.py", "        trial.warmup,\n", "        0,\n"),
     "open requests are lost": ("metrics/throughput.py", "if requests.overloaded:", "if True:"),
     "a drained backlog is throughput": ("metrics/throughput.py", " & ~requests.late", ""),
-    "a closed loop pays for connecting": ("metrics/throughput.py", " - float(connecting) / requests.loops", ""),
+    "a closed loop pays for connecting": ("metrics/throughput.py", "min(connected, (start + end) // 2)", "start"),
     "p99 is p98": ("metrics/latency.py", '"p99": 990', '"p99": 980'),
     "the mean is the median": ("metrics/latency.py", "ordered.mean()", "np.median(ordered)"),
     "unserved requests are left out": ("metrics/latency.py", "quantiles(response, unserved)", "quantiles(response)"),
