@@ -17,7 +17,7 @@ from ..results.store import Row, extra, metrics
 from ..stats.groups import Ranking, rank
 from ..stats.looks import Look, look
 from ..stats.order import Order, order_effect
-from ..stats.significance import below
+from ..stats.significance import any_differ
 from ..summary import summarize
 from ..summary.metrics import stored_measure
 from ..units import plural
@@ -124,14 +124,8 @@ def alike_by(result: SweepResult) -> str:
     described = result.description
     if described.command or described.saturation is not None:  # their answers make their own comparisons
         return ""
-    every = (values.dropna() for values in samples(result, described.metric).values())
-    known = sorted((values for values in every if len(values)), key=np.median)
-    if len(known) < 2:
-        return ""
-    pairs = math.comb(len(known), 2)  # the extremes are chosen from all pairs
-    if any(below(known[0], each, pairs) or below(each, known[-1], pairs) for each in known):
-        return ""
-    return axis_title(described.metric)
+    known = [values for values in samples(result, described.metric).values() if values.notna().any()]
+    return "" if len(known) < 2 or any_differ(known) else axis_title(described.metric)
 
 
 def order_of_live(result: SweepResult, metric: str) -> Order | None:

@@ -57,6 +57,24 @@ def distinguishable(a: ArrayLike, b: ArrayLike, q: float = 0.5, *, level: float 
     return below(a, b, alpha=1 - level, q=q) or below(b, a, alpha=1 - level, q=q)
 
 
+def any_differ(cells: Sequence[ArrayLike]) -> bool:
+    """Whether the trials show that some of the cells differ, even if they do not show which.
+
+    In a large grid, many comparisons share ``ALPHA``, and each pair alone has too few trials. Kruskal and Wallis's test
+    takes the trials of all cells together.
+    """
+    from scipy.stats import kruskal
+
+    known = sorted((values for values in map(known_values, cells) if len(values)), key=np.median)
+    pairs = math.comb(len(known), 2)  # the extremes are chosen from all pairs
+    if any(below(known[0], each, pairs) or below(each, known[-1], pairs) for each in known):
+        return True
+    enough = [values for values in known if len(values) >= FEWEST]
+    if len(enough) < 3 or not exceeds(quantile(enough[-1], 0.5), quantile(enough[0], 0.5)):
+        return False
+    return bool(kruskal(*enough).pvalue < ALPHA)
+
+
 def exceeds(high: float, low: float) -> bool:
     """Whether one estimate is above another by more than :data:`MARGIN`."""
     return high > low and high - low > MARGIN * min(abs(low), abs(high))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import re
 from typing import Any
 
@@ -12,7 +13,7 @@ from scipy import stats
 
 from bench.report.conclusions import answer
 from bench.report.first_screen import opening
-from bench.stats.significance import below, p_value
+from bench.stats.significance import any_differ, below, p_value
 from bench.summary import summarize
 from bench.summary.trends import trends_of
 from bench.trial import Harm, Latency, Result
@@ -163,3 +164,10 @@ def test_every_number_of_a_sentence_is_in_its_table(axis: str, seeds: int) -> No
         shown = {cell.text for row in top.scores.rows for cell in row}
         said = quantity.findall(top.lead.replace("at most 5%", ""))
         assert set(said) <= {number for text in shown for number in quantity.findall(text)}, (seed, top.lead)
+
+
+def test_a_large_grid_differs_although_no_single_pair_has_enough_trials() -> None:
+    passed, failed = [0.0] * 5, [1.0] * 5
+    assert not below(passed, failed, math.comb(30, 2))
+    assert any_differ([passed] * 18 + [failed] * 12)
+    assert not any_differ([[1.0, 2.0, 3.0, 4.0, 5.0 + cell / 100] for cell in range(30)])
