@@ -17,6 +17,7 @@ from bench.history import OK
 from bench.history.history import READ, WRITE
 from bench.network.presets import EC2_2013, network
 from bench.results.answer import Choice, Comparison, Source, number, shown
+from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.findings import leaders
 from bench.sweep.panels import one_world, tables, unfolded
@@ -151,7 +152,9 @@ def conclude(result: SweepResult) -> Conclusion:
     }
     source: Source = "simulated" if df["runtime"].iloc[0] == "sim" else "measured"
     fastest = leaders(long[long["reads"] == mode], "leader", "write_s", how="mean")
-    advice = fastest.claim(_advice(means / 1e3), "the leader's best region", NAMES.__getitem__)
+    advice = _advice(means / 1e3)
+    if tied := [NAMES[each] for each in fastest.values if each != means.index[0]]:
+        advice += f" These trials cannot distinguish {listed([NAMES[means.index[0]], *tied])}."
     return Conclusion(
         answer=f"{advice} This assumes the same load from all five regions.",
         table=_table(medians / 1e3, means / 1e3, list(df["reads"].unique()), source, fastest.winner),
