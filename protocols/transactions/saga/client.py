@@ -126,10 +126,10 @@ class Client(Node):
     def read(self, ctx: Context, operation: int, request: Balances) -> None:
         """Ask each server for its accounts, none of which waits for the others."""
         self.question = question = self.question + 1
-        waiting: dict[str, tuple[str, ...]] = {}
+        by_server: dict[str, list[str]] = {}
         for account in request.accounts:
-            server = server_of(service_of(account), self.servers)
-            waiting[server] = (*waiting.get(server, ()), account)
+            by_server.setdefault(server_of(service_of(account), self.servers), []).append(account)
+        waiting = {server: tuple(accounts) for server, accounts in by_server.items()}
         self.readings[question] = Reading(operation, request.accounts, waiting, {})
         ctx.set_timer("stop_reading", round(self.config.operation_timeout_s * SECOND), question)
         self.read_again(ctx, question)
