@@ -47,3 +47,21 @@ def draw_as_typed(draw: Callable[[], Figure]) -> Figure:
 
     with mpl.rc_context({"text.parse_math": False}):
         return as_typed(draw())
+
+
+ALWAYS_FITS = 30
+"""Characters in the label of a y axis. Measuring a label needs the figure's layout, which takes time."""
+
+
+def with_fitting_labels(figure: Figure) -> Figure:
+    """The figure, with two lines for each label of a y axis that is longer than its axis."""
+    texts = {axes: axes.get_ylabel() for axes in figure.axes}
+    long = {axes: text for axes, text in texts.items() if len(text) > ALWAYS_FITS and "\n" not in text}
+    if long:
+        figure.draw_without_rendering()
+    for axes, text in long.items():
+        spaces = [at for at, letter in enumerate(text) if letter == " "]
+        if spaces and axes.yaxis.label.get_window_extent().height > axes.get_window_extent().height:
+            middle = min(spaces, key=lambda at: abs(at - len(text) / 2))
+            axes.yaxis.label.set_text(f"{text[:middle]}\n{text[middle + 1 :]}")
+    return figure

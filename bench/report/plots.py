@@ -19,7 +19,7 @@ import numpy as np
 
 from ..literal import printable
 from ..stats.intervals import interval
-from .labels import as_typed
+from .labels import as_typed, with_fitting_labels
 from .scales import nice_log, plain_log, round_steps
 from .theme import GRID as GRID
 from .theme import HEIGHT as HEIGHT
@@ -420,7 +420,8 @@ def _saved(figure: Figure, salt: str, **options: Any) -> str:
 
     buffer = io.StringIO()
     with mpl.rc_context({"svg.fonttype": "none", "svg.hashsalt": salt, "font.family": "sans-serif"}):
-        as_typed(figure).savefig(buffer, format="svg", metadata={"Date": None, "Creator": None}, **options)
+        with_fitting_labels(as_typed(figure))
+        figure.savefig(buffer, format="svg", metadata={"Date": None, "Creator": None}, **options)
     return buffer.getvalue()
 
 
@@ -452,7 +453,8 @@ def to_png(figure: Figure) -> bytes:
     _recolour(figure)
     figure.set_facecolor("#ffffff")
     buffer = io.BytesIO()
-    as_typed(figure).savefig(buffer, format="png", dpi=DPI, facecolor="#ffffff", metadata={"Software": None})
+    with_fitting_labels(as_typed(figure))
+    figure.savefig(buffer, format="png", dpi=DPI, facecolor="#ffffff", metadata={"Software": None})
     return buffer.getvalue()
 
 
