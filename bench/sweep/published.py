@@ -139,11 +139,19 @@ def basis_of(folder: Path) -> str:
     """The sentences below a table of a published result: its complete trials, and whether its cells are alike."""
     cells = folder / "cells.csv"
     if not cells.is_file():  # a study
-        confirmed = re.search(r" --confirm (\d+)", Published.read(folder).command)
-        return basis([("", int(confirmed[1]))], "finalist") if confirmed else ""
+        record = Published.read(folder)
+        confirmed = re.search(r" --confirm (\d+)", record.command)
+        if confirmed is None:
+            return ""
+        least = basis([("", int(confirmed[1]))], "finalist")
+        return f"At least {least}" if "--decide" in record.words else least
     with cells.open(newline="", encoding="utf-8") as file:
         rows = list(csv.DictReader(file))
     sizes = [(row["world"], int(row["complete"])) for row in rows]
+    if any(row.get("rate") == "max" for row in rows):
+        # The rows are the probed rates. The table rests on one search per seed, and on its trial at capacity.
+        asked = dict(re.findall(r" --(seeds|live) (\d+)", Published.read(folder).command))
+        sizes = [(world, int(asked["live" if world == "live" else "seeds"])) for world, _ in sizes]
     alike = Published.read(folder).alike_by if (folder / PROVENANCE).is_file() else None
     said = basis(sizes, alike_by=_released_alike_by(folder, rows) if alike is None else alike)
     if (folder / SIMULATED).is_dir():

@@ -188,7 +188,8 @@ def test_one_overloaded_server_among_many_fails_a_probe() -> None:
 @pytest.mark.long
 def test_a_search_is_published_with_its_capacities(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    words = "sweep ring rate=max --param work_s=2ms --runtime sim --seeds 1 --jobs 1 --duration 0.3"
+    words = "sweep ring rate=max --param work_s=2ms --runtime sim --seeds 2 --jobs 1 --duration 0.3"
     ran = CliRunner().invoke(main, [*words.split(), "--publish-as", "own/max"])
     assert ran.exit_code == 0, ran.output
-    assert "service time of the busiest node" in (tmp_path / "results/own/max/table.md").read_text()
+    table = (tmp_path / "results/own/max/table.md").read_text()
+    assert "service time of the busiest node" in table and table.endswith("\n2 trials per cell.\n")

@@ -93,6 +93,17 @@ def test_the_printed_command_decides(tmp_path: Path) -> None:
     assert "\nChoose nodes 1:" in again.stdout and StudyResult.load(tmp_path / "a b").form == "decided"
 
 
+@pytest.mark.parametrize(("flags", "said"), [([], "2 trials"), (["--decide"], "At least 2 trials")])
+def test_a_published_race_does_not_claim_the_same_trials_for_every_finalist(
+    flags: list[str], said: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    words = "tune raft nodes=1,3 --rate 60 --latency 2ms --duration 0.6 --seeds 1 --confirm 2 --runtime sim --jobs 1"
+    done = CliRunner().invoke(main, [*words.split(), "--want", "p50", "--plain", "--publish-as", "mine/size", *flags])
+    assert done.exit_code == 0, done.output
+    assert (tmp_path / "results/mine/size/table.md").read_text().endswith(f"\n{said} per finalist.\n")
+
+
 def contest_of(rng: np.random.Generator, *medians: tuple[float, float], trials: int, spread: float) -> Contest:
     """Finalists with two objectives, between which the study seeks a compromise."""
 
