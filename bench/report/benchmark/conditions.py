@@ -17,6 +17,7 @@ from ...summary.metrics import overloaded, stalled
 from ...trial import Result, Trial
 from ...trial.programs import is_program
 from ...units import plural
+from ...workload.spec import Workload
 from .. import live, model, sharing, single_trial
 from ..differences import differences
 from ..schedule import remarks
@@ -172,12 +173,16 @@ def _where(result: SweepResult) -> str:
     return text
 
 
+def _offered(load: Workload) -> str:
+    if load.rate is not None:
+        return f"{load.rate:,g} requests/s"
+    threads = f" with {load.threads:,} threads" + " each" * (load.clients > 1)
+    return plural(load.clients, "closed-loop client") + threads * (load.threads > 1)
+
+
 def _load(trials: Sequence[Trial]) -> list[str]:
     """The load, if all trials had the same: a fixed rate explains why their throughput is alike."""
-    loads = {
-        plural(load.clients, "closed-loop client") if load.rate is None else f"{load.rate:,g} requests/s"
-        for load in (each.workload for each in trials)
-    }
+    loads = {_offered(each.workload) for each in trials}
     if any(each.workload.script for each in trials):
         return []
     lengths, mixes = {each.duration for each in trials}, {operations_text(each) for each in trials}

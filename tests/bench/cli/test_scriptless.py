@@ -167,6 +167,13 @@ def test_a_comparison_says_that_the_cluster_sizes_differ(tmp_path):
     ]
 
 
+def test_the_load_of_a_closed_loop_names_its_threads(tmp_path: Path) -> None:
+    result = run_sweep("raft", runtime="sim", seeds=1, jobs=1, clients=2, threads=4, duration=0.1, out=tmp_path)
+    assert "The load was 2 closed-loop clients with 4 threads each for 0.1 s" in " ".join(
+        facts(result, groups_of(result))
+    )
+
+
 def test_a_parameter_that_only_some_protocols_have_says_which(tmp_path: Path) -> None:
     options = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 100, "duration": 0.3, "out": tmp_path}
     result = run_sweep(["raft", "abd"], param="pre_vote=false", **options)
