@@ -124,6 +124,7 @@ def recovery(
     names: tuple[str, str, str],
     history: History | None = None,
     lives: Lives = (),
+    seen_until: int = NEVER,
 ) -> Recovery:
     """Parts of the first outage in which a leader was deposed, from the marks ``names`` = (detect, elect, commit).
 
@@ -136,8 +137,10 @@ def recovery(
     after it in a term later than the fallen leader's (where marks carry a ``term``), and ``elect`` with the election of
     that term, so that elections which led to nothing count as time spent electing. A part that was not observed is
     None.
+
+    If the marks end at ``seen_until``, a later operation may have been served by any term, so it shows nothing.
     """
-    found = outages(marks, faults, leaders, names, history, lives)
+    found = outages(marks, faults, leaders, names, history, lives, seen_until)
     return found[0][1] if found else Recovery()
 
 
@@ -148,6 +151,7 @@ def outages(
     names: tuple[str, str, str],
     history: History | None = None,
     lives: Lives = (),
+    seen_until: int = NEVER,
 ) -> list[tuple[Silencing, Recovery]]:
     """Every outage in which a leader was deposed: the fault that caused it, and its parts, as in :func:`recovery`."""
     every = sorted((each for fault in faults for each in silencings(fault, lives)), key=lambda each: each.at)
@@ -155,14 +159,18 @@ def outages(
     ordered = sorted(marks, key=lambda mark: mark.at)
     found = []
     while hits:
-        deposed, fault, parts = _outage(hits, ordered, names, history)
+        deposed, fault, parts = _outage(hits, ordered, names, history, seen_until)
         found.append((fault, parts))
         hits = [] if deposed is None else [hit for hit in hits if hit.at > deposed]
     return found
 
 
 def _outage(
-    hits: Sequence[Silencing], ordered: Sequence[Mark], names: tuple[str, str, str], history: History | None
+    hits: Sequence[Silencing],
+    ordered: Sequence[Mark],
+    names: tuple[str, str, str],
+    history: History | None,
+    seen_until: int,
 ) -> tuple[int | None, Silencing, Recovery]:
     """The first outage of these: when a later term began, the fault that caused it, and its parts."""
     _, elect, commit = names
@@ -174,7 +182,7 @@ def _outage(
 
     deposed = next((m.at for m in ordered if m.name == elect and m.at > hits[0].at and newer(m)), None)
     fault = [hit for hit in hits if deposed is None or hit.at <= deposed][-1]
-    until = NEVER - 1 if deposed is None else deposed
+    until = seen_until - 1 if deposed is None else deposed
     effective = fault.at + TAKES_EFFECT
     if any(m.name == commit and not newer(m) and m.at > effective for m in ordered):
         return deposed, fault, Recovery()
@@ -193,18 +201,20 @@ def recoveries(
     warmup: int,
     end: int,
     lives: Lives = (),
+    seen_until: int = NEVER,
 ) -> tuple[FaultRecovery, ...]:
     """What became of each fault, in their order: :func:`outages` and :func:`p99_back`.
 
     Args:
-        marks, leaders, names: as in :func:`recovery`.
+        marks, leaders, names, seen_until: as in :func:`recovery`.
         faults: all of them.
         history: of the trial.
         warmup, end: ns, the measured window.
         lives: as in :func:`silencings`.
     """
     ordered = sorted(faults, key=lambda fault: fault.start)
-    parts = {id(hit.fault): found for hit, found in outages(marks, ordered, leaders, names, history, lives)}
+    deposing = outages(marks, ordered, leaders, names, history, lives, seen_until)
+    parts = {id(hit.fault): found for hit, found in deposing}
     found = []
     responses = _Responses.of(history, warmup, end, ordered[0].start) if ordered else None
     waits = None

@@ -157,8 +157,10 @@ def assess(
         read_outage=read_outage,
         key_outage=None if gap is None else key_outage(requests),
         overloaded=requests.overloaded,
-        recovery_s=recovery.recovery(marks, faults, leaders, family.recovery, history, record.lives),
-        recoveries=recovery.recoveries(marks, faults, leaders, family.recovery, connected, warmup, end, record.lives),
+        recovery_s=recovery.recovery(marks, faults, leaders, family.recovery, history, record.lives, seen_until),
+        recoveries=recovery.recoveries(
+            marks, faults, leaders, family.recovery, connected, warmup, end, record.lives, seen_until
+        ),
         fault_phases=fault_phases(requests) if trial.nemesis is None else None,
         steady_s=_steady_since_s(connected, min([end, *(fault.start for fault in faults)])),
         messages=Messages(

@@ -26,3 +26,8 @@ def test_it_is_not_measured_if_the_leader_stays():
 
 def test_it_is_infinite_if_no_leader_follows():
     assert without_a_leader("crash leader at 300ms", "crash follower at 300ms", liveness="10ms")[1] == math.inf
+
+
+def test_it_is_infinite_if_a_leader_follows_only_after_the_harness_restarted_the_servers():
+    result, found = without_a_leader("crash leader at 300ms", "crash follower at 300ms")
+    assert result.leaders[-1].at_s > 1.2 and found == math.inf
