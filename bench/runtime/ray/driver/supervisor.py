@@ -121,7 +121,10 @@ class Supervisor(Crew):
         answers({name: placement.prepared for name, placement in self.placements.items()}, ANSWER_S, "to prepare")
         self.clocks.begin(placement.worker for placement in self.placements.values() if placement.worker is not None)
         self.recorders = Recorders(self.generators, self.clocks)
-        self._boot(self.placements.values())
+        # A message to a node that has not booted is lost. If clients came first, their first message would miss the
+        # nearest server, and only that one.
+        self._boot(placement for placement in self.placements.values() if not placement.generator)
+        self._boot(self.generators)
 
     def _spare_machines(self) -> list[str]:
         """Return the Ray node of each spare. A spare replaces only processes on its machine, so each gets some."""

@@ -280,3 +280,19 @@ def test_an_open_loop_is_on_time_and_injected_delay_is_honest(ray_session: RaySe
     assert 0.0028 <= p50 < 0.0060, "two delays of 1.4 ms, and little on top, loosely: the machine may be busy"
     late = record.bias.generator_lateness_p50_s
     print(f"round trip of 2 x 1.4 ms: p50 {p50 * 1e3:.2f} ms; sent late by {late * 1e6:.0f} us")
+
+
+def test_clients_boot_only_once_every_server_can_receive(
+    ray_session: RaySession, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    booted: dict[str, int] = {}
+    lived = supervisor.Supervisor.lived
+
+    def noted(self: supervisor.Supervisor, nodes: Any, at: int = 0, *, up: bool) -> None:
+        booted.update(dict.fromkeys(nodes, at))
+        lived(self, nodes, at, up=up)
+
+    monkeypatch.setattr(supervisor.Supervisor, "lived", noted)
+    for seed in range(3):  # if all boot at once, the order is chance
+        run_trial(trial(protocol="null", params={}, duration=100 * MS, seed=seed), session=ray_session)
+        assert max(booted[name] for name in ("n1", "n2", "n3")) < booted["c1"]
