@@ -24,7 +24,7 @@ def value_text(measure: Measure, value: float) -> str:
     if math.isinf(value) and measure.built_in == CATCH_UP:
         return "not caught up"
     if math.isinf(value):
-        return "no recovery" if measure.built_in in CENSORED else BEYOND
+        return "no recovery" if measure.built_in in (*CENSORED, "leaderless_s") else BEYOND
     if measure.unit == "s":
         return seconds_text(value)
     if measure.unit == "share":
