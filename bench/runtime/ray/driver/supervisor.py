@@ -121,8 +121,8 @@ class Supervisor(Crew):
         answers({name: placement.prepared for name, placement in self.placements.items()}, ANSWER_S, "to prepare")
         self.clocks.begin(placement.worker for placement in self.placements.values() if placement.worker is not None)
         self.recorders = Recorders(self.generators, self.clocks)
-        # A message to a node that has not booted is lost. If clients came first, their first message would miss the
-        # nearest server, and only that one.
+        # A message to a node that has not booted is lost. If all booted at once, a client's first message could miss
+        # its nearest server, and still reach the distant ones.
         self._boot(placement for placement in self.placements.values() if not placement.generator)
         self._boot(self.generators)
 
