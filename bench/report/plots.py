@@ -139,8 +139,10 @@ def distribution(series: Sequence[Series], ticks: Sequence[str], *, x_label: str
             for position, (simulated, live) in enumerate(zip(one.simulated, one.live, strict=True)):
                 x = position + offset
                 band(axes, x, simulated, palette[i], width=step * 0.75)
+                # However many diamonds there are, they stay clear of the next group.
+                gap = step * min(0.3, 0.6 / max(1, len(live) - 1))
                 axes.scatter(
-                    [x + (k - (len(live) - 1) / 2) * step * 0.3 for k in range(len(live))],
+                    [x + (k - (len(live) - 1) / 2) * gap for k in range(len(live))],
                     live,
                     marker="D",
                     s=30,

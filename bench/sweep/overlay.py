@@ -195,7 +195,7 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
                     axes.plot([at], [found.estimate], "o", color=colour, markersize=4.5, zorder=5)
         if log:
             axes.set_yscale("log")
-            plain = FuncFormatter(lambda value, _: f"{value:g}")
+            plain = FuncFormatter(lambda value, _: f"{value:,.10g}")
             for axis in (axes.yaxis, axes.xaxis) if numbers and min(place.values()) > 0 else (axes.yaxis,):
                 if axis is axes.xaxis:
                     axes.set_xscale("log")

@@ -110,7 +110,7 @@ def _scale(axes: Axes, which: str, values: Sequence[float]) -> None:
         getattr(axes, f"set_{which}scale")("log")
         wide = max(positive) / min(positive) > 100
         axis.set_major_locator(LogLocator(base=10, subs=(1.0, 3.0) if wide else (1.0, 2.0, 5.0)))
-        axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:g}"))
+        axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,.10g}"))
         axis.set_minor_formatter(NullFormatter())
 
 

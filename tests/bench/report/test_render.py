@@ -97,6 +97,16 @@ def drawn() -> Figure:
     )
 
 
+@pytest.mark.parametrize("count", [1, 3, 5, 30])
+def test_live_trials_stand_nearer_to_each_other_than_to_the_next_group(count: int) -> None:
+    series = plots.Series("", [[], []], [[1.0] * count, [2.0] * count])
+    (axes,) = plots.distribution([series], ["a", "b"], x_label="x", y_label="y").axes
+    points = [(x, y) for each in axes.collections for x, y in each.get_offsets()]
+    first, second = ([x for x, y in points if y == value] for value in (1.0, 2.0))
+    assert len(first) == len(second) == count
+    assert max(first) - min(first) < min(second) - max(first)
+
+
 def conclusion() -> Conclusion:
     return Conclusion(
         answer="Take the first.\nNot the second.",
