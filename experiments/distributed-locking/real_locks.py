@@ -26,8 +26,11 @@ if TYPE_CHECKING:
     from matplotlib.figure import Figure
 
 TTL_S = 2.0
-WORK_S = 4.5
-"""Long enough for a lease to expire, or a server to restart, while the first client works."""
+WORK_S = 5.0
+"""Long enough for a lease to expire, or a server to restart, while the first client works.
+
+The load lasts as long, and must outlast every fault: a request that waits for the harness to end one is unserved.
+"""
 RESUMED_S = 7.5
 """The same where a server is paused: requests that timed out meanwhile may block the lock for another time to live."""
 RECOVERY_S = 12.0
