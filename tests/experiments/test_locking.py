@@ -149,6 +149,14 @@ def test_a_trial_without_its_server_has_no_value_of_the_scripts_metric() -> None
     assert math.isnan(observed_value(failed(trial, "Redis is not installed", {}), "lost"))
 
 
+def test_the_faults_of_real_locks_end_by_themselves() -> None:
+    """Otherwise no request counts as served, and the verdict is unknown."""
+    script = small.script("distributed-locking/real_locks")
+    for name in script.FAULTS:
+        trial = script.trial("redlock", name, False)
+        assert all(fault.at + getattr(fault, "length", 0) < trial.duration for fault in trial.faults), name
+
+
 def test_a_sweep_without_any_of_its_servers_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))
     sweep = small.script("distributed-locking/real_locks").sweep
