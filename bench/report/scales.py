@@ -11,6 +11,11 @@ if TYPE_CHECKING:
     from matplotlib.axes import Axes
 
 
+def plain_number(value: float, _position: float) -> str:
+    """The label of a tick, with commas between thousands. Matplotlib takes this function as a formatter."""
+    return f"{value:,.10g}"
+
+
 def with_scale(label: str, scale: str) -> str:
     """The label of an axis, which says so if Matplotlib's scale of that name is logarithmic."""
     said = re.search(r"\blog(arithmic|\s*scale|\s*[)\]])", label, re.IGNORECASE)
@@ -19,7 +24,7 @@ def with_scale(label: str, scale: str) -> str:
 
 def nice_log(axes: Axes, values: Sequence[float]) -> None:
     """A logarithmic axis with plain numbers, where the values span more than a factor of 6 and none is zero."""
-    from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
+    from matplotlib.ticker import LogLocator, NullFormatter
 
     positive = [value for value in values if value > 0]
     if (
@@ -32,7 +37,7 @@ def nice_log(axes: Axes, values: Sequence[float]) -> None:
         return
     axes.set_yscale("log")
     axes.yaxis.set_major_locator(LogLocator(base=10, subs=(1.0, 2.0, 5.0)))
-    axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,.10g}"))
+    axes.yaxis.set_major_formatter(plain_number)
     axes.yaxis.set_minor_formatter(NullFormatter())
 
 
@@ -57,7 +62,7 @@ def plain_log(axes: Axes, which: str, values: Sequence[float]) -> None:
 
 def round_steps(axis: Any, most: int | Literal["auto"] = "auto", *, whole: bool = False) -> None:
     """Steps of 1, 2 or 5 on a linear axis, which with ``whole`` are whole numbers. Thousands have commas."""
-    from matplotlib.ticker import FuncFormatter, MaxNLocator
+    from matplotlib.ticker import MaxNLocator
 
     axis.set_major_locator(MaxNLocator(most, steps=[1, 2, 5, 10], integer=whole))
-    axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,.10g}"))
+    axis.set_major_formatter(plain_number)

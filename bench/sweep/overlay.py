@@ -169,9 +169,10 @@ def overlay(
 def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
     from matplotlib.figure import Figure
     from matplotlib.lines import Line2D
-    from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
+    from matplotlib.ticker import LogLocator, NullFormatter
 
     from ..report.plots import HEIGHT, INK, WIDTH, style
+    from ..report.scales import plain_number
 
     values = list(dict.fromkeys(each.point[x] for each in cells))
     numbers = all(isinstance(value, (int, float, np.number)) and not isinstance(value, bool) for value in values)
@@ -195,12 +196,11 @@ def _draw(cells: Sequence[Compared], x: str, label: str, log: bool) -> Figure:
                     axes.plot([at], [found.estimate], "o", color=colour, markersize=4.5, zorder=5)
         if log:
             axes.set_yscale("log")
-            plain = FuncFormatter(lambda value, _: f"{value:,.10g}")
             for axis in (axes.yaxis, axes.xaxis) if numbers and min(place.values()) > 0 else (axes.yaxis,):
                 if axis is axes.xaxis:
                     axes.set_xscale("log")
                 axis.set_major_locator(LogLocator(base=10, subs=(1.0, 2.0, 5.0)))
-                axis.set_major_formatter(plain)
+                axis.set_major_formatter(plain_number)
                 axis.set_minor_formatter(NullFormatter())
         else:
             axes.set_ylim(bottom=0)

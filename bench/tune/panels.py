@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 from ..report.labels import as_typed
 from ..report.plots import INK, PAPER, WIDTH, style
+from ..report.scales import plain_number
 from ..results.grid import axis_title
 from ..results.result import Panel
 from .log import read
@@ -102,7 +103,7 @@ def _legend(figure: Figure, drawn: Sequence[Finalist], palette: Sequence[Any], m
 
 def _scale(axes: Axes, which: str, values: Sequence[float]) -> None:
     """Logarithmic with plain numbers where the values span much, else from zero on if that is near."""
-    from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
+    from matplotlib.ticker import LogLocator, NullFormatter
 
     positive = [value for value in values if value > 0]
     axis = axes.xaxis if which == "x" else axes.yaxis
@@ -110,7 +111,7 @@ def _scale(axes: Axes, which: str, values: Sequence[float]) -> None:
         getattr(axes, f"set_{which}scale")("log")
         wide = max(positive) / min(positive) > 100
         axis.set_major_locator(LogLocator(base=10, subs=(1.0, 3.0) if wide else (1.0, 2.0, 5.0)))
-        axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,.10g}"))
+        axis.set_major_formatter(plain_number)
         axis.set_minor_formatter(NullFormatter())
 
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 from ...summary import Group, Measure
-from ..scales import round_steps, with_scale
+from ..scales import plain_number, round_steps, with_scale
 from ..theme import INK, PAPER, WIDTH
 from .plot import Plot
 from .sides import Side, Unit
@@ -144,7 +144,7 @@ def set_scale(
             power = 10.0 ** math.floor(math.log10(least))
             getattr(axes, f"set_{which}scale")("symlog", linthresh=power, linscale=0.5)
             axes.set(**{f"{which}lim": unit.within(min(1.2 * low, -0.1 * power), high * ratio**headroom)})
-            axis.set_major_formatter(lambda value, _: f"{value:,.10g}")
+            axis.set_major_formatter(plain_number)
             return
         floor = least / ratio ** max(0.07, headroom)
         axes.set(**{f"{which}scale": "log", f"{which}lim": unit.within(floor, high * ratio**headroom)})
@@ -158,13 +158,13 @@ def set_scale(
 
 def log_ticks(axis: Axis, most: int) -> None:
     """Plain numbers along a logarithmic axis, as many as there is room for, and small ticks between them."""
-    from matplotlib.ticker import FuncFormatter, LogLocator, NullFormatter
+    from matplotlib.ticker import LogLocator, NullFormatter
 
     low, high = axis.get_view_interval()
     decades = math.log10(high / low)
     steps = next((each for each in ((1.0, 2.0, 5.0), (1.0, 3.0)) if decades * len(each) <= most + 1), (1.0,))
     axis.set_major_locator(LogLocator(subs=steps, numticks=max(most, 9 * (len(steps) > 1)) + 3))
-    axis.set_major_formatter(FuncFormatter(lambda value, _: f"{value:,.10g}"))
+    axis.set_major_formatter(plain_number)
     axis.set_minor_locator(LogLocator(subs=range(2, 10), numticks=10))
     axis.set_minor_formatter(NullFormatter())
 
