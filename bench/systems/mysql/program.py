@@ -131,7 +131,10 @@ async def connect(where: tuple[str, int], user: str) -> Any:
     import asyncmy
 
     host, port = where
-    connection = await asyncmy.connect(host=host, port=port, user=user, autocommit=True)
+    try:
+        connection = await asyncmy.connect(host=host, port=port, user=user, autocommit=True)
+    except RuntimeError as error:  # what asyncmy raises under uvloop if the other end closes the connection at once
+        raise ConnectionResetError(f"the connection was closed before the greeting ({error})") from error
     try:
         if user == ADMIN:
             # asyncmy would print the notes of replication statements. Its init_command adds a COMMIT, which an

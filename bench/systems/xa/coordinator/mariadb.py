@@ -44,7 +44,7 @@ class MariaSession:
                 host="127.0.0.1", port=port, user="root", autocommit=True, connect_timeout=patience_s,
                 init_command=settings,
             )  # fmt: skip
-        except (OSError, TimeoutError, MySQLError) as error:
+        except (OSError, TimeoutError, RuntimeError, MySQLError) as error:
             raise Unreachable(f"MariaDB: {error or 'no answer'}") from None
         return cls(connection)
 
