@@ -53,7 +53,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="synod",
         edits=(("max(votes, key=lambda vote: vote.ballot, default=None)", "next(iter(votes), None)"),),
         caught_by=("chosen_stays", "one_value_chosen"),
-        seed=14,
+        seed=18,
     ),
     Mutant(
         name="ballots-without-a-name",
@@ -140,7 +140,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("chosen_stays", "one_value_chosen"),
-        seed=631,
+        seed=23,
         extremes=(),
     ),
     Mutant(

@@ -96,7 +96,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("if prev >= log.base and log.term(prev) != message.prev_term:", "if prev < 0:"),),
         caught_by=("log_matching",),
-        seed=4,
+        seed=6,
     ),
     Mutant(
         name="stale-read-by-deposed-leader",
@@ -104,7 +104,7 @@ CORE: tuple[Mutant, ...] = (
         file="reads",
         edits=(("            if self._leased(ctx):\n", "            if self.role == LEADER:\n"),),
         caught_by=("linearizable",),
-        seed=11,
+        seed=12,
         extremes=("gap",),
     ),
     Mutant(

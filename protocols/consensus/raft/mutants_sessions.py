@@ -42,7 +42,7 @@ SESSIONS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
-        seed=3,
+        seed=8,
         params=_FEW,
     ),
     Mutant(

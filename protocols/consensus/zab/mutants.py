@@ -22,7 +22,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=((_BEST, "if not self.history.last:"),),
         caught_by=_LOST,
         params={"timeout_s": (0.02, 0.03)},
-        seed=8,
+        seed=19,
     ),
     Mutant(
         name="history-of-too-few",
