@@ -107,7 +107,8 @@ def publish(study: Study, options: TuneOptions, result: StudyResult, folder: Pat
     reference = _reference(resolve(study, replace(options, out=folder)), result, folder)
     with replacing(target.folder) as new:
         answer = [top.lead, *top.warnings, " ".join(top.facts), *top.cautions]
-        write_texts(answer, top.whole or top.table, [*top.rest, *result.steps], new)
+        alone = opening(result)  # pages include this table without the summary's, so it needs its own column of harm
+        write_texts(answer, alone.whole or alone.table, [*top.rest, *result.steps], new)
         write_benchmark(top, new)
         write_plots([*panels(result), *benchmark.panels(result, folder)], new)
         if reference:

@@ -104,6 +104,17 @@ def test_a_published_race_does_not_claim_the_same_trials_for_every_finalist(
     assert (tmp_path / "results/mine/size/table.md").read_text().endswith(f"\n{said} per finalist.\n")
 
 
+def test_a_published_table_has_the_harm_of_each_finalist(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.chdir(tmp_path)
+    words = "tune leaderless read_level=1,3 write_level=1 --keys 1 --clients 8 --latency exponential(5ms)"
+    flags = "--duration 0.6 --seeds 1 --confirm 2 --runtime sim --jobs 1 --want p50 --plain --publish-as mine/reads"
+    done = CliRunner().invoke(main, [*words.split(), *flags.split()])
+    assert done.exit_code == 0, done.output
+    table = (tmp_path / "results/mine/reads/table.md").read_text()
+    assert "| harm |" in table
+    assert "reads stale" in table
+
+
 def contest_of(rng: np.random.Generator, *medians: tuple[float, float], trials: int, spread: float) -> Contest:
     """Finalists with two objectives, between which the study seeks a compromise."""
 
