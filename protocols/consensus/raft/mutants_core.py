@@ -156,7 +156,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=76,
+        seed=266,
         extremes=(),
     ),
     Mutant(
