@@ -122,7 +122,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("broadcast",),
-        seed=15,
+        seed=8,
         params={"order": "consensus"},
     ),
     Mutant(

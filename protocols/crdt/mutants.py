@@ -108,7 +108,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("held += -total(gifts) if giver == replica", "held += 0 if giver == replica"),),
         caught_by=("non-negative",),
         params={"counter_type": "bounded-counter"},
-        seed=9,
+        seed=35,
     ),
     Mutant(
         name="in-both-so-keep",

@@ -95,7 +95,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="ordering",
         edits=(('slot is None or slot.batch is not None or slot.digest not in (b"", name):', "slot is None:"),),
         caught_by=("prepared_agree", "committed_agree", "executed_agree", "linearizable", "votes_once"),
-        seed=2120,
+        seed=12,
         extremes=(),
     ),
     Mutant(

@@ -129,7 +129,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="transfer",
         edits=(("if message.view < self.view and self.status != RECOVERING:", "if False:"),),
         caught_by=("views_rise", "survival", "agreement", "linearizable"),
-        seed=39,
+        seed=64,
     ),
     Mutant(
         name="checkpoint-without-client-table",

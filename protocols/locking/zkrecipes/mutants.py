@@ -37,7 +37,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ),
         caught_by=("liveness",),
         params=DISCONNECTING,
-        seed=24,
+        seed=47,
     ),
     Mutant(
         name="retry-behind-its-own-node",

@@ -125,7 +125,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("        if buried:\n", "        if not ctx.id:\n"),),
         caught_by=("opinions",),
-        seed=6,
+        seed=21,
         params=QUICK,
     ),
 )

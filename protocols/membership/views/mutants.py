@@ -31,7 +31,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="changing",
         edits=(("        if accepted:\n", "        if False:\n"),),
         caught_by=("primary_component", "virtual-synchrony"),
-        seed=30,
+        seed=13,
     ),
     Mutant(
         name="promise-not-kept",

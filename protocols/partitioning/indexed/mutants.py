@@ -63,7 +63,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("            applied = number\n", "            applied = max(applied, number)\n"),
         ),
         caught_by=("nothing_missing", "nothing_left_over", "convergence"),
-        seed=3,
+        seed=13,
         params={**ASYNC, "attributes": 2},
     ),
     Mutant(
@@ -130,7 +130,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("convergence", "liveness"),
-        seed=6,
+        seed=28,
         params={**ASYNC, "attributes": 2, "retry_s": 0.05},
     ),
     Mutant(

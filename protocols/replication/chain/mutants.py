@@ -12,7 +12,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("return ctx.monotonic() < self.lease_end", "return True"),),
         caught_by=("linearizable",),
         params={"reads": "tail"},
-        seed=15,
+        seed=48,
     ),
     Mutant(
         name="lease-from-arrival",
@@ -101,7 +101,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ("        self._commit(ctx, min(", "        if message.updates:\n            self._commit(ctx, min("),
         ),
         caught_by=("liveness",),
-        seed=26,
+        seed=23,
         extremes=("knobs", "calm", "clients", "slow", "gap"),
     ),
     Mutant(
@@ -122,7 +122,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("self.evicted, self.updates)", "self.evicted, self.between(self.base, self.committed))"),),
         caught_by=("members_are_complete", "linearizable"),
         params={"length": 2, "reads": "tail", "lease_s": 0.15, "heartbeat_s": 0.05},
-        seed=3,
+        seed=18,
     ),
     Mutant(
         name="tail-outruns-joiner",

@@ -33,7 +33,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("for key, _ in transaction.rows:", "for key, _ in transaction.rows[:1]:"),),
         caught_by=("first_writer_wins",),
         params=MULTI,
-        seed=4,
+        seed=9,
     ),
     Mutant(
         name="collected-rows-never-conflict",
@@ -108,6 +108,6 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("position = max(position, self.group.elected_at)", "pass"),),
         caught_by=("snapshots_are_fresh",),
         params={"group_replication_single_primary_mode": True, LEVEL: "BEFORE_ON_PRIMARY_FAILOVER", "apply_delay_s": 1},
-        seed=8,
+        seed=3,
     ),
 )

@@ -52,7 +52,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("max(self.log.watermark, self.epoch_start)", "self.log.watermark"),),
         caught_by=("isr_requests_are_justified", *_COMPLETE),
         params=_QUICK | {"fetch_records": 3},
-        seed=6,
+        seed=1,
     ),
     Mutant(
         name="shrinks-without-controller",

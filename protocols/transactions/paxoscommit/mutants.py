@@ -16,7 +16,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("atomic-commitment", "one_decision", "list-append"),
-        seed=2,
+        seed=3,
         params={"vote_s": 0.02},
     ),
     Mutant(

@@ -14,7 +14,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="log",
         edits=(("[min(end, theirs[epoch]) for", "[end for"),),
         caught_by=("timelines", "convergence"),
-        seed=2,
+        seed=3,
     ),
     Mutant(
         name="unknown-timeline-not-rewound",
@@ -52,7 +52,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(('if on_timeout != "unknown":', "if on_timeout:"),),
         caught_by=("acknowledged_writes_kept", "linearizable"),
         params={"sync_timeout_s": 0.05},
-        seed=2,
+        seed=3,
     ),
     Mutant(
         name="any-replica-promoted",
@@ -61,7 +61,7 @@ MUTANTS: tuple[Mutant, ...] = (
         edits=(("    if record.epoch:", "    if record.epoch < 0:"),),
         caught_by=("successor_is_complete", "acknowledged_writes_kept", "linearizable"),
         params={"data_nodes": 2, "sync_replicas": 1, "strict": False},
-        seed=9,
+        seed=8,
     ),
     Mutant(
         name="set-changed-before-recorded",
@@ -83,7 +83,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="server",
         edits=(("replica.epoch == epoch == self.ballot.promised", "replica.epoch == epoch"),),
         caught_by=("answers_are_justified", "acknowledged_writes_kept"),
-        seed=22,
+        seed=66,
     ),
     Mutant(
         name="acknowledged-before-flushed",
@@ -99,7 +99,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="primary",
         edits=(("not self.draining and now < self.lease", "not self.draining"),),
         caught_by=("answers_are_justified", "linearizable"),
-        seed=23,
+        seed=3,
     ),
     Mutant(
         name="token-ignored",
