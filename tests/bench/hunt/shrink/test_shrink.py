@@ -143,11 +143,9 @@ def test_what_is_kept_fails_by_itself_where_a_write_was_denied_after_it_was_read
 def test_who_is_interrupted_has_the_smallest_so_far() -> None:
     trial, check = failing("vote-not-persisted")
     before = recorded(trial, check)
-    calls = [0]
 
     def say(text: str) -> None:
-        calls[0] += 1
-        if calls[0] == 30:
+        if shrinker.best is not before:  # How many tries the first gain takes depends on the seed.
             raise KeyboardInterrupt
 
     shrinker = UntimedShrinker(before, say=say)
