@@ -60,7 +60,8 @@ _OUTAGES = (
     ),
     Metric(
         "unavailable_resolution_s", "unavailable resolution", SECONDS,
-        "The gap that random arrivals exceed in one trial of twenty, but at least the p99 before the first fault.",
+        "The gap that random arrivals exceed in one trial of twenty, but at least the p99 before the first fault. If "
+        "nothing was answered before that fault, it is at least the median response time.",
     ),
     Metric(
         "write_outage_s", "one client's write outage", SECONDS,

@@ -23,6 +23,8 @@ IntArray = NDArray[np.int64]
 RESOLUTION_LEVEL = 0.95
 USUAL_MEDIANS = 10
 """A response of up to so many medians is merely slow."""
+TIE_S = 2e-9
+"""A simulated closed loop asks again 1 ns after an answer, so a gap may exceed a response by that much."""
 
 
 def _answers(history: History, start: int, end: int) -> IntArray:
@@ -104,7 +106,8 @@ def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailabilit
     answers of a closed loop come in groups, and between two of them nothing is wrong. It only decides whether there was
     an outage; how long it was does not depend on how many gaps lie around it. Time in which an ``idle`` fault or a
     lower rate kept the clients from asking is no part of a gap, and neither is the wait for the first client to
-    connect. The window begins with the first fault if that came during the warm-up.
+    connect. The window begins with the first fault if that came during the warm-up. If that fault came before any
+    answer, a usual response is the median of the load, and the first gap begins that long after the load does.
 
     With ``bursts``, those of a replayed trace, no fault says when the calm ended, and the 99th percentile may be the
     outage itself: a usual response is then at most :data:`USUAL_MEDIANS` times the median.
@@ -124,7 +127,10 @@ def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailabilit
     first_fault = min((fault.start for fault in faults), default=None)
     usual = _usual_response(requests, load_end if first_fault is None else first_fault, bursts)
     # When the clients ask again, the first answer is one response away.
-    unasked = (*idle_periods(history, faults), *unasked_periods(history, faults))
+    unasked = [*idle_periods(history, faults), *unasked_periods(history, faults)]
+    if not usual:
+        usual = _median_response(requests)
+        unasked.append((0, 0))  # The same holds when they first ask.
     idle = [(start, min(end, load_end) + nanoseconds(usual)) for start, end in unasked]
     window = seconds(int(lengths_outside(idle, np.array([warmup]), np.array([load_end]))[0]))
     if len(times) == 0:
@@ -152,7 +158,7 @@ def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailabilit
         longest=longest,
         starts=int(starts[at]),
         threshold=threshold,
-        unavailable=longest - 1 / rate if longest > threshold else 0.0,
+        unavailable=longest - 1 / rate if longest > threshold + TIE_S else 0.0,
         rate=rate,
         censored=tail > threshold and whole > longest and whole - tail > threshold,
     )
@@ -230,6 +236,17 @@ def _usual_response(requests: Requests, calm_until: int, bursts: bool) -> float:
         return 0.0
     usual = float(np.quantile(took, 0.99))
     return seconds(min(usual, USUAL_MEDIANS * float(np.median(took))) if bursts else usual)
+
+
+def _median_response(requests: Requests) -> float:
+    """The median in seconds of the requests of the load that were sent after the first answer; 0 for none.
+
+    A fault at the start leaves no calm time to compare with. A higher percentile could be an outage itself.
+    """
+    history = requests.history
+    rows = requests.served & (history.completed <= requests.end)
+    rows &= history.invoked >= history.completed[rows].min(initial=requests.end)
+    return seconds(float(np.median(history.completed[rows] - history.invoked[rows]))) if rows.any() else 0.0
 
 
 def silent_periods(history: History, warmup: int, load_end: int, rate: float) -> list[tuple[int, int]]:

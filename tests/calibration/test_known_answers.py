@@ -48,6 +48,20 @@ def test_a_first_request_that_a_fault_holds_up_is_measured() -> None:
     assert result.latency_s.max == pytest.approx(0.3 + 0.02)
 
 
+@pytest.mark.parametrize("load", [{"rate": 200, "arrival": "constant"}, {"clients": 16}])
+def test_the_wait_for_the_first_answer_is_no_outage_under_a_fault_from_the_start(load: dict[str, object]) -> None:
+    """Clients never talk to each other, so this fault leaves every request at one round trip."""
+    result = SIMULATED.run(latency=0.05, duration=2, fault="cut c1-c2 at 0s for 9s", **load)
+    assert result.unavailable_s == 0
+    assert result.unavailable_resolution_s == pytest.approx(0.1)
+
+
+def test_a_pause_from_the_start_is_an_outage() -> None:
+    """The first answer is due after 40 ms, and comes 20 ms after the pause. One mean gap of 10 ms is normal."""
+    result = SIMULATED.run(latency=0.02, rate=100, arrival="constant", duration=2, fault="pause n1 at 0s for 300ms")
+    assert result.unavailable_s == pytest.approx(0.32 - 0.04 - 0.01, abs=0.002)
+
+
 def test_the_percentiles_of_two_uniform_delays() -> None:
     """Their sum is triangular from 20 to 60 ms. A percentile's standard error is sqrt(p (1 - p) / n) / density."""
     result = SIMULATED.run(latency="uniform(10ms, 30ms)", rate=2000, duration=2)

@@ -101,6 +101,6 @@ def test_a_release_adds_promises_and_drops_none(tmp_path: Path, monkeypatch: pyt
     for area in AREAS.keys() - {"python"}:
         assert snapshot.broken(snapshot.read(area), snapshot.read(area, folder)) == []
 
-    monkeypatch.delattr("bench.python.load")
-    assert f"{LOAD} is gone" in add_release(folder)
+    monkeypatch.delattr("bench.python.find_knee")  # not load, which the areas themselves call
+    assert "bench.python:find_knee is gone" in add_release(folder)
     assert snapshot.read("python", folder) == added
