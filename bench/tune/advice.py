@@ -93,7 +93,7 @@ def answer(contest: Contest, found: Sequence[Finalist]) -> tuple[tuple[str, ...]
     if contest.winner is None:
         return _none(contest, found), None, False
     best = found[contest.winner]
-    feasible = [each for each in found if each.feasible and not each.passed_over]
+    feasible = [each for each in found if not each.ruled_out]
     undecided = len(feasible) > 1 and set(best.alike) == {each.name for each in feasible} - {best.name}
     lines = [_first(contest, found, best)]
     if len(study.objectives) > 1 and not undecided:

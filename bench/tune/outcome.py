@@ -139,6 +139,11 @@ class Finalist(msgspec.Struct, frozen=True, kw_only=True):
         """Its settings, and its name unless that is only a number of the search."""
         return f"{self.settings} ({shown_name(self.name)})" if self.default else self.settings
 
+    @property
+    def ruled_out(self) -> bool:
+        """Whether it cannot be recommended: it is not feasible, or it was passed over."""
+        return not self.feasible or self.passed_over
+
 
 class Tried(msgspec.Struct, frozen=True, kw_only=True):
     """A candidate of the search, as it is kept; see :class:`bench.tune.search.Candidate`.
@@ -296,9 +301,9 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
 
     @property
     def ranked(self) -> list[Finalist]:
-        """The finalists: the recommended one, the present one, those that meet the constraints, then the rest."""
+        """The finalists: the recommended one, the present one, those that are not ruled out, then the rest."""
         first = (self.recommended, YOURS)
-        return sorted(self.finalists, key=lambda each: (*(each.name != name for name in first), not each.feasible))
+        return sorted(self.finalists, key=lambda each: (*(each.name != name for name in first), each.ruled_out))
 
     @property
     def interval(self) -> str:

@@ -101,15 +101,14 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     """The lead of the answer, and the finalists. With the folder, also what their clients saw."""
     measured = None if folder is None else benchmark.as_sweep(result, folder)
     harmed = measured is None and any(each.harm for each in result.finalists)
-    ruled_out = not all(each.feasible for each in result.finalists)
+    ruled_out = any(each.ruled_out for each in result.finalists)
     rows = []
     source: Source = "measured" if result.real else "computed" if result.computed else "simulated"
     for each in result.ranked:
         texts = [spanned(each.objectives[note.name], note.unit) for note in result.objectives]
         cells = [Metric(text=text, source=source) for text in texts]
         cells += [words(_harm(each.harmful, each.trials, each.harm).text)] * harmed
-        reasons = ", ".join(ruled_out_by(each)) or "too little was observed"
-        cells += [words("" if each.feasible else reasons)] * ruled_out
+        cells += [words(_why_ruled_out(each))] * ruled_out
         label = each.settings if each.name == YOURS else each.title
         rows.append(Choice(label, tuple(cells), each.name == YOURS, each.name == result.recommended))
     titles = [f"{note.title}{' (worst case)' * bool(result.across)}" for note in result.objectives]
@@ -129,6 +128,14 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     if result.form == UNDECIDED and result.resume and folder is not None:
         found = replace(found, command=f"{result.resume} --out {shlex.quote(mirror.shown(folder))} --decide")
     return found if measured is None else benchmark.with_scores(found, result, measured)
+
+
+def _why_ruled_out(each: Finalist) -> str:
+    if not each.ruled_out:
+        return ""
+    if each.passed_over:
+        return "the trials leave a constraint in doubt"
+    return ", ".join(ruled_out_by(each)) or "too little was observed"
 
 
 def badges(result: StudyResult) -> list[tuple[str, str]]:
@@ -251,6 +258,8 @@ def _remark(each: Finalist, result: StudyResult) -> str:
         return "recommended, with harm" if each.harmful else "recommended"
     if not each.feasible:
         return "set aside" if each.aside else "breaks a constraint"
+    if each.passed_over:
+        return "a constraint is in doubt"
     if result.recommended in each.alike:
         return "not significantly different"
     return "on the front" if each.front else "another is better"

@@ -96,7 +96,7 @@ def _legend(figure: Figure, drawn: Sequence[Finalist], palette: Sequence[Any], m
         Line2D([], [], **_HOLLOW, markersize=11, color=INK, label="recommended"),
         *more,
     ]
-    if not all(each.feasible for each in drawn):
+    if any(each.ruled_out for each in drawn):
         handles.append(Line2D([], [], marker="x", linestyle="", color=INK, label="finalist or default, ruled out"))
     figure.legend(handles=handles, loc="outside upper left", ncols=2, handletextpad=0.5, columnspacing=1.0)
 
@@ -174,7 +174,7 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
             Line2D([], [], **_HOLLOW, markersize=4, color=palette[0], label="searched, ruled out"),
         ]
         _legend(figure, drawn, palette, searched)
-        _name_defaults(axes, [each for each in drawn if each.default], names)  # last, as it needs the final layout
+        _name_defaults(axes, drawn, names)  # last, as it needs the final layout
         return as_typed(figure)
 
 
@@ -189,11 +189,11 @@ def _finalist(axes: Axes, each: Finalist, names: Sequence[str], palette: Sequenc
     axes.plot([a, a], [low, high], color=colour, linewidth=1.3, zorder=4)
     if recommended:
         _ring(axes, a, b)
-    face = colour if each.feasible else PAPER
+    face = PAPER if each.ruled_out else colour
     axes.scatter(
         [a], [b], marker="D" if each.default else "o", s=38, facecolor=face, edgecolor=colour, linewidths=1.3, zorder=5
     )
-    if not each.feasible:
+    if each.ruled_out:
         axes.scatter([a], [b], marker="x", s=26, color=colour, linewidths=1.2, zorder=6)
 
 
@@ -201,15 +201,15 @@ def _ring(axes: Axes, x: float, y: float) -> None:
     axes.scatter([x], [y], marker="o", s=150, facecolor="none", edgecolor=INK, linewidths=1.3, zorder=6)
 
 
-def _name_defaults(axes: Axes, defaults: Sequence[Finalist], names: Sequence[str]) -> None:
-    """Names beside the diamonds, where they cover neither each other nor another diamond."""
+def _name_defaults(axes: Axes, drawn: Sequence[Finalist], names: Sequence[str]) -> None:
+    """Names beside the diamonds, where they cover neither each other nor the mark of a finalist."""
     axes.figure.draw_without_rendering()  # type: ignore[union-attr]
     points = 72 / axes.figure.dpi  # in which annotations are placed; the axes answer in dots
-    places = {each.name: axes.transData.transform(_pair(each, names)) * points for each in defaults}
+    places = {each.name: axes.transData.transform(_pair(each, names)) * points for each in drawn}
     taken = [(x - 8, y - 5, x + 8, y + 5) for x, y in places.values()]
     window = axes.get_window_extent()
     left, right = window.x0 * points, window.x1 * points
-    for each in sorted(defaults, key=lambda each: _pair(each, names)):
+    for each in sorted((each for each in drawn if each.default), key=lambda each: _pair(each, names)):
         x, y = places[each.name]
         width, height = 4.9 * len(shown_name(each.name)), 9.0
         options = [(dx, dy) for dy in (6.0, -14.0, 17.0, -25.0) for dx in (9.0, -9.0 - width)]
@@ -253,10 +253,10 @@ def _single(result: StudyResult) -> Figure:
             axes.plot([low, high], [place, place], color=colour, linewidth=1.6, zorder=3)
             if each.name == result.recommended:
                 _ring(axes, value, place)
-            face = colour if each.feasible else PAPER
+            face = PAPER if each.ruled_out else colour
             mark = {"marker": "D" if each.default else "o", "s": 38, "facecolor": face, "edgecolor": colour}
             axes.scatter([value], [place], linewidths=1.3, zorder=4, **mark)
-            if not each.feasible:
+            if each.ruled_out:
                 axes.scatter([value], [place], marker="x", s=26, color=colour, linewidths=1.2, zorder=6)
         _scale(axes, "x", every)
         axes.set_yticks(range(len(rows)), labels)

@@ -11,6 +11,8 @@ from typing import Any
 import msgspec
 import numpy as np
 import pytest
+from matplotlib.text import Text
+from matplotlib.transforms import Bbox, Transform
 
 from bench.errors import UsageError
 from bench.trial import Trial
@@ -21,6 +23,7 @@ from bench.tune.confirming import Again, Contest, kept
 from bench.tune.log import Measurement
 from bench.tune.outcome import Estimate, Finalist
 from bench.tune.page import opening, render
+from bench.tune.panels import panels
 from bench.workload import Workload
 
 from . import studies
@@ -238,6 +241,24 @@ def test_the_page_is_complete_and_made_of_study_json_alone(result: StudyResult, 
     assert page.count("<svg") == 2 and "could not be drawn" not in page
     assert "http://" not in page.replace("http://www.w3.org", "") and '<link rel="stylesheet' not in page
     assert "made up" in page and "What was tried" in page
+
+
+def test_the_name_of_a_default_covers_no_finalist(result: StudyResult) -> None:
+    def name_and_scale(of: StudyResult) -> tuple[Bbox, Transform]:
+        figure = panels(of)[0].draw()
+        figure.draw_without_rendering()
+        name = next(each for each in figure.axes[0].texts if each.get_text() == "shy")
+        return Text.get_window_extent(name), figure.axes[0].transData  # without the line to its diamond
+
+    name, scale = name_and_scale(result)
+    place = scale.inverted().transform(name.get_points().mean(axis=0))
+    at = {
+        key: Estimate(value=x, low=x, high=x, n=9, method="bca")
+        for key, x in zip(("cost", "delay"), place, strict=True)
+    }
+    beneath = msgspec.structs.replace(result.finalists[0], name="#99", default=False, objectives=at)
+    name, scale = name_and_scale(msgspec.structs.replace(result, finalists=(*result.finalists, beneath)))
+    assert not name.contains(*scale.transform(place))
 
 
 def test_study_json_is_read_back_as_it_was(tmp_path: Path) -> None:

@@ -14,6 +14,7 @@ from bench.tune import Choice, Constraint, Objective, Rate, Study, TuneOptions, 
 from bench.tune.confirming import Again, Contest
 from bench.tune.goals import wished
 from bench.tune.log import Measurement
+from bench.tune.page import opening
 from bench.tune.scripts import load
 from bench.tune.stability import stability
 from bench.tune.study import SEEN, YOURS, Point
@@ -56,6 +57,11 @@ def test_a_safer_candidate_is_measured_again_although_the_search_prefers_another
     assert by_margin[0].feasible and by_margin[0].passed_over and not by_margin[0].front
     assert found.recommended == by_margin[1].name
     assert "leave a constraint in doubt: margin 0" in "\n".join(found.answer)
+    # It is the cheapest row of the table, so the table must say why it is not chosen.
+    table = opening(found).table
+    assert table is not None and table.columns[-1] == "why it is ruled out"
+    reasons = {row.setting: row.metrics[-1].text for row in table.rows}
+    assert reasons["margin 0"] == "the trials leave a constraint in doubt" and not reasons["margin 1"]
 
 
 @pytest.mark.parametrize("trials", [30, 100], ids=["no interval is within the bound", "one is"])
