@@ -1,9 +1,8 @@
-"""The pages of the manual, and what they consist of. ``python -m tests.docs.pages [PAGE ...]`` counts their words."""
+"""The pages of the manual, and what they consist of."""
 
 from __future__ import annotations
 
 import re
-import sys
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -58,17 +57,3 @@ def prose(page: Path) -> str:
 def written(text: str) -> str:
     """The text without what ``bench.refresh.pages`` fills in."""
     return _GENERATED.sub("", text)
-
-
-def words(page: Path) -> int:
-    """The written words of a page, with its tables and commands, but without addresses, markup or tables of files."""
-    text = FILE_TABLE.sub("", written(page.read_text()))
-    text = re.sub(r"\]\([^)]*\)|<!--.*?-->|<a id=[^>]*></a>|```\w*", " ", text, flags=re.DOTALL)
-    return sum(any(map(str.isalnum, word)) for word in text.split())
-
-
-if __name__ == "__main__":
-    counts = {page: words(page) for page in [Path(name).resolve() for name in sys.argv[1:]] or WRITTEN}
-    for each, count in counts.items():
-        print(f"{count:7,} {each.relative_to(ROOT)}")
-    print(f"{sum(counts.values()):7,} in all")

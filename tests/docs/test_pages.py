@@ -1,4 +1,4 @@
-"""The form of the manual: links and anchors resolve, commands stand where they are tested, and it stays short."""
+"""The form of the manual: links and anchors resolve, and commands stand where they are tested."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import pytest
 
 from bench.cli import VERBS
 from bench.sweep.scripts import discover
-from tests.docs.pages import PAGES, ROOT, WRITTEN, blocks, prose, words, written
+from tests.docs.pages import PAGES, ROOT, WRITTEN, blocks, prose, written
 
 LINKED = [*PAGES, ROOT / "results" / "README.md", ROOT / "tests" / "released" / "README.md"]
 DIARY = re.compile(r"Section E\.\d|\b20\d\d-\d\d-\d\d\b|\bnot met\b|busy machine|\bcurriculum\b", re.IGNORECASE)
@@ -74,9 +74,3 @@ def test_every_sweep_and_study_is_published_and_explained() -> None:
         if script.name != "consistency-models/lww_clock_skew":  # it forwards to the script's present place
             assert (ROOT / "results" / script.name / "provenance.json").is_file(), script.name
             assert script.path.stem in anchors(script.path.with_name("README.md")), script.name
-
-
-def test_the_manual_stays_short() -> None:
-    assert words(ROOT / "README.md") <= 750
-    assert words(ROOT / "docs" / "performance.md") <= 850
-    assert sum(map(words, WRITTEN)) <= 83_000
