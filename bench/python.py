@@ -59,9 +59,10 @@ class Run:
 
     def row(self) -> dict[str, Any]:
         """Its metrics, as :func:`load` has them in a row; times in seconds."""
+        from .results.latencies import columns_by_kind
         from .results.store import flat
 
-        return flat(self.result)
+        return flat(self.result) | columns_by_kind(self.result)
 
     def __str__(self) -> str:
         from .trial.promises import caveat

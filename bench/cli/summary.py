@@ -14,7 +14,7 @@ from ..checkers import harm
 from ..console import Console
 from ..faults.notation import exact_duration
 from ..faults.spec import LOAD_CHANGES
-from ..metrics.catalog import LATENCIES, METRICS
+from ..metrics.catalog import METRICS, OVERALL_LATENCIES
 from ..metrics.fault_end import after_fault_text
 from ..metrics.longest_outage import outages_text
 from ..metrics.terms import KEPT_CONNECTING
@@ -94,7 +94,12 @@ def title(trial: Trial) -> str:
 
 
 def _quantiles(latency: Latency) -> str:
-    found = [(METRICS[name].title, getattr(latency, name.removesuffix("_s"))) for name in LATENCIES]
+    """One line of a terminal, which has no room for the p95."""
+    found = [
+        (METRICS[name].title, getattr(latency, name.removesuffix("_s")))
+        for name in OVERALL_LATENCIES
+        if name != "p95_s"
+    ]
     if not latency.censored:
         return "  ".join(f"{name} {duration(value)}" for name, value in found)
     text = "  ".join(f"{name} {duration(value)}" for name, value in found if value is not None)

@@ -16,6 +16,7 @@ import numpy as np
 from .. import display
 from ..checkers import harm as harms
 from ..errors import EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VIOLATION, UsageError, unknown_name, worst_exit
+from ..metrics.catalog import LATENCIES
 from ..metrics.terms import versions_differ
 from ..results.harmed import COLUMNS, Harmed
 from ..results.own import own_names
@@ -34,8 +35,8 @@ ALPHA = 0.01
 """One false alarm in a hundred comparisons of equal runs: a guard that cries wolf is switched off."""
 METRICS = ("throughput_ops_s", "p50_s", "p99_s", "unavailable_s", "messages_per_operation")
 NUMERIC = (
-    *METRICS, "p90_s", "p999_s", "max_s", "detect_s", "elect_s", "commit_s", "ok", "fail", "info", "leader_changes",
-    LONGEST_OUTAGE, UNSERVED, CAPACITY, *COLUMNS,
+    *METRICS, "detect_s", "elect_s", "commit_s", "ok", "fail", "info", "leader_changes",
+    *(name for name in LATENCIES if name not in METRICS), LONGEST_OUTAGE, UNSERVED, CAPACITY, *COLUMNS,
 )  # fmt: skip
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from ..checkers.harm import WORDS as HARM_WORDS
 from ..trial.capacity import CAPACITY
 from ..trial.programs import OWN_METRIC, UNSENT
-from .declaration import NUMBER, RATE, SECONDS, SHARE, Metric, title_of, unit_of
+from .declaration import NUMBER, RATE, SECONDS, SHARE, LatencyColumn, Metric, title_of, unit_of
 
 THROUGHPUT, UNSERVED = "throughput_ops_s", "latency_censored"
 OUTAGE, LONGEST_OUTAGE = "unavailable_s", "longest_outage_s"
@@ -16,6 +16,12 @@ PHASES = {
     "during": "while a scheduled fault was in force",
     "after": "after the last scheduled fault",
 }
+
+_UNSERVED = Metric(
+    UNSERVED, "unserved requests", SHARE,
+    "The requests that failed, were shed or had no answer, as a share of those that latencies cover.",
+    aliases=("unserved", "unserved_requests"),
+)  # fmt: skip
 
 _THROUGHPUT = (
     Metric(
@@ -28,11 +34,7 @@ _THROUGHPUT = (
     Metric("ok", "ok", NUMBER, "The requests of the window that were served.", more_is_better=True),
     Metric("fail", "fail", NUMBER, "The requests of the window that definitely did not happen.", event=True),
     Metric("info", "info", NUMBER, "The other unserved requests of the window, which may have happened.", event=True),
-    Metric(
-        UNSERVED, "unserved requests", SHARE,
-        "The requests that failed, were shed or had no answer, as a share of those that latencies cover.",
-        aliases=("unserved", "unserved_requests"),
-    ),
+    _UNSERVED,
     Metric(
         CAPACITY, "capacity", RATE,
         "With `rate=max`: 93% of the highest rate that the system sustained, in the row of the probe at that rate.",
@@ -43,6 +45,7 @@ _THROUGHPUT = (
 _LATENCY = (
     Metric("p50_s", "p50", SECONDS, "The lowest latency that 50% of the requests did not exceed.", aliases=("median",)),
     Metric("p90_s", "p90", SECONDS, "The lowest latency that 90% of the requests did not exceed."),
+    Metric("p95_s", "p95", SECONDS, "The lowest latency that 95% of the requests did not exceed."),
     Metric("p99_s", "p99", SECONDS, "The lowest latency that 99% of the requests did not exceed."),
     Metric(
         "p999_s", "p99.9", SECONDS, "The lowest latency that 99.9% of the requests did not exceed.", aliases=("p99.9",)
@@ -50,6 +53,26 @@ _LATENCY = (
     Metric("max_s", "max", SECONDS, "The highest latency. It is unanswered if any request was unserved."),
     Metric("mean_s", "mean", SECONDS, "The mean latency. It is unanswered if any request was unserved."),
 )  # fmt: skip
+
+_KINDS = {
+    "read": "the requests that change nothing",
+    "write": "the requests that ask for a change, except compare-and-sets",
+    "cas": "the compare-and-sets",
+}
+
+
+def unserved_column(kind: str) -> str:
+    """The column with the unserved share of one kind of operation, or of all requests if ``kind`` is empty."""
+    return f"{kind}_{UNSERVED}" if kind else UNSERVED
+
+
+def _of_kind(kind: str, whole: Metric) -> Metric:
+    aliases = tuple(f"{kind}_{alias}" for alias in whole.aliases)
+    definition = f"`{whole.name}` of {_KINDS[kind]}."
+    return Metric(f"{kind}_{whole.name}", f"{kind} {whole.title}", whole.unit, definition, aliases=aliases)
+
+
+_BY_KIND = tuple(_of_kind(kind, whole) for kind in _KINDS for whole in (*_LATENCY, _UNSERVED))
 
 _OUTAGES = (
     Metric(
@@ -271,6 +294,7 @@ _PROGRAMS = (
 SECTIONS = {
     "Throughput": _THROUGHPUT,
     "Latency": _LATENCY,
+    "Latency by kind of operation": _BY_KIND,
     "Outages": _OUTAGES,
     "Phases of faults": _PHASES,
     "Elections": _ELECTIONS,
@@ -281,9 +305,17 @@ SECTIONS = {
     "Your own program": _PROGRAMS,
 }
 METRICS = {each.name: each for section in SECTIONS.values() for each in section}
-LATENCIES = tuple(each.name for each in _LATENCY)
-OPTIONAL = tuple(each.name for each in _OPTIONAL)
-"""The keys of :attr:`bench.trial.Result.metrics`, and the columns of :mod:`bench.stats.held_up`."""
+OVERALL_LATENCIES = tuple(each.name for each in _LATENCY)
+"""The latencies of all requests together."""
+LATENCY_COLUMNS = {
+    f"{kind}_{name}" if kind else name: LatencyColumn(kind, name.removesuffix("_s"))
+    for kind in ("", *_KINDS)
+    for name in OVERALL_LATENCIES
+}
+LATENCIES = tuple(LATENCY_COLUMNS)
+"""Also those of each kind of operation. The rules on unserved requests, overload and closed loops hold for them all."""
+OPTIONAL = tuple(each.name for each in (*_OPTIONAL, *_BY_KIND))
+"""The columns that a trial has only if it measured them: see :func:`bench.results.store.extra`."""
 CENSORED = {each.name: each.censored_by for each in METRICS.values() if each.censored_by}
 """The columns of outages, each with the column that says whether it is only a lower bound."""
 

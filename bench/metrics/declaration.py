@@ -37,6 +37,27 @@ class Metric:
     censored_by: str = ""
 
 
+@dataclass(frozen=True)
+class LatencyColumn:
+    """What a column of latencies holds.
+
+    Attributes:
+        kind: of the operations that it covers; empty for all of them.
+        statistic: a field of :class:`bench.trial.Latency`.
+    """
+
+    kind: str
+    statistic: str
+
+    @property
+    def tolerates(self) -> float:
+        """The share of unserved requests up to which a missing value was not measured, rather than unanswered.
+
+        Trials that were stored before there was a p95 lack it, however few of their requests were unserved.
+        """
+        return 0.05 if self.statistic == "p95" else 0.0
+
+
 def unit_of(name: str) -> Unit:
     """The unit that the ending of a name states. Scripts, checks and programs have no other way to declare one."""
     if name.endswith("_ops_s"):

@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+import math
 from dataclasses import dataclass
 
 import numpy as np
 from numpy.typing import NDArray
 
+from ..history import History
 from ..trial import Latency
 from ..units import seconds
-from .requests import Requests
+from ..workload.loads import operation_name, writes_of
+from .requests import Requests, Rows
 
-QUANTILES = {"p50": 500, "p90": 900, "p99": 990, "p999": 999, "max": 1000}
+QUANTILES = {"p50": 500, "p90": 900, "p95": 950, "p99": 990, "p999": 999, "max": 1000}
 """Names and shares in thousandths, so that no rounding decides which request is meant."""
 
 
@@ -45,12 +48,15 @@ class Latencies:
         service: from when the client took it up to its answer.
         queue: from when it was due until the client took it up. That is known of all requests that were not shed.
         served: as ``response``, of the served requests alone.
+        response_by_kind, served_by_kind: the same for each kind of operation that occurred.
     """
 
     response: Latency
     service: Latency
     queue: Latency
     served: Latency
+    response_by_kind: dict[str, Latency]
+    served_by_kind: dict[str, Latency]
 
 
 def latencies(requests: Requests) -> Latencies:
@@ -63,9 +69,28 @@ def latencies(requests: Requests) -> Latencies:
     rows = timed & requests.served
     unserved = int(np.count_nonzero(timed & ~rows)) + requests.shed
     response, queue = requests.took[rows], (history.invoked - history.intended).astype(np.int64)
+    kinds = {kind: own & timed for kind, own in rows_by_kind(history).items() if (own & timed).any()}
     return Latencies(
         response=quantiles(response, unserved),
         service=quantiles(response - queue[rows], unserved),
         queue=quantiles(queue[timed], requests.shed),
         served=quantiles(response),
+        response_by_kind={
+            kind: quantiles(response[own[rows]], _unserved(requests, own)) for kind, own in kinds.items()
+        },
+        served_by_kind={kind: quantiles(response[own[rows]]) for kind, own in kinds.items()},
     )
+
+
+def rows_by_kind(history: History) -> dict[str, Rows]:
+    """The rows of reads, of compare-and-sets, and of all other changes. The workload says what is a change."""
+    codes, firsts = np.unique(history.function, return_index=True)
+    named_cas = [code for code, row in zip(codes, firsts, strict=True) if operation_name(history, int(row)) == "cas"]
+    changes, cas = writes_of(history), np.isin(history.function, named_cas)
+    return {"read": ~changes, "write": changes & ~cas, "cas": cas}
+
+
+def _unserved(requests: Requests, rows: Rows) -> int:
+    """How many requests of one kind were unserved. The kind of a shed request is not known, so each gets its share."""
+    shed = math.ceil(requests.shed * np.count_nonzero(rows) / np.count_nonzero(requests.timed))
+    return int(np.count_nonzero(rows & ~requests.served)) + shed

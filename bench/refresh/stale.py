@@ -19,7 +19,7 @@ import msgspec
 
 from ..errors import UsageError
 from ..execution.worker import run_one
-from ..metrics.catalog import OPTIONAL
+from ..metrics.catalog import LATENCIES, OPTIONAL
 from ..results.grid import Cell
 from ..sweep import scripts
 from ..sweep.digests import grid_digest, measure_digest, script_digest
@@ -245,8 +245,8 @@ def _examine_study(folder: Path, record: Published, full: bool) -> Finding:
 
 
 def differences(stored: dict[str, str], now: dict[str, str]) -> list[str]:
-    """The columns in which two rows differ, the verdict first. A stored row may lack the optional metrics."""
-    names = dict.fromkeys(["verdict", *stored, *(name for name in now if name not in OPTIONAL)])
+    """The columns in which two rows differ, the verdict first. A stored row may lack metrics that came later."""
+    names = dict.fromkeys(["verdict", *stored, *(name for name in now if name not in (*OPTIONAL, *LATENCIES))])
     return [name for name in names if not _equal(stored.get(name, ""), now.get(name, ""))]
 
 

@@ -15,13 +15,16 @@ if TYPE_CHECKING:
     import pandas as pd
 
 
-def add_axis_columns(frame: pd.DataFrame, grid: Sequence[Point], points: Sequence[Point]) -> pd.DataFrame:
+def add_axis_columns(
+    frame: pd.DataFrame, grid: Sequence[Point], points: Sequence[Point], yielding: Sequence[str] = ()
+) -> pd.DataFrame:
     """The frame with the further columns of each axis. A column that it has already stays as it is.
 
     Args:
         frame: one row per trial.
         grid: the cells, whose order becomes that of the labels.
         points: the cell of each row.
+        yielding: built-in columns that are replaced all the same, such as ``p95_s`` by that of an axis ``p95``.
     """
     import pandas as pd
 
@@ -36,6 +39,7 @@ def add_axis_columns(frame: pd.DataFrame, grid: Sequence[Point], points: Sequenc
         added[f"{axis}_label"] = pd.Categorical([labels[value] for value in of_rows], order, ordered=True)
         for name, numbers in _numbers(axis, [value for value in values if value != UNUSED]).items():
             added[name] = [numbers.get(value, math.nan) for value in of_rows]
+    frame = frame.drop(columns=[name for name in yielding if name in added and name in frame])
     new = {name: column for name, column in added.items() if name not in frame}
     return pd.concat([frame, pd.DataFrame(new, index=frame.index)], axis=1)
 

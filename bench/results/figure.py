@@ -11,7 +11,7 @@ from ..errors import unknown_name
 from ..metrics.catalog import CENSORED, METRICS, OPTIONAL, metric_of
 from ..metrics.catalog import LATENCIES as LATENCIES
 from ..trial import Result
-from . import fault_phases
+from . import fault_phases, latencies
 from .own import is_own, own_is_maximised
 from .store import extra, flat
 
@@ -46,8 +46,8 @@ def figure_of(result: Result, figure: Figure, *, optional: bool = False) -> floa
     if figure == "leaderless_s" and value is None and result.recovery_s.detect is not None:
         return math.inf  # the leader was missed, and none followed
     if value is None:
-        unanswered = figure in LATENCIES and result.latency_s.censored > 0
-        return math.inf if unanswered or fault_phases.unanswered(result, figure) else math.nan
+        unanswered = latencies.unanswered(result, figure) or fault_phases.unanswered(result, figure)
+        return math.inf if unanswered else math.nan
     return float(value) if isinstance(value, Real) else math.nan
 
 
@@ -56,5 +56,5 @@ def _columns_with(figure: str, result: Result) -> dict[str, Any]:
     if figure == "throughput_ops_s":
         return {figure: result.throughput_ops_s}
     if figure in LATENCIES:
-        return {figure: getattr(result.latency_s, figure.removesuffix("_s"))}
+        return {figure: latencies.value(result, figure)}
     return {**extra(result), **flat(result)}

@@ -13,7 +13,7 @@ import msgspec
 
 from .. import display
 from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
-from ..metrics.catalog import OPTIONAL
+from ..metrics.catalog import LATENCY_COLUMNS, OPTIONAL, unserved_column
 from ..stats.bias import lacked_clients
 from ..trial import Result
 from ..trial.capacity import CAPACITY, RATE
@@ -132,6 +132,7 @@ class SweepResult:
         A script's own metric replaces a built-in column of the same name. If a race repeated disturbed trials, the
         column ``repeated`` marks them, and their repeats count instead.
 
+        ``read_``, ``write_`` and ``cas_`` precede the latencies of each kind of operation that occurred.
         With scheduled faults, ``before_``, ``during_`` and ``after_`` each precede ``throughput_ops_s``, ``p50_s`` and
         ``p99_s``. :class:`bench.trial.FaultPhases` defines them, as well as ``throughput_loss`` and
         ``back_to_normal_s``. ``too_few_operations`` names the phases that had too few for a metric.
@@ -159,11 +160,14 @@ class SweepResult:
                 columns.setdefault("repeated", row.key in replaced)
             rows.append(columns)
         frame = pd.DataFrame(rows)
-        unmeasured = [name for name in (*fault_phases.METRICS, *own) if name in frame and frame[name].isna().all()]
+        yielding = [name for name in LATENCIES if name not in (*OVER_AXES, *own, *self.axes)]
+        unmeasured = [
+            name for name in (*fault_phases.METRICS, *yielding, *own) if name in frame and frame[name].isna().all()
+        ]
         # astype() would split the frame into its columns, and pandas would then warn whenever a script adds one.
         frame[unmeasured] = math.nan
-        frame = add_axis_columns(frame, self.description.points, [row.point for row in self.rows])
-        if replacing := [name for name in own if name in metrics()]:
+        frame = add_axis_columns(frame, self.description.points, [row.point for row in self.rows], yielding)
+        if replacing := [name for name in own if name in (*metrics(), *OPTIONAL)]:
             frame.attrs[_OWN] = replacing
         return frame
 
@@ -255,8 +259,8 @@ def observed(frame: pd.DataFrame, metric: str) -> pd.Series[float]:
         return values
     if metric in CENSORED:
         return values.mask(rows[CENSORED[metric]].eq(True), math.inf)
-    if metric in LATENCIES:
-        return values.mask(values.isna() & (rows["latency_censored"] > 0), math.inf)
+    if (column := LATENCY_COLUMNS.get(metric)) and (unserved := unserved_column(column.kind)) in rows:
+        return values.mask(values.isna() & (rows[unserved] > column.tolerates), math.inf)
     if phase := fault_phases.LATENCIES.get(metric):  # with enough operations, only unserved ones leave it missing
         measured = rows[f"{phase}_throughput_ops_s"].notna()
         too_few = rows[fault_phases.TOO_FEW].map(lambda names: phase in str(names)).astype(bool)

@@ -30,7 +30,7 @@ from ..stats.knee import Saturation
 from ..stats.looks import Precision
 from ..trial import Detection, Result, Trial
 from ..trial.capacity import CAPACITY, Capacity
-from . import fault_phases, harmed, mirror
+from . import fault_phases, harmed, latencies, mirror
 from .files import report_damage
 from .grid import Point, frozen
 from .lock import alone as alone
@@ -195,6 +195,7 @@ def flat(result: Result) -> dict[str, Any]:
         "throughput_ops_s": result.throughput_ops_s,
         "p50_s": latency.p50,
         "p90_s": latency.p90,
+        "p95_s": latency.p95,
         "p99_s": latency.p99,
         "p999_s": latency.p999,
         "max_s": latency.max,
@@ -239,7 +240,8 @@ def extra(result: Result) -> dict[str, Any]:
     searched = (
         {CAPACITY: found.rate, "capacity_at_least": found.at_least, "capacity_limit": found.limit} if found else {}
     )
-    return {**result.metrics, **held_up.columns(result), **searched, **result.figures, **holds}
+    by_kind = latencies.columns_by_kind(result)
+    return {**by_kind, **result.metrics, **held_up.columns(result), **searched, **result.figures, **holds}
 
 
 def all_columns(result: Result, own: Iterable[str] = ()) -> dict[str, Any]:

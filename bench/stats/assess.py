@@ -148,6 +148,8 @@ def assess(
         connecting=requests.connected(),
         latency_s=times.response,
         served_s=times.served,
+        latency_by_kind=times.response_by_kind,
+        served_by_kind=times.served_by_kind,
         service_s=times.service,
         queue_s=times.queue,
         unavailable_s=gap.unavailable if gap is not None else None,

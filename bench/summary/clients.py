@@ -8,13 +8,13 @@ import msgspec
 import numpy as np
 
 from ..metrics import histograms
-from ..results.figure import LATENCIES
+from ..metrics.catalog import OVERALL_LATENCIES
 from ..trial import Latency, Result
 from .cells import Group
 from .metrics import THROUGHPUT, UNSERVED
 
 REGION, OPERATION = PARTS = ("region", "operation")
-METRICS = (*LATENCIES, THROUGHPUT, UNSERVED)
+METRICS = (*OVERALL_LATENCIES, THROUGHPUT, UNSERVED)
 """The metrics that a part of the requests has. All others describe the whole trial."""
 
 
@@ -40,11 +40,11 @@ def _only(trial: Result, axis: str, name: str) -> Result | None:
         return None
     whole = histograms.merged(own)
     latencies, shares = histograms.cdf(whole)
-    places = np.searchsorted(shares, [0.5, 0.9, 0.99, 0.999, 1.0])
-    p50, p90, p99, p999, longest = (float(latencies[at]) if at < len(latencies) else None for at in places)
+    places = np.searchsorted(shares, [0.5, 0.9, 0.95, 0.99, 0.999, 1.0])
+    p50, p90, p95, p99, p999, longest = (float(latencies[at]) if at < len(latencies) else None for at in places)
     mean = None if whole.unanswered else float(np.average(latencies, weights=whole.counts))
     unserved = whole.unanswered / whole.total
-    latency = Latency(p50=p50, p90=p90, p99=p99, p999=p999, max=longest, mean=mean, censored=unserved)
+    latency = Latency(p50=p50, p90=p90, p95=p95, p99=p99, p999=p999, max=longest, mean=mean, censored=unserved)
     share = sum(whole.counts) / max(1, sum(sum(each.counts) for each in trial.histograms))
     throughput = share * trial.throughput_ops_s
     return msgspec.structs.replace(trial, histograms=own, latency_s=latency, throughput_ops_s=throughput)

@@ -9,7 +9,7 @@ from __future__ import annotations
 import math
 from collections.abc import Sequence
 
-from ..metrics.catalog import LONGEST_OUTAGE, OUTAGE, THROUGHPUT
+from ..metrics.catalog import LATENCY_COLUMNS, LONGEST_OUTAGE, OUTAGE, THROUGHPUT
 from ..stats.held_up import LONGEST, TAIL, TYPICAL, Delay, delays
 from ..trial import Result
 from ..trial.capacity import CAPACITY
@@ -21,11 +21,21 @@ TIMES = {TYPICAL: 4, TAIL: 4, LONGEST: 1}
 """How often a request may meet such a delay: at each of about four hops, but the longest one only once."""
 LEAST_S = {TYPICAL: 0.001, TAIL: 0.005, LONGEST: 0.005}
 """An idle machine has delays up to these. They are part of every live number, and no other trial would avoid them."""
-_SINGLE = (OUTAGE, LONGEST_OUTAGE, "write_outage_s", "read_outage_s", "max_s", "p999_s", "detection_s", "leaderless_s")
+_SINGLE = (OUTAGE, LONGEST_OUTAGE, "write_outage_s", "read_outage_s", "detection_s", "leaderless_s")
+_OF_STATISTIC = {
+    "p50": TYPICAL,
+    "mean": TYPICAL,
+    "p90": TAIL,
+    "p95": TAIL,
+    "p99": TAIL,
+    "p999": LONGEST,
+    "max": LONGEST,
+}
 _AT_RISK = {
+    **{name: (_OF_STATISTIC[column.statistic], name) for name, column in LATENCY_COLUMNS.items()},
     **{name: (LONGEST, name) for name in _SINGLE},
-    **{name: (TAIL, name) for name in ("p90_s", "p99_s", "during_p99_s", "before_p99_s", "after_p99_s")},
-    **{name: (TYPICAL, name) for name in ("p50_s", "mean_s", "during_p50_s", "before_p50_s", "after_p50_s")},
+    **{name: (TAIL, name) for name in ("during_p99_s", "before_p99_s", "after_p99_s")},
+    **{name: (TYPICAL, name) for name in ("during_p50_s", "before_p50_s", "after_p50_s")},
     THROUGHPUT: (TYPICAL, "p50_s"),
     CAPACITY: (TYPICAL, "p50_s"),
 }

@@ -24,9 +24,9 @@ from .contest import DECIDED, EQUAL, UNDECIDED, Form
 from .goals import Goal, goal_of
 from .metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, UNSERVED, Measure, columns_named, measure, script_measure
 from .outcomes import IN_THE_MEDIAN, outcomes_of
+from .varied import BUSIEST, metrics_of_varied
 
 PARTIAL_OUTAGES = ("write_outage_s", "read_outage_s", LONGEST_OUTAGE)
-BUSIEST = "busiest_node_share"
 HIDDEN = 3.0
 """A partial outage gets a column if it exceeds this multiple of the total outage. Retries explain a shorter one."""
 NOTABLE_LOSS = 0.1
@@ -132,6 +132,7 @@ def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Meas
     if any(each.protocol for each in trials):
         searched = CAPACITY in more or any(each.capacity for each in trials)
         names = [CAPACITY if searched else THROUGHPUT, "p50_s", "p99_s"]
+        names += metrics_of_varied(groups)
         names += [BUSIEST] * (searched and any(BUSIEST in each.metrics for each in trials))
         outages = [found for group in groups if (found := group.estimate(measure(OUTAGE)))]
         names += [OUTAGE] * (any(map(had_fault, trials)) or any(each.best for e in outages for each in e.readings))

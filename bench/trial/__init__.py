@@ -310,6 +310,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         latency_s: response time: from the intended start to the answer; an operation without one counts as longer
             than any that was observed.
         served_s: response time of the acknowledged operations alone.
+        latency_by_kind, served_by_kind: ``latency_s`` and ``served_s`` of each kind of operation that occurred:
+            ``read`` (whatever changes nothing), ``cas``, and ``write`` (every other change).
         service_s: from the client taking the operation up to the answer.
         queue_s: from the intended start to the client taking it up.
         unavailable_s: longest gap between acknowledged operations, less one mean gap; 0 if it is no longer than
@@ -388,6 +390,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     connecting: Connecting = Connecting()
     latency_s: Latency
     served_s: Latency = Latency()
+    latency_by_kind: dict[str, Latency] = {}
+    served_by_kind: dict[str, Latency] = {}
     service_s: Latency = Latency()
     queue_s: Latency = Latency()
     unavailable_s: float | None

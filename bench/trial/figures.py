@@ -35,11 +35,14 @@ class Latency(msgspec.Struct, frozen=True, kw_only=True):
     max: float | None = None
     censored: float = 0.0
     mean: float | None = None
+    p95: float | None = None
 
     def __repr__(self) -> str:
-        """As msgspec writes it, but without a missing ``mean``: released signatures show an empty one as a default."""
+        """As msgspec writes it, but without a missing ``mean`` or ``p95``: released signatures show an empty one."""
         fields = msgspec.structs.asdict(self)
-        shown = (f"{name}={value!r}" for name, value in fields.items() if name != "mean" or value is not None)
+        shown = (
+            f"{name}={value!r}" for name, value in fields.items() if name not in ("mean", "p95") or value is not None
+        )
         return f"Latency({', '.join(shown)})"
 
 

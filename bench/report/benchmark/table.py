@@ -9,6 +9,7 @@ from statistics import median
 
 from ...metrics.fault_end import AFTER_FAULT, served_after_fault
 from ...metrics.longest_outage import longest_outage
+from ...results import latencies
 from ...results.fault_phases import too_few
 from ...results.figure import LATENCIES
 from ...results.grid import UNUSED, axis_title, listed, show
@@ -109,7 +110,7 @@ def _cell(measure: Measure, group: Group) -> Cell:
     if measure.harm and measure.name in _may_hide(group):
         text = f"at least {text}" if found.value else "none seen"
     if text == UNANSWERED and measure.built_in in LATENCIES:
-        served = [getattr(each.served_s, measure.name.removesuffix("_s")) for each in group.counted]
+        served = [latencies.value(each, measure.name, served=True) for each in group.counted]
         known = [each for each in served if each is not None]
         below = f"(served: {value_text(measure, median(known))})" if known else ""
     elif measure.built_in in LATENCIES and any(map(stalled, group.counted)):

@@ -16,8 +16,8 @@ import numpy as np
 from ...errors import UsageError
 from ...faults.spec import LOAD_CHANGES, FaultRecord
 from ...history import History
-from ...metrics.catalog import LATENCIES, THROUGHPUT, UNSERVED
-from ...metrics.latency import quantiles
+from ...metrics.catalog import LATENCIES, LATENCY_COLUMNS, THROUGHPUT, UNSERVED
+from ...metrics.latency import quantiles, rows_by_kind
 from ...metrics.requests import requests_behind
 from ...metrics.timeline import in_steps
 from ...results import histories
@@ -187,7 +187,13 @@ def _rows(history: History, trial: Result, part: Mapping[str, str]) -> np.ndarra
 
 def _course(history: History, rows: np.ndarray[Any, Any], end: int, step: int) -> Course:
     steps = in_steps(history, rows, end, step)
-    latencies = [quantiles(each) for each in steps.responses]
-    values = {name: np.array([getattr(each, name[:-2]) for each in latencies], dtype=float) for name in LATENCIES}
+    kinds = {"": steps} | {
+        kind: in_steps(history, rows & own, end, step) for kind, own in rows_by_kind(history).items()
+    }
+    latencies = {kind: [quantiles(each) for each in own.responses] for kind, own in kinds.items()}
+    values = {
+        name: np.array([getattr(each, column.statistic) for each in latencies[column.kind]], dtype=float)
+        for name, column in LATENCY_COLUMNS.items()
+    }
     rates = {THROUGHPUT: steps.ok / seconds(step), UNSERVED: steps.unserved / seconds(step)}
     return Course(seconds(step), values | rates)

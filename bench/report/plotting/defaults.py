@@ -19,6 +19,7 @@ from ...results.result import SweepResult
 from ...summary import Group, Measure, Summary, capacities, clients, measure
 from ...summary.cells import LOADS, split_by
 from ...summary.metrics import THROUGHPUT, UNSERVED
+from ...summary.varied import READS_AND_WRITES
 from ...trial.capacity import MAX, RATE
 from .courses import Course, changes_load, faults_of, stored_courses, timeline_of, typical
 from .plot import (
@@ -117,6 +118,7 @@ def deciding_metrics(summary: Summary, cells: Sequence[Group]) -> list[Measure]:
     merits = [each for decision in summary.decisions for each in decision.merits[:1]]
     standard = (THROUGHPUT, *LATENCIES)
     notable = [each for each in summary.measures if each.name not in standard]
+    notable.sort(key=lambda each: each.built_in in READS_AND_WRITES)  # a sweep of quorums shows these unasked
     listed = {each.name: each for each in (*merits[:1], *summary.ranking[:1], *notable, *summary.ranking)}
     harms = [each for each in listed.values() if each.harm]
     ordered = dict.fromkeys([*list(listed.values())[:1], *harms[:1], *listed.values()])

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ...errors import UsageError, unknown_name
+from ...metrics.catalog import LATENCY_COLUMNS
 from ...results.grid import listed, override, show
 from ...results.result import SweepResult
 from ...results.store import extra
@@ -153,6 +154,10 @@ def _named_metric(name: str, cells: Sequence[Group]) -> Measure:
 
 def _metric(name: str, cells: Sequence[Group], parts: Sequence[str]) -> Measure:
     found = _named_metric(name, cells)
+    if parts and (column := LATENCY_COLUMNS.get(found.built_in)) and column.kind:
+        raise UsageError(
+            f"{name} cannot be split by {parts[0]}: give --y {column.statistic}, and choose with --where operation=NAME"
+        )
     if parts and found.built_in not in clients.METRICS:
         raise UsageError(f"{name} describes a whole trial: only latency, throughput and unserved differ by {parts[0]}")
     if not any(group.estimate(found) for group in cells):

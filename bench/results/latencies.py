@@ -1,0 +1,33 @@
+"""The columns of latencies: those of all requests, and those of each kind of operation."""
+
+from __future__ import annotations
+
+from ..metrics.catalog import LATENCY_COLUMNS, unserved_column
+from ..trial import Latency, Result
+
+
+def latency_behind(result: Result, column: str, *, served: bool = False) -> Latency:
+    """The percentiles of the requests that a column covers, or only of those that were ``served``."""
+    if kind := LATENCY_COLUMNS[column].kind:
+        return (result.served_by_kind if served else result.latency_by_kind).get(kind, Latency())
+    return result.served_s if served else result.latency_s
+
+
+def value(result: Result, column: str, *, served: bool = False) -> float | None:
+    """The seconds in a column; None if it is unanswered or was not measured."""
+    found: float | None = getattr(latency_behind(result, column, served=served), LATENCY_COLUMNS[column].statistic)
+    return found
+
+
+def unanswered(result: Result, column: str) -> bool:
+    """Whether a column without a value is a latency that falls among unserved requests."""
+    return column in LATENCY_COLUMNS and latency_behind(result, column).censored > LATENCY_COLUMNS[column].tolerates
+
+
+def columns_by_kind(result: Result) -> dict[str, float | None]:
+    """The latencies and the unserved share of each kind of operation that the trial had."""
+    kinds = result.latency_by_kind
+    found = {
+        name: getattr(kinds[each.kind], each.statistic) for name, each in LATENCY_COLUMNS.items() if each.kind in kinds
+    }
+    return found | {unserved_column(kind): latency.censored for kind, latency in kinds.items()}
