@@ -267,6 +267,8 @@ class Family:
             protocols whose papers name it differently.
         applied: for protocols with one replicated log, the field of a server's view that counts the entries that it has
             applied, such as ``commit`` or ``store.applied``. It gives the metric ``catch_up_s``.
+        replicas_of: (server config, servers, key of a register) -> the servers that keep the key, if they never change.
+            It gives the metric ``busiest_node_share``.
     """
 
     name: str
@@ -325,6 +327,7 @@ class Family:
     starves: Callable[[Any, int, Collection[str]], str] | None = None
     aliases: Mapping[str, str] = field(default_factory=dict)
     applied: str = ""
+    replicas_of: Callable[[Any, tuple[str, ...], str], tuple[str, ...]] | None = None
 
     def __post_init__(self) -> None:
         if self.server_config is Parameters:

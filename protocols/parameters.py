@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-from typing import Annotated, NamedTuple, get_args, get_type_hints
+from typing import Annotated, Literal, NamedTuple, get_args, get_type_hints
 
 import msgspec
 
@@ -24,6 +24,11 @@ Share = Annotated[float, Within(0, 1)]
 """A probability or a fraction."""
 Count = Annotated[int, Within(1, 1_000_000_000)]
 """A size or a limit."""
+PER_TRIAL = "per-trial"
+Seed = Annotated[int, Within(0, 2**63)] | Literal["per-trial"]
+"""Selects what a deployment draws at random once and all nodes must agree on, such as the tokens of a ring.
+
+The harness replaces ``per-trial`` by the trial's seed. That is the default in a sweep or a study without a script."""
 
 
 class Parameters(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):

@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Any
 
 from protocols.family import Family
+from protocols.parameters import PER_TRIAL
 
 from ..errors import UsageError, unknown_name
 from ..faults.notation import exact_duration
@@ -20,7 +21,7 @@ from ..trial import Trial
 from ..trial.capacity import MAX, RATE
 from ..trial.leader_region import can_place_leader
 from ..trial.mutation import load_family
-from ..trial.params import Parameter, check_units, describe, format_value, parse_param
+from ..trial.params import Parameter, check_units, describe, format_value, parse_param, seed_names
 from ..trial.programs import is_program
 from ..units import seconds
 from . import programs, variants
@@ -246,7 +247,7 @@ class Subject:
         settings = self._settings.get(protocol, {})
         own = {self._field(name, protocol) for name in settings}  # these replace what is given for all trials
         params = [
-            text.replace(SEED, str(given["seed"] or 1))
+            self._with_seed(text, protocol, given["seed"])
             for text in given.pop("param", ())
             if self.applies(name := text.partition("=")[0].strip(), protocol) and self._field(name, protocol) not in own
         ]
@@ -262,8 +263,21 @@ class Subject:
                 raise UsageError(f"{option} is given twice: leave out {name}= or {OPTIONS[option].opts[0]}")
             else:
                 given[option] = _typed(name, value) if name.endswith("_s") else value
+        if not given.get("torture"):  # that draws its own parameters
+            params += self._own_draws(protocol, params)
         given = self._with_faults(given, point)
         return self._build(vars(RunOptions(protocol=self.names[protocol], param=tuple(params), **given)))
+
+    def _with_seed(self, text: str, protocol: str, seed: int | None) -> str:
+        """A ``--param`` with the seed filled in. A study builds its trials without one, and sets it afterwards."""
+        if seed is None and text in [f"{name}={SEED}" for name in seed_names(self._families[protocol])]:
+            return text.replace(SEED, PER_TRIAL)
+        return text.replace(SEED, str(seed or 1))
+
+    def _own_draws(self, protocol: str, params: Sequence[str]) -> list[str]:
+        """The parameters that give each trial its own ring, unless one is given. Trials would else repeat one draw."""
+        named = {self._field(text.partition("=")[0].strip(), protocol) for text in params}
+        return [f"{name}={PER_TRIAL}" for name in seed_names(self._families[protocol]) if name not in named]
 
     def _with_faults(self, given: dict[str, Any], point: Mapping[str, Any]) -> dict[str, Any]:
         """The options with the faults of a cell. A cell without any differs from the others in nothing else."""

@@ -36,7 +36,7 @@ probe holds if neither its backlog nor its p99 grows, it leaves at most 1% of it
 --want. Probes are short unless --duration or a fault is given, so the capacity is 7% below the highest rate that held.
 Where processes share cores, it varies with the machine's speed from one minute to the next. Every probe is a
 row, and the one at capacity has the column capacity_ops_s. Overloaded probes do not affect the exit code, but a
-violation does, and ends its search. {seed} in --param stands for each trial's seed, as in token_seed={seed}.
+violation does, and ends its search. {seed} in --param stands for each trial's seed.
 
 If the load generators limit a live probe, rate=max repeats it with up to twice as many, unless --generators is given.
 Each needs a client and a CPU of its own; those of real servers run on the sweep's machine. If none can be added, the

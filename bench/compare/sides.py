@@ -9,6 +9,8 @@ from typing import Any
 
 import msgspec
 
+from protocols.parameters import PER_TRIAL
+
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..results.grid import describe
@@ -147,7 +149,8 @@ def of_results(name: str, results: Iterable[Result]) -> Side:
 
 def _cell(result: Result) -> str:
     """What was run, in words and, where words do not tell all, a hash: without its seed."""
-    spec = msgspec.structs.replace(result.spec.at_distance(0), seed=0)
+    params = {name: value for name, value in result.spec.params.items() if value != PER_TRIAL}
+    spec = msgspec.structs.replace(result.spec.at_distance(0), seed=0, params=params)
     mutant = f", mutant {spec.mutant}" if spec.mutant else ""
     return f"{spec.protocol}, {plural(spec.nodes, 'node')}{mutant}, setting {spec.key('')[:6]} ({_world(result)})"
 

@@ -229,7 +229,8 @@ _OPTIONAL = (
     ),
     Metric(
         "busiest_node_share", "busiest node's share", SHARE,
-        "`ring` with `work_s`: the share of all requests that the busiest node served.",
+        "`ring`: the busiest node's share of all reads and writes that replicas served. `leaderless`: its share if "
+        "each request counts once at every replica of its key.",
     ),
     Metric(
         "busiest_node_utilization", "busiest node utilization", SHARE,
@@ -316,6 +317,8 @@ LATENCIES = tuple(LATENCY_COLUMNS)
 """Also those of each kind of operation. The rules on unserved requests, overload and closed loops hold for them all."""
 OPTIONAL = tuple(each.name for each in (*_OPTIONAL, *_BY_KIND))
 """The columns that a trial has only if it measured them: see :func:`bench.results.store.extra`."""
+MEASURED = tuple(each.name for each in _OPTIONAL if not each.name.startswith("held_up"))
+"""Those of them that are keys of :attr:`bench.trial.Result.metrics`."""
 CENSORED = {each.name: each.censored_by for each in METRICS.values() if each.censored_by}
 """The columns of outages, each with the column that says whether it is only a lower bound."""
 

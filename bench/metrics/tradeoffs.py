@@ -11,9 +11,10 @@ from collections.abc import Mapping, Sequence
 from protocols.family import Family
 
 from ..trial import NodeCost, Trial
-from ..trial.claims import measures
+from ..trial.claims import measures, replicas_of
 from ..trial.record import Mark, RunRecord
 from ..units import seconds
+from .catalog import MEASURED
 from .catch_up import catch_up
 from .detection import lives, quality
 from .elections import needless_elections
@@ -21,6 +22,9 @@ from .fault_phases import served_share
 from .requests import Requests
 
 Downtimes = list[tuple[int, int, str]]
+
+NAMES = MEASURED
+"""Released in 0.3.0: the keys of :attr:`bench.trial.Result.metrics`."""
 
 
 def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests) -> dict[str, float]:
@@ -43,6 +47,8 @@ def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests)
         found |= _refusals(marks, _downtimes(record, end))
     if "work" in marked:
         found |= busiest_node(marks, start, end)
+    if family.replicas_of is not None and not family.inherits(family.replicas_of):
+        found |= _busiest_replica(trial, family, requests)
     if "streams" in marked:
         found |= _streams(marks)
     if "paths" in marked:
@@ -91,15 +97,24 @@ def _refusals(marks: Sequence[Mark], downtimes: Downtimes) -> dict[str, float]:
 
 
 def busiest_node(marks: Sequence[Mark], start: int, end: int) -> dict[str, float]:
-    """The busiest server's share of the requests with a stated service time, and of the time between two ns."""
-    worked = [mark for mark in marks if mark.name == "worked" and start < mark.at <= end]
+    """The busiest server's share of the requests between two ns and, with a stated service time, of that time."""
+    worked = [mark for mark in marks if mark.name in ("worked", "served") and start < mark.at <= end]
     if not worked:
         return {}
     most = max(Counter(mark.node for mark in worked).values())
-    return {
-        "busiest_node_share": most / len(worked),
-        "busiest_node_utilization": min(1.0, most * worked[0].fields["seconds"] / seconds(end - start)),
-    }
+    found = {"busiest_node_share": most / len(worked)}
+    if work_s := worked[0].fields.get("seconds"):
+        found["busiest_node_utilization"] = min(1.0, most * work_s / seconds(end - start))
+    return found
+
+
+def _busiest_replica(trial: Trial, family: Family, requests: Requests) -> dict[str, float]:
+    """The busiest server's share if each request counts once at every replica of its key."""
+    by_key = Counter(requests.history.key[requests.due].tolist())
+    by_server: Counter[str] = Counter()
+    for count, servers in zip(by_key.values(), replicas_of(trial, family, by_key), strict=True):
+        by_server.update(dict.fromkeys(servers, count))
+    return {"busiest_node_share": max(by_server.values()) / by_server.total()} if by_server else {}
 
 
 def _fast_path(marks: Sequence[Mark]) -> dict[str, float]:

@@ -133,7 +133,7 @@ def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Meas
         searched = CAPACITY in more or any(each.capacity for each in trials)
         names = [CAPACITY if searched else THROUGHPUT, "p50_s", "p99_s"]
         names += metrics_of_varied(groups)
-        names += [BUSIEST] * (searched and any(BUSIEST in each.metrics for each in trials))
+        names += [BUSIEST] * (searched and any("busiest_node_utilization" in each.metrics for each in trials))
         outages = [found for group in groups if (found := group.estimate(measure(OUTAGE)))]
         names += [OUTAGE] * (any(map(had_fault, trials)) or any(each.best for e in outages for each in e.readings))
         names += [name for name in PARTIAL_OUTAGES if any(_hides_outage(group, name) for group in groups)]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any
 
 from protocols.family import Family, Reads
@@ -18,6 +18,7 @@ from ..workload.loads import kind_of
 from ..workload.loads import promised as models_of
 from . import Trial
 from .params import build_configs
+from .programs import server_names
 from .record import RunRecord
 from .timing import timing_of
 
@@ -112,6 +113,13 @@ def reads(trial: Trial, family: Family) -> Reads:
 def measures(trial: Trial, family: Family) -> tuple[str, ...]:
     """See :attr:`protocols.family.Family.measures`."""
     return () if family.measures is None else family.measures(_configs(trial, family)[0])
+
+
+def replicas_of(trial: Trial, family: Family, keys: Iterable[int]) -> list[tuple[str, ...]]:
+    """The servers that keep each of these registers; see :attr:`protocols.family.Family.replicas_of`."""
+    assert family.replicas_of is not None
+    config, servers = _configs(trial, family)[0], server_names(trial)
+    return [family.replicas_of(config, servers, f"k{key}") for key in keys]
 
 
 def stated(trial: Trial, family: Family) -> tuple[str, ...]:

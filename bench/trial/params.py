@@ -19,6 +19,7 @@ from typing import Any, Literal, NamedTuple
 import msgspec
 
 from protocols.family import Family
+from protocols.parameters import PER_TRIAL
 
 from .. import limits
 from ..errors import Refused, UsageError, unknown_name
@@ -264,6 +265,19 @@ def own_names(family: Family, params: Mapping[str, Any]) -> dict[str, Any]:
             raise _given_twice(family, name)
         renamed[name] = value
     return renamed
+
+
+def seed_names(family: Family) -> list[str]:
+    """The parameters of the type :data:`protocols.parameters.Seed`."""
+    fields = _fields_of(family.server_config, family.client_config)
+    return [name for name, field in fields.items() if typing.get_args(field.annotation) == (int, Literal["per-trial"])]
+
+
+def drawn_seeds(family: Family, params: Mapping[str, Any], seed: int) -> dict[str, int]:
+    """The number that stands for each ``per-trial`` among the parameters of the trial with this seed."""
+    if PER_TRIAL not in params.values():
+        return {}
+    return {name: seed % 2**63 for name in seed_names(family) if params.get(name) == PER_TRIAL}
 
 
 def check_units(family: Family, texts: Iterable[str]) -> None:

@@ -22,7 +22,7 @@ from ..units import nanoseconds
 from . import Trial
 from .durations import Duration, durations, round_trip_s
 from .mutation import brought
-from .params import build_configs, largest, own_names
+from .params import build_configs, drawn_seeds, largest, own_names
 
 ROUND_TRIPS = 8
 """Round trips that one operation may take; an update under a replicated lock takes about as many."""
@@ -71,6 +71,7 @@ def timing_of(trial: Trial, family: Family) -> Timing:
         UsageError: its parameters are invalid.
     """
     params = {**brought(trial.protocol, trial.mutant, trial.params), **own_names(family, trial.params)}
+    params |= drawn_seeds(family, params, trial.seed)
     found, trip_s = durations(trial, family, params), round_trip_s(trial)
     timeouts: dict[str, Any] = {}
     for each, seconds in too_short(trial, found, trip_s):
@@ -94,8 +95,9 @@ def timing_of(trial: Trial, family: Family) -> Timing:
 
 
 def with_timeouts(trial: Trial, family: Family) -> Trial:
-    """The trial with its derived timeouts among its parameters, for code that builds its own configuration."""
-    return msgspec.structs.replace(trial, params={**trial.params, **timing_of(trial, family).timeouts})
+    """The trial with its derived timeouts and seeds as parameters, for code that builds its own configuration."""
+    derived = {**drawn_seeds(family, trial.params, trial.seed), **timing_of(trial, family).timeouts}
+    return msgspec.structs.replace(trial, params={**trial.params, **derived})
 
 
 def too_short(trial: Trial, found: Sequence[Duration], trip_s: float) -> Iterator[tuple[Duration, float]]:

@@ -33,7 +33,7 @@ HARM = {"cart": "cart:\nwrites undone", "counter": "counter:\nlikes lost", "stoc
 _LABELS = {"crdt": "OR-Set or\nPN-Counter"}
 
 
-def trial(data: str, way: str, offline_s: float, key_rate: float, elsewhere: float) -> Trial:
+def trial(data: str, way: str, offline_s: float, key_rate: float, elsewhere: float, seed: int) -> Trial:
     """Eight seconds of writes, with the outage in their middle."""
     for name, value, least, most in (("key_rate", key_rate, 0.5, 20), ("elsewhere", elsewhere, 0, 1)):
         if not least <= value <= most:
@@ -44,7 +44,7 @@ def trial(data: str, way: str, offline_s: float, key_rate: float, elsewhere: flo
         data=data, sites=3, keys=round(WRITES / LENGTH_S / key_rate), rate=key_rate, length_s=LENGTH_S,
         elsewhere=elsewhere, stock=round(STOCK * key_rate * LENGTH_S), offline=((LENGTH_S - offline_s) / 2, offline_s),
     )  # fmt: skip
-    return conflicts.trial(load, way, network(REGIONS), conflicts.script(load, seed=1)[0])
+    return conflicts.trial(load, way, network(REGIONS), conflicts.script(load, seed)[0])
 
 
 def measure(result: Result, record: RunRecord) -> dict[str, float | None]:

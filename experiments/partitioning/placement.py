@@ -112,7 +112,8 @@ def measured(keys: int, nodes: int, strategy: str, seed: int) -> dict[str, float
     """Balance, movement by the join of one more and by the leave of the last over their due, time and memory."""
     way = STRATEGIES[strategy]
     placed, hashes = key_set(keys, seed)
-    names = [f"n{number}" for number in range(nodes)]
+    # Tokens and weights are drawn from the names, so each seed has names of its own.
+    *names, newcomer = (f"r{seed}-n{number}" for number in range(nodes + 1))
 
     def owners(among: list[str]) -> Any:
         return np.array(among)[way.place(way.build(among, names, placed), placed, hashes)]
@@ -122,7 +123,7 @@ def measured(keys: int, nodes: int, strategy: str, seed: int) -> dict[str, float
     found = way.place(made, placed, hashes)
     took = time.thread_time() - began
     before, balanced = np.array(names)[found], balance(found, nodes)
-    joined, left = movement(before, owners([*names, f"n{nodes}"])), movement(before, owners(names[:-1]))
+    joined, left = movement(before, owners([*names, newcomer])), movement(before, owners(names[:-1]))
     return {
         "peak": balanced.peak,
         "least": balanced.least,

@@ -38,9 +38,9 @@ WINDOW_S = 2.0
 """The busiest server is found for each window of this length, since a hot spot may wander."""
 
 
-def script(count: int, keys: str) -> tuple[Call, ...]:
+def script(count: int, keys: str, seed: int) -> tuple[Call, ...]:
     """``ascending``: reads are of the newest key. ``skewed``: inserts come in random order, reads by Zipf's law."""
-    rng, order, bounds = Random(1), list(range(count)), zipf_bounds(count, 0.99)
+    rng, order, bounds = Random(seed), list(range(count)), zipf_bounds(count, 0.99)
     if keys == "skewed":
         rng.shuffle(order)
     calls = []
@@ -54,7 +54,7 @@ def script(count: int, keys: str) -> tuple[Call, ...]:
     return tuple(calls)
 
 
-def trial(preset: str, keys: str, table_gb: float, requests_per_s: float) -> Trial:
+def trial(preset: str, keys: str, table_gb: float, requests_per_s: float, seed: int) -> Trial:
     """One proxy is added where the product has proxies."""
     if not 1 <= table_gb <= 1000:
         raise UsageError(f"table_gb {table_gb:g} is out of range: 1 to 1000")
@@ -76,7 +76,7 @@ def trial(preset: str, keys: str, table_gb: float, requests_per_s: float) -> Tri
         duration=nanoseconds(growth_s + REST_S),
         network=Network(latency=Lognormal(nanoseconds(0.0002), 0.2)),
         params=params,
-        workload=Workload(clients=CLIENTS, keys=count, script=script(count, keys)),
+        workload=Workload(clients=CLIENTS, keys=count, script=script(count, keys, seed)),
         invariants=False,
     )
 

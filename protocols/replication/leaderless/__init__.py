@@ -7,6 +7,7 @@ from .claims import allows, claimed, converges, reads, remembers
 from .client import Client
 from .config import ClientConfig, ServerConfig
 from .invariants import differing, invariants
+from .ledgers import replicas_of
 from .mutants import MUTANTS
 from .replica import View
 from .server import Server
@@ -102,6 +103,7 @@ family = Family(
     },
     audits=audits,
     stated=stated,
+    replicas_of=replicas_of,
     measures=lambda config: ("waits", "refusals") if config.phi_threshold else ("waits",),
 )
 

@@ -46,7 +46,7 @@ class Client(Node):
         """After a crash its sessions are new; all that a client remembers is how far its clock had come, if logical."""
         config = self.config
         self.servers = tuple(sorted(ctx.bootstrap, key=natural))
-        self.ring: Ring = ring_of(self.servers, config.vnodes, config.zones)
+        self.ring: Ring = ring_of(self.servers, config.vnodes, config.zones, config.token_seed)
         self.n = min(config.replicas, len(self.servers))
         number = natural(ctx.id)[1]
         self.near = (number - 1) % len(self.servers) if number > 0 else ctx.rng.randrange(len(self.servers))

@@ -9,6 +9,7 @@ import msgspec
 from ...membership.heartbeat.config import DetectorConfig
 from ...membership.heartbeat.phi import timeout_exponential
 from ...node import SECOND
+from ...parameters import Seed
 from . import levels
 
 Conflict = Literal["lww", "vv", "dvv"]
@@ -28,6 +29,8 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
         replicas: N, the number of copies of a key, at most the number of servers. The default of 3 is lowered in a
             smaller cluster.
         vnodes: number of virtual nodes per server on the ring.
+        token_seed: selects the random tokens; another number gives another ring. With per-trial, it is the trial's
+            seed. That is the default in a sweep or a study without a script.
         zones: zone of each server in the order of their numbers; the list repeats if it is shorter. Every zone needs a
             server. Empty means no zones.
         conflict: how conflicting writes are resolved: lww (last write wins), vv or dvv (both are kept as siblings).
@@ -103,12 +106,15 @@ class ServerConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     page_items: int = PAGE
     phi_threshold: float = 0.0
     heartbeat_s: float = 0.1
+    token_seed: Seed = 0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""
         check_copies(self.replicas, self.zones, nodes)
         if not 1 <= self.vnodes <= 4096:
             raise ValueError(f"vnodes {self.vnodes} is out of range: 1 to 4096")
+        if isinstance(self.token_seed, int) and not 0 <= self.token_seed <= 2**63:
+            raise ValueError(f"token_seed {self.token_seed} is out of range: 0 to {2**63}, or per-trial")
         if not 1 <= self.tree_depth <= 5:
             raise ValueError(f"tree_depth {self.tree_depth} is out of range: 1 to 5")
         for name in ("max_hints", "repair_batch", "page_items"):
@@ -179,7 +185,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     """Parameters of a client.
 
     Attributes:
-        replicas, vnodes, zones, conflict: same as the server parameter of that name.
+        replicas, vnodes, token_seed, zones, conflict: same as the server parameter of that name.
         read_level, write_level: number of replicas that an operation waits for, or ONE, TWO, THREE, QUORUM, ALL,
             LOCAL_ONE, LOCAL_QUORUM or EACH_QUORUM. Writes also accept ANY, for which a hint is enough.
         sessions: whether a client carries session tokens, so that it reads its own writes and never an older version
@@ -215,6 +221,7 @@ class ClientConfig(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fie
     retry_s: float = 0.3
     clock: Clock = "wall"
     max_offset_s: float = 0.5
+    token_seed: Seed = 0
 
     def validate(self, nodes: int) -> None:
         """Raise ``ValueError`` with one sentence if a value cannot be, alone or in a cluster of ``nodes``."""

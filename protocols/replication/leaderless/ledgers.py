@@ -8,7 +8,9 @@ from operator import attrgetter
 from typing import Any, ClassVar
 
 from ...audit import Watch
+from ...parameters import Seed
 from . import items
+from .config import ServerConfig
 from .items import Item
 from .places import ring_of
 from .replica import View
@@ -17,12 +19,17 @@ from .server import Server
 
 def replicas(view: View, key: str) -> tuple[str, ...]:
     """Who keeps the key."""
-    return _preference(view.servers, view.config.vnodes, view.config.zones, key)[: view.config.replicas]
+    return replicas_of(view.config, view.servers, key)
+
+
+def replicas_of(config: ServerConfig, servers: tuple[str, ...], key: str) -> tuple[str, ...]:
+    """Which of these servers keep the key."""
+    return _preference(servers, config.vnodes, config.zones, config.token_seed, key)[: config.replicas]
 
 
 @lru_cache(maxsize=4096)
-def _preference(servers: tuple[str, ...], vnodes: int, zones: tuple[str, ...], key: str) -> tuple[str, ...]:
-    return ring_of(servers, vnodes, zones).preference(key)
+def _preference(servers: tuple[str, ...], vnodes: int, zones: tuple[str, ...], seed: Seed, key: str) -> tuple[str, ...]:
+    return ring_of(servers, vnodes, zones, seed).preference(key)
 
 
 def holds(how: str, mine: Item | None, item: Item) -> bool:

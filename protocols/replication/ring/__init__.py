@@ -22,11 +22,9 @@ def stated(config: ServerConfig) -> tuple[str, ...]:
     """The service time, if there is one."""
     if not config.work_s:
         return ()
-    drawn = "The busiest node's load depends on the tokens drawn, which change only with token_seed."
     return (
         f"Each replica waits out a stated service time of {config.work_s * 1e3:g} ms per request, one at a time "
         f"(work_s), which limits it to {1 / config.work_s:g} requests per second.",
-        *[drawn] * (config.allocation == "random"),
     )
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated, Literal, NamedTuple
 
 from ...consensus.raft import RaftConfig
-from ...parameters import Count, Delay, Parameters, Seconds, Within
+from ...parameters import Count, Delay, Parameters, Seconds, Seed, Within
 from ..leaderless import levels
 from ..leaderless.config import REPLICAS, check_copies
 
@@ -28,7 +28,8 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
             change.
         allocation: how a member gets its tokens. random: they are drawn. cassandra: Cassandra's allocator chooses
             them to even out the load (allocate_tokens_for_local_replication_factor), for at most 256 per member.
-        token_seed: selects the random tokens; another number gives another ring. It only turns an allocated ring.
+        token_seed: selects the random tokens; another number gives another ring. With per-trial, it is the trial's
+            seed. That is the default in a sweep or a study without a script. It only turns an allocated ring.
         spares: how many of the last servers begin outside the ring, so that they can be added. Fewer do if the ring
             would have fewer members than replicas.
         stream_throughput: MiB per second that one server streams at most, over all its receivers (Cassandra's
@@ -58,7 +59,7 @@ class ServerConfig(Parameters, frozen=True, kw_only=True, forbid_unknown_fields=
     write_level: Level = "QUORUM"
     vnodes: Annotated[int, Within(1, 4096)] = 16
     allocation: Literal["random", "cassandra"] = "random"
-    token_seed: Annotated[int, Within(0, 2**63)] = 0
+    token_seed: Seed = 0
     spares: Number = 0
     stream_throughput: Annotated[float, Within(0.001, 1_000_000)] = 24.0
     chunk_bytes: Annotated[int, Within(1, 1 << 24)] = 262_144

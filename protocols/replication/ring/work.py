@@ -28,8 +28,11 @@ class Work(Replica):
     @on(Query, Replicate)
     def arrived(self, ctx: Context, source: str, message: Query | Replicate) -> None:
         """Serve a request now, or queue it. If the queue is full, the client has to retry."""
-        if not self.config.work_s or message.epoch != self.layout.epoch:  # a refusal takes no time
+        if message.epoch != self.layout.epoch:  # a refusal takes no time
             self._serve(ctx, source, message)
+        elif not self.config.work_s:
+            self._serve(ctx, source, message)
+            ctx.mark("served")
         elif len(self.jobs) < self.config.max_operations:
             self.jobs.append((source, message))
             if len(self.jobs) == 1:

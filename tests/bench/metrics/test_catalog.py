@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from importlib import import_module
+
 import msgspec
 import pytest
 
@@ -24,7 +26,7 @@ def result() -> Result:
 def test_every_numeric_column_is_declared_once(result: Result) -> None:
     assert len(METRICS) == sum(map(len, SECTIONS.values()))
     assert {name for name in metrics() if not name.endswith("_of")} | set(OPTIONAL) <= set(METRICS)
-    assert set(result.metrics) <= set(OPTIONAL)
+    assert set(result.metrics) <= set(import_module("bench.stats.tradeoffs").NAMES) <= set(OPTIONAL)
     assert {each.censored_by for each in METRICS.values()} - {""} <= set(all_columns(result))
 
 
