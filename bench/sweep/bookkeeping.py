@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import replace
@@ -117,20 +118,10 @@ class Bookkeeping:
         rows = self.folder.rows()
         if not rows:
             return
-        points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
+        placed, outdated = self._place(rows)
         reused = failed = void = 0
-        outdated, replaced = [], superseded(rows)
-        for row in rows:
-            cell = points.get(repr(sorted((row.point | {RATE: MAX} if self.searches else row.point).items())))
-            if cell is None or row.code_version != self.code:
-                continue
-            if self.searches and not asks_capacity(row.point):
-                cell = self._cell_at(row.point)
-            # A cell's trial can change with a notebook's function or a file of latencies, even in one code version.
-            trial = cell.trial(row.result.runtime, row.result.seed)
-            if row.key != key_of(with_added(trial, row.attempt) if self.searches else trial, self.code, row.attempt):
-                outdated.append(row.key)
-                continue
+        replaced = superseded([row for _, row in placed])
+        for cell, row in placed:
             if row.result.error is not None:
                 failed += 1
                 continue
@@ -150,6 +141,41 @@ class Bookkeeping:
         done = "1 trial is done" if reused == 1 else f"{reused} trials are done"
         self.progress.note(f"resuming {self.folder}: {done}{repeats}{ignored}")
         self._note_round_trip([row for row in rows if row.key in self.runner.recorder.done])
+
+    def _place(self, rows: Sequence[Row]) -> tuple[list[tuple[Cell, Row]], list[str]]:
+        """Return the stored trials that a cell would run, each with that cell, and the keys of the outdated ones.
+
+        A cell's trial can change even in one code version: with a notebook's function, a file of latencies, or the
+        settings of a variant. A folder holds each trial once, so one that another cell would now run moves there.
+        """
+
+        def keyed(cell: Cell, rate: float | None, runtime: str, seed: int, attempt: int) -> tuple[str, Cell]:
+            if rate is not None:
+                cell = self._cell_at(cell.point | {RATE: rate})
+            trial = cell.trial(runtime, seed)
+            return key_of(with_added(trial, attempt) if self.searches else trial, self.code, attempt), cell
+
+        @functools.cache
+        def cells_by_key(rate: float | None, runtime: str, seed: int, attempt: int) -> dict[str, Cell]:
+            return dict(keyed(cell, rate, runtime, seed, attempt) for cell in self.cells if cell.of(seed) == seed)
+
+        points = {repr(sorted(cell.point.items())): cell for cell in self.cells}
+        placed, moved, outdated = [], [], []
+        for row in rows:
+            if row.code_version != self.code:
+                continue
+            own = points.get(repr(sorted((row.point | {RATE: MAX} if self.searches else row.point).items())))
+            rate = row.point.get(RATE) if self.searches and not asks_capacity(row.point) else None
+            which = (rate, row.result.runtime, row.result.seed, row.attempt)
+            key, cell = ("", None) if own is None else keyed(own, *which)
+            if cell is not None and key == row.key:
+                placed.append((cell, row))
+            elif (other := cells_by_key(*which).get(row.key)) is not None:
+                moved.append((other, msgspec.structs.replace(row, point=other.point)))
+            elif own is not None:
+                outdated.append(row.key)
+        self.folder.append([row for _, row in moved])
+        return placed + moved, outdated
 
     def _cell_at(self, point: Point) -> Cell:
         assert self._make_cell is not None

@@ -15,6 +15,7 @@ from bench.report import table_files
 from bench.report.first_screen import opening
 from bench.report.plotting.request import Request, requested
 from bench.results.joined import join
+from bench.results.result import SweepResult
 from bench.sweep import Options, summarize
 
 PLAIN, BOTH = "plain: raft pre_vote=false check_quorum=false", "PV+CQ: raft pre_vote=true check_quorum=true"
@@ -120,7 +121,7 @@ def test_a_sweep_resumes_and_runs_only_new_or_changed_variants(tmp_path):
     assert sittings(PLAIN) == [("plain", 1)]
     assert sittings(PLAIN, BOTH) == [("PV+CQ", 2), ("plain", 1)]
     assert sittings("plain: raft pre_vote=false", BOTH) == [("PV+CQ", 2), ("plain", 3)]
-    assert sittings("renamed: raft pre_vote=false", BOTH) == [("PV+CQ", 2), ("renamed", 4)]
+    assert sittings("renamed: raft pre_vote=false", BOTH) == [("PV+CQ", 2), ("renamed", 3)]
 
 
 def test_a_lone_variant_keeps_its_label_and_lends_it_to_no_other_sweep(tmp_path):
@@ -128,3 +129,29 @@ def test_a_lone_variant_keeps_its_label_and_lends_it_to_no_other_sweep(tmp_path)
     assert opening(labelled, "", None).scores.rows[0][0].text == "plain"
     joined = join([labelled, run_sweep("raft", {"nodes": [3]}, out=tmp_path / "b", **QUICK)])
     assert sorted(joined.frame()["protocol"]) == ["plain", "raft"]
+
+
+@pytest.mark.parametrize("later", [{"a": 5, "b": 3}, {"a": 5, "b": 1}, {"c": 5, "d": 3}])
+def test_stored_trials_follow_their_settings_to_another_label(tmp_path, later):
+    def sweep(sizes):
+        variants = [f"{label}: raft nodes={nodes}" for label, nodes in sizes.items()]
+        rows = run_sweep([], variants=variants, out=tmp_path / "run", **QUICK).rows
+        assert {row.point["protocol"]: row.result.nodes for row in rows} == sizes
+        return {row.result.nodes: row.sitting for row in rows}
+
+    sweep({"a": 3, "b": 5})
+    assert sweep(later)[5] == 1, "it is not run again: a live violation might not recur"
+    assert sweep({"a": 3, "b": 5}) == {3: 1, 5: 1}
+
+
+def test_capacities_follow_their_settings_to_another_label(bench):
+    def capacities(slow, fast):
+        variants = [f"{slow}: ring replicas=1 work_s=40ms", f"{fast}: ring replicas=1 work_s=10ms"]
+        options = shlex.split("rate=max --nodes 1 --arrival constant --runtime sim --seeds 1 --jobs 1 --out run")
+        assert bench("sweep", *(f"--variant={each}" for each in variants), *options).exit_code == 0
+        rows = SweepResult.load("run").judged.rows
+        assert {row.sitting for row in rows} == {1}
+        found = {row.point["protocol"]: row.result.capacity.rate for row in rows}
+        return found[slow], found[fast]
+
+    assert capacities("a", "b") == capacities("b", "a") == pytest.approx((25, 100), rel=0.2)
