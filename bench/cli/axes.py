@@ -41,6 +41,14 @@ VARIED = (
     "generators", "write_share", "conflict_share", "leader_region", "preload", "machine_per_server", *TIMES,
 )  # fmt: skip
 """The options of ``bench run`` that can be axes."""
+NO_PLACEHOLDERS = (
+    "nodes", "clients", "threads", "rate", "arrival", "workload", "keys", "distribution", "skew", "zipf", "value_bytes",
+    "network", "loss", "duplication", "fifo", "bandwidth", "clock_drift_ppm", "link", "actor_nodes", "restart",
+    "generators", "write_share", "conflict_share", "leader_region", "latency", "client_latency", "duration", "warmup",
+    "clock_offset", "nemesis_interval", "nemesis_length",
+)  # fmt: skip
+"""Released: no placeholder may have the name of these options. None is ever added here: any other option, and any
+parameter, gives way to a placeholder of its name."""
 LOAD = "load."
 """Goes before an option whose name is also that of a parameter, as in ``load.keys``."""
 SEED = "{seed}"
@@ -115,9 +123,14 @@ class Subject:
         Raises:
             UsageError: a placeholder or one of those axes is invalid.
         """
-        taken = {name: f"the option --{option.replace('_', '-')}" for name, option in self.varied.items()}
-        taken |= {name: f"the parameter {name} of {listed([*owners])}" for name, owners in self.parameters.items()}
+        taken = {name: self._meaning(name) for name, option in self.varied.items() if option in NO_PLACEHOLDERS}
         return replace(self, faults=FaultAxes.among(axes, self.options.get("fault", ()), taken, flag))
+
+    def _meaning(self, name: str) -> str:
+        """The option or the parameter of that name, in words; empty if there is none."""
+        if name in self.parameters:
+            return f"the parameter {name} of {listed([*self.parameters[name]])}"
+        return f"the option --{self.varied[name].replace('_', '-')}" if name in self.varied else ""
 
     def varies_faults(self, name: str) -> bool:
         """Whether an axis is ``fault`` or fills a placeholder."""
@@ -199,7 +212,7 @@ class Subject:
         for label, settings in self._settings.items():
             own = {self._field(name, label) for name in settings}
             for name in axes:
-                if self._field(name, label) in own:
+                if self._field(name, label) in own and not self.varies_faults(name):
                     raise UsageError(f"{name} is an axis, and the variant {label} sets it too: leave one of them out")
 
     def _field(self, name: str, protocol: str) -> str:
@@ -224,8 +237,13 @@ class Subject:
         ]
 
     def reach(self, axes: Iterable[str]) -> list[str]:
-        """A sentence for each parameter, among ``--param`` and these axes, that only some of the protocols have."""
-        said = []
+        """A sentence for each parameter, among ``--param`` and these axes, that only some of the protocols have.
+
+        There is also one for each placeholder that has the name of a parameter or an option.
+        """
+        filled = filter(self._meaning, self.faults.grid if self.faults else ())
+        said = [f"The axis {name} only fills a placeholder. It does not set {self._meaning(name)}." for name in filled]
+        axes = [name for name in axes if not self.varies_faults(name)]
         for name in (*(text.partition("=")[0].strip() for text in self.options.get("param", ())), *axes):
             reached = [protocol for protocol in self.protocols if self.applies(name, protocol)]
             if name in self.parameters and (others := [each for each in self.protocols if each not in reached]):
@@ -234,7 +252,8 @@ class Subject:
 
     def notes(self, grid: Mapping[str, Sequence[Any]]) -> list[str]:
         """Sentences about the workloads and the files of latencies, among the options and these axes."""
-        return input_notes(self.options, {self.varied[name]: grid[name] for name in grid if name in self.varied})
+        axes = [name for name in grid if name in self.varied and not self.varies_faults(name)]
+        return input_notes(self.options, {self.varied[name]: grid[name] for name in axes})
 
     def trial(self, /, **point: Any) -> Trial:
         """The trial that ``bench run`` would run with these values. ``protocol`` and ``seed`` may be among them.
@@ -252,8 +271,9 @@ class Subject:
             if self.applies(name := text.partition("=")[0].strip(), protocol) and self._field(name, protocol) not in own
         ]
         given = {name: value for name, value in given.items() if name not in variants.OPTIONS or name not in own}
-        for name, value in (settings | point).items():
-            if value == UNUSED or self.varies_faults(name) or not self.applies(name, protocol):
+        varied = {name: value for name, value in point.items() if not self.varies_faults(name)}
+        for name, value in (settings | varied).items():
+            if value == UNUSED or not self.applies(name, protocol):
                 continue
             if programs.is_axis(name):
                 given = programs.with_axis(given, name, value)

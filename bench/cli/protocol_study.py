@@ -147,6 +147,8 @@ def _conditions(subject: Subject, across: Mapping[str, str], others: Collection[
         if name == FAULT or (fills(name, names) and name not in {*subject.parameters, *subject.varied}):
             raise UsageError(f"{name} varies a fault, which nobody can choose: write --across {name}=VALUE,VALUE")
     subject = subject.with_fault_axes(across, "--across ")
+    for name in filter(subject.varies_faults, others):
+        raise UsageError(f"{name} is both a setting and a placeholder: call the placeholder {{fault_{name}}}")
     axes: dict[str, list[Any]] = {}
     for name, text in across.items():
         if not subject.varies_faults(name):

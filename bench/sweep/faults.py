@@ -18,9 +18,8 @@ from ..faults.notation import parse_repeated
 from ..faults.placeholders import FAULT, check_placeholders, faults_at, fills, placeholders, split_faults, typed_axis
 from ..faults.repeats import parse_faults
 from ..results.grid import UNUSED, Build, Cell, Point, describe, resolve, split
-from ..results.store import flat
+from ..results.own import OVER_AXES
 from ..run import check_schedule
-from ..stats.assess import failed
 from ..trial import Trial
 
 
@@ -44,8 +43,8 @@ def with_faults(build: Build, texts: Sequence[str]) -> Build:
 
 
 def reserved() -> dict[str, str]:
-    """The names that no placeholder may have, because its axis would collide with a column of the results."""
-    columns = ["cell", *flat(failed(Trial(protocol=""), "", {}))]
+    """The names that no placeholder may have. They never grow: any later column gives way to an axis of its name."""
+    columns = ["cell", *sorted(OVER_AXES)]
     return {name: f"the column {name}" for name in columns} | {FAULT: f"the axis {FAULT}"}
 
 

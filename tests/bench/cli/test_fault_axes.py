@@ -9,11 +9,13 @@ from pathlib import Path
 import pytest
 
 from bench import load, make_trial, run_sweep
+from bench.cli.axes import NO_PLACEHOLDERS, Subject
 from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.errors import UsageError
 from bench.faults.notation import format_fault
 from bench.report.recommendation import recommendation
-from bench.results.store import RunFolder
+from bench.results.own import OVER_AXES
+from bench.results.store import RunFolder, metrics
 from bench.sweep import Options, Sweep, summarize
 
 QUICK = shlex.split("--runtime sim --seeds 1 --jobs 1 --rate 100 --duration 0.3")
@@ -95,7 +97,6 @@ def test_a_script_keeps_its_own_axis_fault():
     ("arguments", "said"),
     [
         ("raft --fault 'crash {who} at 1s'", "{who} has no values: add who="),
-        ("raft max_entries=1,2 --fault 'crash n{max_entries} at 1s'", "the parameter max_entries of raft"),
         ("raft latency=1ms,2ms --fault 'slow-link n1 by {latency} at 1s for 1s'", "the option --latency"),
         ("raft detect=1s,2s --fault 'crash n1 at {detect}'", "the column detect_s"),
         ("raft who=n1 --fault 'crash {who at 1s'", "malformed placeholder"),
@@ -126,3 +127,24 @@ def test_refused_combinations_are_skipped_listed_and_stay_so_when_resumed(bench)
 def test_a_size_that_one_protocol_refuses_is_still_tried_with_the_other():
     found = cells(["raft", "paxos"], {"nodes": "3,5", "phase1_quorum": "4"})
     assert [tuple(cell.point.values()) for cell in found] == [("raft", 3, ""), ("raft", 5, ""), ("paxos", 5, 4)]
+
+
+def test_no_later_column_option_or_parameter_displaces_a_placeholder():
+    subject = Subject(("raft",))
+    options = [name for name, option in subject.varied.items() if option not in NO_PLACEHOLDERS]
+    expected = cells(["raft"], {}, fault=("crash n1 at 1s",))[0].template
+    assert (len(NO_PLACEHOLDERS), len(OVER_AXES)) == (31, 46), "these lists never grow"
+    for column in {*metrics(), *options, *subject.parameters} - OVER_AXES:
+        for name in {column, column.removesuffix("_s")}:
+            (cell,) = cells(["raft"], {name: "1s"}, fault=(f"crash n1 at {{{name}}}",))
+            assert cell.template == expected, name
+
+
+def test_a_placeholder_keeps_its_column_and_leaves_the_parameter_of_its_name_alone(bench):
+    fault = "slow-link n{max_entries} by exponential({mean}) at 100ms for 100ms"
+    words = ["--variant", "few: raft max_entries=7", "mean=1ms,5ms", "max_entries=2", "--fault", fault]
+    assert bench("sweep", *words, *QUICK, "--out", "run").exit_code == 0
+    assert sorted(load("run")["mean_s"]) == [0.001, 0.005]
+    folder = RunFolder(Path("run"))
+    assert [row.result.params for row in folder.rows()] == [{"max_entries": 7}] * 2
+    assert "does not set the parameter max_entries" in " ".join(folder.description().stated)
