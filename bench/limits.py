@@ -189,7 +189,7 @@ RATE: Final = Limit(
     fixed="arrival times are whole nanoseconds, so higher rates would be inexact",
 )  # fmt: skip
 DURATION: Final = Limit("duration_s", 7 * 86_400, "seconds", "Duration of the load, and of the liveness phase: 7 days.")
-FAULTS: Final = Limit("faults", 1_000_000, "faults", "Faults of a nemesis: the duration divided by its interval.")
+FAULTS: Final = Limit("faults", 1_000_000, "faults", "Faults of a nemesis, or of a schedule with all its repeats.")
 CELLS: Final = Limit("cells", 100_000, "cells", "Cells of a sweep, and values of one axis.")
 COMBINATIONS: Final = Limit(
     "combinations", 5_000_000, "combinations", "Combinations of the axes from which `where` or `parts` select cells."

@@ -24,16 +24,19 @@ def parse_faults(texts: Iterable[str], duration: int) -> tuple[AnyFault, ...]:
     [1, 4, 7]
 
     Raises:
-        UsageError: one is malformed, or repeats too often.
+        UsageError: one is malformed, or together they repeat too often.
     """
-    faults: list[AnyFault] = []
+    schedule: list[tuple[AnyFault, range]] = []
+    total = 0
     for text in texts:
         first, every, until = parse_repeated(text)
-        faults.append(first)
-        if every is not None:
-            starts = range(first.at + every, min(duration, until or duration), every)
-            limits.FAULTS.check_total(len(starts) + 1, f"the repetitions of '{text}'")
-            faults += (msgspec.structs.replace(first, at=at) for at in starts)
+        again = range(0) if every is None else range(first.at + every, min(duration, until or duration), every)
+        total += 1 + len(again)
+        limits.FAULTS.check_total(total, f"the repetitions of '{text}'" + " and the faults before it" * bool(schedule))
+        schedule.append((first, again))
+    faults: list[AnyFault] = []
+    for first, again in schedule:
+        faults += [first, *(msgspec.structs.replace(first, at=at) for at in again)]
     return tuple(faults)
 
 
