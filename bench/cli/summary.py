@@ -117,7 +117,8 @@ def _outage(result: Result) -> str:
         text += " or more: it had not recovered when the load ended"
     if result.unavailable_resolution_s is not None:
         text += f" (resolution {duration(result.unavailable_resolution_s)})"
-    parts = [(name, getattr(result.recovery_s, name)) for name in ("detect", "elect", "commit")]
+    recovery = result.unavailable_parts_s or result.recovery_s
+    parts = [(name, getattr(recovery, name)) for name in ("detect", "elect", "commit")]
     if any(value is not None for _, value in parts):
         text += ": " + ", ".join(f"{name} {duration(value)}" for name, value in parts)
     return text

@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from itertools import pairwise
 
-from ..faults.spec import FaultRecord
 from ..trial.record import RunRecord
-from .recovery import SILENCING
+from .recovery import cannot_lead
 
 PAUSES = ("pause", "stall", "suspend")
-DISABLING = {*SILENCING, "byzantine", "membership", "action"}
-"""Kinds of faults whose targets cannot lead, or are not meant to."""
 
 
 def needless_elections(record: RunRecord, servers: int, start: int, end: int) -> int:
@@ -25,7 +21,7 @@ def needless_elections(record: RunRecord, servers: int, start: int, end: int) ->
     for (since, leader), (at, _) in pairwise(_elections(record)):
         if start <= at <= end:
             moments = [since, *(each.start for each in faults if since < each.start <= at)]
-            needless += not any(_cannot_lead(leader, servers, faults, moment) for moment in moments)
+            needless += not any(cannot_lead(leader, servers, faults, moment) for moment in moments)
     # The leader of a real system is polled, which misses an election that the same member wins again.
     return max(needless, round(record.figures.get("system.needless_terms", 0)))
 
@@ -37,15 +33,3 @@ def _elections(record: RunRecord) -> list[tuple[int, str]]:
     for at, winner in record.leaders:
         first.setdefault((winner, str(terms.get((at, winner), f"at {at}"))), (at, winner))
     return list(first.values())
-
-
-def _cannot_lead(leader: str, servers: int, faults: Sequence[FaultRecord], at: int) -> bool:
-    lost: set[str] = set()
-    for fault in faults:
-        if fault.start > at or (fault.end is not None and fault.end < at):
-            continue
-        if fault.links:
-            lost.update(node for link in fault.links if leader in link for node in link if node != leader)
-        elif fault.kind in DISABLING:
-            lost.update(fault.targets)
-    return leader in lost or 2 * sum(not node.startswith("c") for node in lost) >= servers

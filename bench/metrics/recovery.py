@@ -20,6 +20,7 @@ from .waits import Waits, idle_periods
 if TYPE_CHECKING:
     from ..faults.spec import AnyFault
     from ..trial.record import Mark
+    from .outage import Unavailability
 
 SILENCING = (
     "crash",
@@ -37,6 +38,8 @@ SILENCING = (
     "zone-loss",
 )
 """Kinds of faults that keep a leader from leading, as opposed to making it slow."""
+DISABLING = {*SILENCING, "byzantine", "membership", "action"}
+"""Kinds of faults whose targets cannot lead, or are not meant to."""
 CUTTING = ("halves", "isolate", "one-way")
 """Shapes of a partition that cut its target off from a majority; a bridge and a ring leave it one."""
 TAKES_EFFECT = 50_000_000
@@ -102,6 +105,33 @@ def silencings(record: FaultRecord, lives: Lives = ()) -> list[Silencing]:
     return [Silencing(record.start, record.targets, record)]
 
 
+def cannot_lead(leader: str, servers: int, faults: Iterable[FaultRecord], at: int) -> bool:
+    """Whether the faults that are in force at that ns disable a leader, or leave it no majority of so many servers."""
+    lost: set[str] = set()
+    for fault in faults:
+        if fault.start > at or (fault.end is not None and fault.end < at):
+            continue
+        if fault.links:
+            lost.update(node for link in fault.links if leader in link for node in link if node != leader)
+        elif fault.kind in DISABLING:
+            lost.update(fault.targets)
+    return leader in lost or 2 * sum(not node.startswith("c") for node in lost) >= servers
+
+
+def _deposing_cuts(faults: Iterable[FaultRecord], leaders: Sequence[tuple[int, str]], servers: int) -> list[Silencing]:
+    """The cuts that took the leader's majority, alone or together with the faults that were in force."""
+    found = []
+    active: list[FaultRecord] = []
+    for fault in sorted(faults, key=lambda fault: fault.start):
+        at = fault.start
+        if fault.kind == "cut" and (leader := leader_at(leaders, at)) is not None:
+            active = [each for each in active if each.end is None or each.end > at]
+            if cannot_lead(leader, servers, [*active, fault], at) and not cannot_lead(leader, servers, active, at):
+                found.append(Silencing(at, (leader,), fault))
+        active.append(fault)
+    return found
+
+
 def leader_hit(faults: Iterable[FaultRecord], leaders: Sequence[tuple[int, str]]) -> bool | None:
     """Whether the first fault that was aimed at the leader hit it; None if none was.
 
@@ -125,6 +155,7 @@ def recovery(
     history: History | None = None,
     lives: Lives = (),
     seen_until: int = NEVER,
+    servers: int = 0,
 ) -> Recovery:
     """Parts of the first outage in which a leader was deposed, from the marks ``names`` = (detect, elect, commit).
 
@@ -139,8 +170,9 @@ def recovery(
     None.
 
     If the marks end at ``seen_until``, a later operation may have been served by any term, so it shows nothing.
+    Only with the number of ``servers`` is it known whether a cut took the leader's majority.
     """
-    found = outages(marks, faults, leaders, names, history, lives, seen_until)
+    found = outages(marks, faults, leaders, names, history, lives, seen_until, servers)
     return found[0][1] if found else Recovery()
 
 
@@ -152,16 +184,33 @@ def outages(
     history: History | None = None,
     lives: Lives = (),
     seen_until: int = NEVER,
+    servers: int = 0,
 ) -> list[tuple[Silencing, Recovery]]:
     """Every outage in which a leader was deposed: the fault that caused it, and its parts, as in :func:`recovery`."""
-    every = sorted((each for fault in faults for each in silencings(fault, lives)), key=lambda each: each.at)
-    hits = [each for each in every if leader_at(leaders, each.at) in each.targets]
+    faults = list(faults)
+    hits = [
+        each for fault in faults for each in silencings(fault, lives) if leader_at(leaders, each.at) in each.targets
+    ]
+    hits = sorted([*hits, *_deposing_cuts(faults, leaders, servers)], key=lambda each: each.at)
     ordered = sorted(marks, key=lambda mark: mark.at)
     found = []
     while hits:
         deposed, fault, parts = _outage(hits, ordered, names, history, seen_until)
         found.append((fault, parts))
         hits = [] if deposed is None else [hit for hit in hits if hit.at > deposed]
+    return found
+
+
+def parts_of(gap: Unavailability | None, failovers: Sequence[tuple[Silencing, Recovery]]) -> Recovery | None:
+    """The parts of that one of :func:`outages` which covers most of the longest gap; None if that gap is no outage."""
+    if gap is None or not gap.unavailable:
+        return None
+    start_s = seconds(gap.starts)
+    found, most_s = Recovery(), 0.0
+    for hit, parts in failovers:
+        end_s = seconds(hit.at) + sum(each or 0.0 for each in (parts.detect, parts.elect, parts.commit))
+        if (covered_s := min(end_s, start_s + gap.longest) - max(seconds(hit.at), start_s)) > most_s:
+            found, most_s = parts, covered_s
     return found
 
 
@@ -202,18 +251,19 @@ def recoveries(
     end: int,
     lives: Lives = (),
     seen_until: int = NEVER,
+    servers: int = 0,
 ) -> tuple[FaultRecovery, ...]:
     """What became of each fault, in their order: :func:`outages` and :func:`p99_back`.
 
     Args:
-        marks, leaders, names, seen_until: as in :func:`recovery`.
+        marks, leaders, names, seen_until, servers: as in :func:`recovery`.
         faults: all of them.
         history: of the trial.
         warmup, end: ns, the measured window.
         lives: as in :func:`silencings`.
     """
     ordered = sorted(faults, key=lambda fault: fault.start)
-    deposing = outages(marks, ordered, leaders, names, history, lives, seen_until)
+    deposing = outages(marks, ordered, leaders, names, history, lives, seen_until, servers)
     parts = {id(hit.fault): found for hit, found in deposing}
     found = []
     responses = _Responses.of(history, warmup, end, ordered[0].start) if ordered else None

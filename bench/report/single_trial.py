@@ -101,7 +101,7 @@ def answer(result: Result) -> str:
 def key_figures(result: Result) -> Table:
     """A single trial's figures, one a row, so that they are read on a phone too."""
     table = Table([Column("figure", numeric=False), Column("value"), Column("what it is", numeric=False)])
-    counted, latency, recovery = result.operations, result.latency_s, result.recovery_s
+    counted, latency, recovery = result.operations, result.latency_s, result.unavailable_parts_s or result.recovery_s
     bound = "; one process reached 90% of the null protocol, so the harness bounds it" if result.harness_bound else ""
     mark = " ▲" if result.harness_bound else ""
     outcomes = f"{counted.ok:,} ok, {counted.fail:,} fail, {counted.info:,} info"

@@ -133,6 +133,9 @@ def assess(
     happened = happened_in(trial, record, family)
     harm = harm_of(trial, family, with_preload.history, lambda: events_of(record), happened, record.discarded)
     harm = machine.without_unarrived(harm, bool(excused_reason), by_name(verdicts))
+    failovers = recovery.outages(
+        marks, faults, leaders, family.recovery, history, record.lives, seen_until, trial.nodes
+    )
     result = Result(
         metrics_version=METRICS_VERSION,
         protocol=trial.protocol,
@@ -159,9 +162,10 @@ def assess(
         read_outage=read_outage,
         key_outage=None if gap is None else key_outage(requests),
         overloaded=requests.overloaded,
-        recovery_s=recovery.recovery(marks, faults, leaders, family.recovery, history, record.lives, seen_until),
+        recovery_s=failovers[0][1] if failovers else Recovery(),
+        unavailable_parts_s=recovery.parts_of(gap, failovers),
         recoveries=recovery.recoveries(
-            marks, faults, leaders, family.recovery, connected, warmup, end, record.lives, seen_until
+            marks, faults, leaders, family.recovery, connected, warmup, end, record.lives, seen_until, trial.nodes
         ),
         fault_phases=fault_phases(requests) if trial.nemesis is None else None,
         steady_s=_steady_since_s(connected, min([end, *(fault.start for fault in faults)])),

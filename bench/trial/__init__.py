@@ -326,6 +326,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
             a fault.
         overloaded: the system fell ever further behind the offered load, so its latency depends on the trial's length.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
+        unavailable_parts_s: the parts of the outage ``unavailable_s``, which need not be the first; None without one.
         recoveries: what each fault did, in their order.
         fault_phases: throughput and latency before, during and after them; None unless all of them were scheduled.
         steady_s: from the start of the load, before the first fault, until response times were steady (MSER-5); None
@@ -402,6 +403,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     key_outage: ClientOutage | None = None
     overloaded: bool = False
     recovery_s: Recovery
+    unavailable_parts_s: Recovery | None = None
     recoveries: tuple[FaultRecovery, ...] = ()
     fault_phases: FaultPhases | None = None
     steady_s: float | None = None

@@ -176,10 +176,10 @@ class FaultPhases(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class Recovery(msgspec.Struct, frozen=True, kw_only=True):
-    """Parts of the first outage in which a fault deposed a leader, in seconds; None where a part was not observed.
+    """Parts of an outage in which a fault deposed a leader, in seconds; None where a part was not observed.
 
     ``detect``: fault to first suspicion; ``elect``: from there to a new leader; ``commit``: from there to the first
-    commit of the new leader's term.
+    commit of the new leader's term. ``Result.recovery_s`` is of the first such outage.
     """
 
     detect: float | None = None
