@@ -49,7 +49,7 @@ from .spec import (
     ZoneLoss,
     length_of,
 )
-from .targets import SHAPES, ZONE, check_target, is_one_server, words_of
+from .targets import SHAPES, ZONE, check_target, is_one_server, named_links, words_of
 from .values import (
     DAEMON,
     DAMAGE,
@@ -61,6 +61,7 @@ from .values import (
     PPM,
     RATE,
     SHARE,
+    SIDES,
     SMALL,
     START,
     TIME,
@@ -103,6 +104,7 @@ class Form:
         keywords: keyword -> (field, how it is read).
         fixed: fields that follow from the kind.
         optional: values of fields (positional or not) that may be left out.
+        later: keywords that only ``help`` explains, because the line of :func:`usage` was released without them.
     """
 
     make: type[Any]
@@ -111,6 +113,7 @@ class Form:
     keywords: Mapping[str, tuple[str, Value]] = field(default_factory=dict)
     fixed: Mapping[str, Any] = field(default_factory=dict)
     optional: Mapping[str, Any] = field(default_factory=dict)
+    later: tuple[str, ...] = ()
 
 
 _AT = {"at": ("at", START)}
@@ -161,10 +164,12 @@ FORMS: dict[str, Form] = {
     ),
     "partition": Form(
         Partition,
-        "Links are cut between groups of nodes; clients fall on random sides.",
+        "Links are cut between groups of nodes. Clients fall on random sides; with 'clients connected' at the end, "
+        "they still reach all servers.",
         ("shape", "target"),
-        _LENGTH,
-        optional={"target": "random"},
+        {**_LENGTH, "clients": ("clients", SIDES)},
+        optional={"target": "random", "clients": "random"},
+        later=("clients",),
     ),
     "cut": Form(
         Cut,
@@ -186,12 +191,14 @@ FORMS: dict[str, Form] = {
     ),
     "slow-link": Form(
         SlowLink,
-        "Every message to or from the node is delayed by this much; any latency distribution is accepted.",
+        "Every message to or from the node is delayed by this much; any latency distribution is accepted. TARGET "
+        "can also be links, as for cut.",
         keywords={"by": ("extra", DELAY), **_LENGTH},
     ),
     "lossy-link": Form(
         LossyLink,
-        "Messages to or from the node are lost or duplicated with these probabilities.",
+        "Messages to or from the node are lost or duplicated with these probabilities. TARGET can also be links, "
+        "as for cut.",
         keywords={"by": ("loss", SHARE), "duplication": ("duplication", SHARE), **_LENGTH},
         optional={"duplication": 0.0},
     ),
@@ -301,6 +308,8 @@ def usage(kind: str) -> str:
         text = "|".join(SHAPES) if name == "shape" else "n1-n2,n1>n3" if name == "links" else name.upper()
         parts.append(f"[{text}]" if name in form.optional else text)
     for keyword, (name, value) in form.keywords.items():
+        if keyword in form.later:
+            continue
         text = f"{keyword} {value.example}"
         parts.append(f"[{text}]" if name in form.optional else text)
     return " ".join(parts)
@@ -338,7 +347,7 @@ def parse_repeated(text: str) -> tuple[AnyFault, int | None, int | None]:
     form = FORMS[kind]
     values: dict[str, Any] = {}
     for name in form.words:
-        if not rest or rest[0] in form.keywords or (rest[0] in _REPEAT and name in form.optional):
+        if not rest or _begins_with_keyword(rest, form) or (rest[0] in _REPEAT and name in form.optional):
             if name in form.optional:
                 continue
             raise UsageError(f"fault {text!r} names no {name}: write '{usage(kind)}'")
@@ -354,6 +363,13 @@ def parse_repeated(text: str) -> tuple[AnyFault, int | None, int | None]:
     fault: AnyFault = form.make(**{**form.optional, **form.fixed, **values})
     _check_repeat(text, fault, every, until)
     return fault, every, until
+
+
+def _begins_with_keyword(words: Sequence[str], form: Form) -> bool:
+    """``clients`` is also a target, and is the keyword only before one of its values."""
+    if words[0] == "clients" and {"random", "connected"}.isdisjoint(words[1:2]):
+        return False
+    return words[0] in form.keywords
 
 
 def _check_repeat(text: str, fault: AnyFault, every: int | None, until: int | None) -> None:
@@ -442,13 +458,19 @@ def validate_target(
     try:
         if isinstance(fault, ZoneLoss):
             check_target(ZONE + fault.zone, servers, names, zones)
-        elif isinstance(fault, Cut):
+        elif isinstance(fault, Cut) or named_links(fault):
             for end in words_of(fault):
                 check_target(end, servers, names, zones, roles)
         elif not isinstance(fault, CrashAtWrite | PowerLoss | RollingRestart | RetryStorm):
             check_target(fault.target, servers, names, zones, roles)
         if isinstance(fault, Byzantine) and fault.target in ("clients", "client", *names):
             raise UsageError("only servers lie")
+        if (
+            isinstance(fault, Partition)
+            and fault.clients == "connected"
+            and fault.target in ("clients", "client", *names)
+        ):
+            raise UsageError("with 'clients connected', the target must be servers")
         if type(fault) is Membership and fault.node not in servers:
             if not is_one_server(fault.node):
                 raise UsageError(f"there is no server {fault.node!r}: they are {servers[0]} to {servers[-1]}")

@@ -14,6 +14,7 @@ from .values import exact_duration
 
 FAULT, NONE = "fault", "none"
 """The axis whose values are whole faults, and its value for a trial without one."""
+_OF_LINKS = ("cut", "slow-link", "lossy-link")
 _PLACEHOLDER = re.compile(r"\{([A-Za-z]\w*)\}", re.ASCII)
 _TIME = re.compile(rf"([+-]?)(\d*\.?\d+(?:{'|'.join(NS_PER)}))")
 _NUMBER = re.compile(r"(-?\d*\.?\d+(?:e-?\d+)?)(?:x|ppm)?")
@@ -76,7 +77,7 @@ def split_faults(text: str) -> list[str]:
             raise UsageError(f"{FAULT}={text} has an empty value: remove the extra comma")
         word, last = piece.split()[0], values[-1]
         # Only a list of links and the arguments of a distribution contain commas.
-        inside = last.count("(") > last.count(")") or (len(last.split()) == 2 and last.split()[0] == "cut")
+        inside = last.count("(") > last.count(")") or (len(last.split()) == 2 and last.split()[0] in _OF_LINKS)
         if at == 0:
             values[0] = piece
         elif word in kinds or (not inside and _PLACEHOLDER.match(word)):

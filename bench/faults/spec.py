@@ -19,6 +19,7 @@ import msgspec
 
 from ..errors import HarnessError, UsageError, unknown_name
 from ..network.latency import Latency
+from ..units import plural
 from .daemons import DAEMONS
 
 
@@ -96,17 +97,18 @@ class Stall(_Fault, frozen=True, tag="stall"):
     length: int
 
 
-class Partition(_Fault, frozen=True, tag="partition"):
+class Partition(_Fault, frozen=True, tag="partition", omit_defaults=True):
     """Links are cut for ``length``.
 
     Shapes: ``halves`` (a random majority from the rest), ``isolate`` (the target from everybody), ``majority-ring``
     (every node sees a majority, no two the same), ``bridge`` (two halves that share one node), ``one-way`` (messages
-    to the target are lost, its own arrive). Clients fall on random sides.
+    to the target are lost, its own arrive). ``clients`` fall on ``random`` sides, or stay ``connected`` to all servers.
     """
 
     shape: Literal["halves", "isolate", "majority-ring", "bridge", "one-way"]
     target: str
     length: int
+    clients: Literal["random", "connected"] = "random"
 
 
 class Cut(_Fault, frozen=True, tag="cut"):
@@ -125,7 +127,7 @@ class SlowNode(_Fault, frozen=True, tag="slow-node"):
 
 
 class SlowLink(_Fault, frozen=True, tag="slow-link"):
-    """Every message to or from the target takes ``extra`` longer."""
+    """Every message to or from the target takes ``extra`` longer. The target may be links, as ``n1-n2,n1>n3``."""
 
     target: str
     extra: Latency
@@ -133,7 +135,10 @@ class SlowLink(_Fault, frozen=True, tag="slow-link"):
 
 
 class LossyLink(_Fault, frozen=True, tag="lossy-link"):
-    """Every message to or from the target is lost with probability ``loss`` and duplicated with ``duplication``."""
+    """Every message to or from the target is lost with probability ``loss`` and duplicated with ``duplication``.
+
+    The target may be links, as ``n1-n2,n1>n3``.
+    """
 
     target: str
     loss: float
@@ -386,7 +391,8 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
         damage: (sim, lost disks) what was drawn.
         cut_a_message: (partitions and cuts) whether any message was lost to it; None where that is not known, as of a
             real system.
-        roles: each role at the end of a cut link or in a change of members, with the node that it meant.
+        roles: each role at the end of a named link or in a change of members, with the node that it meant.
+        clients_cut_off: (partitions) how many clients lost their links to the larger part of the servers.
     """
 
     kind: str
@@ -401,11 +407,13 @@ class FaultRecord(msgspec.Struct, frozen=True, kw_only=True):
     damage: Literal["", "lost", "corrupt"] = ""
     cut_a_message: bool | None = None
     roles: tuple[tuple[str, str], ...] = ()
+    clients_cut_off: int = 0
 
     @property
     def remarks(self) -> str:
-        """The note, and that it cut no message if that is so."""
-        return "; ".join(filter(None, (self.note, "it cut no message" * (self.cut_a_message is False))))
+        """The note, how many clients it cut off, and that it cut no message if that is so."""
+        clients = f"it cut off {plural(self.clients_cut_off, 'client')}" * bool(self.clients_cut_off)
+        return "; ".join(filter(None, (self.note, clients, "it cut no message" * (self.cut_a_message is False))))
 
 
 def length_of(fault: AnyFault) -> int:

@@ -3,12 +3,14 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from random import Random
 
 from ..errors import UsageError, unknown_name
 from ..network.spec import Network
-from .spec import Cut, Membership
+from .spec import Cut, LossyLink, Membership, Partition, SlowLink
+from .values import parse_links
 
 WORDS = ("leader", "follower", "random", "minority", "majority", "servers", "clients", "client")
 """Targets that are resolved when the fault fires; beside them a node's name, ``zone:NAME`` and ``host:SERVER``."""
@@ -20,7 +22,9 @@ ONE_SERVER = ("leader", "follower", "random")
 SHAPES = ("halves", "isolate", "majority-ring", "bridge", "one-way")
 """Of a partition."""
 NO_LEADER = "no leader was found"
-"""Begins the note of a live fault that was aimed at the leader or a follower."""
+"""Begins the note of a fault that was aimed at the leader or a follower."""
+AT_RANDOM = f"{NO_LEADER}, so the target was chosen at random"
+_NAME = re.compile(r"[nc][0-9]+")
 _NUMBERED = re.compile(r"follower([1-9][0-9]{0,8})")
 
 Found = Mapping[str, Sequence[str]]
@@ -44,11 +48,40 @@ def is_role(word: str) -> bool:
     return bare in ("leader", "follower") or follower_number(bare) > 0
 
 
+def needs_leader(word: str, followers: Collection[str]) -> bool:
+    """Whether resolving it takes the present leader. ``followers``: the numbered ones that are bound already."""
+    return is_role(word) and word.removeprefix(HOST) not in followers
+
+
+def named_links(fault: object) -> tuple[tuple[str, str], ...]:
+    """The directed links that a fault names, with their ends as written; none if it names nodes.
+
+    Raises:
+        UsageError: they are malformed.
+    """
+    if isinstance(fault, Cut):
+        return fault.links
+    return parse_links(fault.target) if isinstance(fault, SlowLink | LossyLink) and _is_links(fault.target) else ()
+
+
+def _is_links(target: str) -> bool:
+    """A hyphen may also be part of the name of a zone or a role, as in ``zone:eu-n1`` and ``web-client``."""
+    if ">" in target or "," in target:
+        return True
+    first, hyphen, second = target.partition("-")
+    if not hyphen:
+        return False
+    if ":" in first:
+        return ":" in second
+    if _NAME.fullmatch(first) or _NAME.fullmatch(second):
+        return True
+    return all(end in WORDS or follower_number(end) or ":" in end for end in (first, second))
+
+
 def words_of(fault: object) -> list[str]:
     """The words with which a fault names nodes. Those that leave a choice come last, to avoid the rest."""
-    if isinstance(fault, Cut):
-        ends = dict.fromkeys(end for link in fault.links for end in link)
-        return sorted(ends, key=lambda end: (end in ("follower", "random"), follower_number(end), end))
+    if links := named_links(fault):
+        return sorted(ends_of(links), key=lambda end: (end in ("follower", "random"), follower_number(end), end))
     words = [getattr(fault, field, "") for field in ("target", "node")]
     return list(dict.fromkeys(filter(None, words)))
 
@@ -68,10 +101,15 @@ def taken(found: Found) -> list[str]:
     return [nodes[0] for nodes in found.values() if len(nodes) == 1]
 
 
-def links_between(fault: Cut, found: Found) -> list[tuple[str, str]]:
-    """The directed links that a cut means, each once. There is none between a node and itself."""
-    links = ((a, b) for source, target in fault.links for a in found[source] for b in found[target] if a != b)
+def links_between(fault: object, found: Found) -> list[tuple[str, str]]:
+    """The directed links that a fault names, each once. There is none between a node and itself."""
+    links = ((a, b) for source, target in named_links(fault) for a in found[source] for b in found[target] if a != b)
     return list(dict.fromkeys(links))
+
+
+def ends_of(links: Iterable[tuple[str, str]]) -> list[str]:
+    """The ends of these links, sorted, each once."""
+    return sorted({end for link in links for end in link})
 
 
 def largest_minority(servers: int) -> int:
@@ -233,6 +271,26 @@ def links_of(nodes: Sequence[str], servers: Sequence[str], clients: Sequence[str
         for pair in ((name, other), (other, name))
     )
     return list(dict.fromkeys(pairs))
+
+
+def partition_links(
+    fault: Partition, target: Sequence[str], servers: Sequence[str], clients: Sequence[str], rng: Random
+) -> list[tuple[str, str]]:
+    """The directed links that this partition cuts, sorted. The other arguments are as for :func:`partition_groups`."""
+    return sorted(partition_groups(fault.shape, target, servers, clients if fault.clients == "random" else (), rng))
+
+
+def clients_cut_off(cut: Iterable[tuple[str, str]], target: Collection[str], servers: Collection[str]) -> int:
+    """How many clients have lost most of the servers. Of two equal sides, that of the target is the one cut off."""
+    known = set(servers)
+    lost: defaultdict[str, set[str]] = defaultdict(set)
+    for source, destination in cut:
+        if source not in known:
+            lost[source].add(destination)
+        elif destination not in known:
+            lost[destination].add(source)
+    half = len(known) / 2
+    return sum(len(gone) > half or (len(gone) == half and gone.isdisjoint(target)) for gone in lost.values())
 
 
 def partition_groups(

@@ -103,6 +103,12 @@ def _damage(text: str) -> str:
     return text
 
 
+def _sides(text: str) -> str:
+    if text not in ("random", "connected"):
+        raise UsageError(f"it is random (they fall on random sides) or connected (none is cut off), not {text!r}")
+    return text
+
+
 def parse_links(text: str) -> tuple[tuple[str, str], ...]:
     """``n1-n2,n3>c1``: both directions, or one.
 
@@ -114,7 +120,7 @@ def parse_links(text: str) -> tuple[tuple[str, str], ...]:
         mark = "-" if "-" in part else ">"
         ends = part.split(mark)
         if len(ends) != 2 or not all(ends) or ends[0] == ends[1] or ">" in ends[1]:
-            raise UsageError(f"links {text!r} cannot be cut: write n1-n2 (both ways) or n1>n2, and commas between")
+            raise UsageError(f"links {text!r} are malformed: write n1-n2 (both ways) or n1>n2, and commas between")
         links.append((ends[0], ends[1]))
         if mark == "-":
             links.append((ends[1], ends[0]))
@@ -182,4 +188,5 @@ DELAY = Value("20ms", parse_latency, format_latency)
 WORD = Value("leader", str, str)
 LIE = Value("BEHAVIOUR", str, str)
 DAEMON = Value("ntpd", str, str)
+SIDES = Value("connected", _sides, str)
 DAMAGE = Value("corrupt", _damage, str)

@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 import re
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 
 from ..errors import UsageError
 from ..faults.notation import format_fault
+from ..faults.targets import NO_LEADER
 from ..metrics.longest_outage import had_fault
 from ..plugins import protocol_names
 from ..trial import Result
@@ -23,8 +24,32 @@ FAILOVER_TIMEOUT = re.compile(r"((election|view|failover|broker_session)_)?timeo
 
 
 def remarks(results: Sequence[Result]) -> list[str]:
-    """Which faults began late or not at all, and whether the load was too short for a recovery."""
-    return [*_late_faults(results), *_idle_nemesis(results), *_too_short(results)]
+    """Which faults began late or not at all, or cut off clients, and whether the load was too short for a recovery."""
+    return [*_late_faults(results), *_clients_cut_off(results), *_idle_nemesis(results), *_too_short(results)]
+
+
+def without_leader(results: Sequence[Result]) -> list[str]:
+    """What became of the scheduled faults that were aimed at a role while nobody led, over several trials."""
+    trials: Counter[str] = Counter()
+    for result in results:
+        notes = {fault.note.partition(";")[0] for fault in result.faults if fault.note.startswith(NO_LEADER)}
+        trials.update(notes if result.spec.nemesis is None else ())
+    return [f"When a fault was due in {plural(count, 'trial')}, {note}." for note, count in sorted(trials.items())]
+
+
+def _clients_cut_off(results: Sequence[Result]) -> Iterable[str]:
+    """A partition that is aimed at servers loses these clients' requests too, which few readers expect."""
+    counts, totals = [], set()
+    for result in results:
+        for fault in result.faults if result.spec.nemesis is None else ():
+            if fault.clients_cut_off and not any(node.startswith("c") for node in fault.targets):
+                counts.append(fault.clients_cut_off)
+                totals.add(result.spec.workload.clients)
+    if counts:
+        subject = "A partition" if len(counts) == 1 else f"{len(counts):,} partitions each"
+        number = " to ".join(map(str, sorted({min(counts), max(counts)})))
+        clients = plural(max(totals), "client") if len(totals) == 1 else "the clients"
+        yield f"{subject} also cut off {number} of {clients}. To cut off none, add 'clients connected' to the fault."
 
 
 def _idle_nemesis(results: Sequence[Result]) -> Iterable[str]:

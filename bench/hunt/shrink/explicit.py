@@ -13,8 +13,9 @@ import msgspec
 
 from ...faults import spec
 from ...faults.load import injected
-from ...faults.notation import parse_fault
+from ...faults.notation import format_links, parse_fault
 from ...faults.spec import AnyFault, FaultRecord
+from ...faults.targets import named_links
 from ...history import NIL, History
 from ...history.history import READ, WRITE
 from ...trial import Trial
@@ -67,6 +68,10 @@ def _exactly(record: FaultRecord, live: bool) -> list[AnyFault]:
             return [spec.Cut(at=fault.at, links=record.links, length=length)]
         case spec.Cut():
             return [msgspec.structs.replace(fault, links=record.links or fault.links)]
+        case spec.SlowLink() | spec.LossyLink() if links := named_links(fault):
+            nodes = dict(record.roles)
+            between = [(nodes.get(source, source), nodes.get(target, target)) for source, target in links]
+            return [msgspec.structs.replace(fault, target=format_links(between))] if record.targets else []
         case spec.PowerLoss() | spec.RollingRestart() | spec.RetryStorm():
             return [fault]
         case spec.Membership():

@@ -17,7 +17,9 @@ import msgspec
 
 from ...errors import UsageError
 from ...faults import spec
+from ...faults.notation import format_links
 from ...faults.spec import AnyFault
+from ...faults.targets import named_links
 from ...network.latency import Constant, mean_of
 from ...network.spec import Network
 from ...trial import ServiceTimes, Trial
@@ -243,9 +245,10 @@ def _until(trial: Trial, end: int) -> Trial:
 
 def _renamed(fault: AnyFault, names: dict[str, str]) -> AnyFault | None:
     """The fault with renamed nodes; None if its nodes were removed."""
-    if isinstance(fault, spec.Cut):
-        links = tuple((names.get(a, a), names.get(b, b)) for a, b in fault.links if names.get(a, a) and names.get(b, b))
-        return msgspec.structs.replace(fault, links=links) if links else None
+    if named := named_links(fault):
+        links = tuple((names.get(a, a), names.get(b, b)) for a, b in named if names.get(a, a) and names.get(b, b))
+        changes = {"links": links} if isinstance(fault, spec.Cut) else {"target": format_links(links)}
+        return msgspec.structs.replace(fault, **changes) if links else None
     target = getattr(fault, "target", None)
     if target is None:
         return fault

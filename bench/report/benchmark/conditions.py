@@ -20,7 +20,7 @@ from ...units import plural
 from ...workload.spec import Workload
 from .. import live, model, sharing, single_trial
 from ..differences import differences
-from ..schedule import remarks
+from ..schedule import remarks, without_leader
 from ..setup import differing_loads, faults_text, network_text, operations_text, placements
 from ..skipped import skipped_text
 from . import disturbance
@@ -76,7 +76,7 @@ def cautions(result: SweepResult, groups: Sequence[Group], measures: Sequence[Me
         said.append(f"In {plural(kept, 'trial')}, {KEPT_CONNECTING}.")
     if unproven := [each.unproven for each in counted if each.unproven]:
         said.append(f"The verdict of {plural(len(unproven), 'trial')} is unknown: {unproven[0]}.")
-    said += remarks(counted)
+    said += [*remarks(counted), *without_leader(counted)]
     said += versions_differ(row.result for row in result.rows)
     return said + [f"{kind}: {plural(len(cases), 'trial')}. For {cases[0]}." for kind, cases in kinds.items()]
 

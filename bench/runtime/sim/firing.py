@@ -14,7 +14,7 @@ from protocols.family import Family
 
 from ...faults.notation import format_fault
 from ...faults.spec import AnyFault, FaultRecord, carried_out
-from ...faults.targets import WORDS, is_role, resolve, taken, words_of
+from ...faults.targets import AT_RANDOM, WORDS, needs_leader, resolve, taken, words_of
 from .machine import Machine
 from .world import World
 
@@ -47,6 +47,7 @@ class Firing:
         self.over = False
         self.origin = 0
         self._followers: dict[str, str] = {}
+        self._note = ""  # for the record of the fault that is firing
 
     def schedule(self, fault: AnyFault) -> None:
         """Fire it at its time."""
@@ -92,6 +93,7 @@ class Firing:
         if self.over:
             return
         carried_out(self, "_", fault)(fault)
+        self._note = ""
 
     def _found(self, fault: AnyFault) -> dict[str, list[str]]:
         """The nodes that each word of a fault means now."""
@@ -104,13 +106,17 @@ class Firing:
         world = self.world
         if target in world.machines and target not in WORDS:  # as in the many crashes of a loop
             return [world.machines[target]]
+        leader = None
+        if self.family.leader is not None and needs_leader(target, self._followers):
+            leader = self.leader()
+            self._note = AT_RANDOM if leader is None else ""
         names = resolve(
             target,
             rng=self.rng,
             servers=[machine.name for machine in world.servers],
             clients=[machine.name for machine in world.clients],
             up=[machine.name for machine in world.machines.values() if machine.engine is not None],
-            leader=self.leader() if is_role(target) else None,
+            leader=leader,
             zones=self.zones,
             followers=self._followers,
             avoid=avoid,
@@ -134,9 +140,11 @@ class Firing:
                 "start": self.world.now,
                 "end": None,
                 "detail": detail,
+                "note": self._note,
                 **noted,
             }
         )
+        self._note = ""
         if self.world.trace is not None:
             for name in targets or ("",):
                 self.world.note("fault", name, "", tag, detail=detail)

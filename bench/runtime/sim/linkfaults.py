@@ -10,7 +10,16 @@ from protocols.family import Liar, find_lie
 
 from ...faults import spec
 from ...faults.spec import AnyFault
-from ...faults.targets import links_between, links_of, partition_groups, roles_of
+from ...faults.targets import (
+    Found,
+    clients_cut_off,
+    ends_of,
+    links_between,
+    links_of,
+    named_links,
+    partition_links,
+    roles_of,
+)
 from ...network.latency import sampler
 from .firing import Firing
 from .link import Link
@@ -45,22 +54,17 @@ class LinkFaults(Firing):
             self._sever(fault, [], pairs, fault.length, roles=roles_of(found))
 
     def _partition(self, fault: spec.Partition) -> None:
-        machines = self._machines(fault.target)
-        pairs = partition_groups(
-            fault.shape,
-            [machine.name for machine in machines],
-            [machine.name for machine in self.world.servers],
-            [machine.name for machine in self.world.clients],
-            self.rng,
-        )
-        self._sever(fault, machines, sorted(pairs), fault.length)
+        self._split(fault, [machine.name for machine in self.world.clients])
 
     def split_servers(self, fault: spec.Partition) -> None:
         """A partition among the servers only; clients still reach all of them."""
+        self._split(fault, [])
+
+    def _split(self, fault: spec.Partition, clients: list[str]) -> None:
         machines = self._machines(fault.target)
-        servers = [machine.name for machine in self.world.servers]
-        pairs = partition_groups(fault.shape, [machine.name for machine in machines], servers, [], self.rng)
-        self._sever(fault, machines, sorted(pairs), fault.length)
+        names, servers = ([machine.name for machine in each] for each in (machines, self.world.servers))
+        pairs = partition_links(fault, names, servers, clients, self.rng)
+        self._sever(fault, machines, pairs, fault.length, clients_cut_off=clients_cut_off(pairs, names, servers))
 
     def _retry_storm(self, fault: spec.RetryStorm) -> None:
         pairs = []
@@ -69,14 +73,21 @@ class LinkFaults(Firing):
                 pairs += [(client.name, server.name), (server.name, client.name)]
         self._sever(fault, list(self.world.clients), pairs, fault.length)
 
-    def _links_of(self, machines: list[Machine]) -> list[Link]:
+    def _links_of(self, fault: spec.SlowLink | spec.LossyLink) -> tuple[list[Machine], list[Link], Found]:
+        """The targets of a fault, its links, and what the ends mean of the links that it names."""
         world = self.world
-        pairs = links_of(*([machine.name for machine in each] for each in (machines, world.servers, world.clients)))
-        return [world.link(world.machines[source], target) for source, target in pairs]
+        found: Found = {}
+        if named_links(fault):
+            found = self._found(fault)
+            pairs = links_between(fault, found)
+            machines = [world.machines[name] for name in ends_of(pairs)]
+        else:
+            machines = self._machines(fault.target)
+            pairs = links_of(*([machine.name for machine in each] for each in (machines, world.servers, world.clients)))
+        return machines, [world.link(world.machines[source], target) for source, target in pairs], found
 
     def _slow_link(self, fault: spec.SlowLink) -> None:
-        machines = self._machines(fault.target)
-        links = self._links_of(machines)
+        machines, links, found = self._links_of(fault)
         extra = sampler(fault.extra, self.rng)
         for link in links:
             link.extra.append(extra)
@@ -85,13 +96,15 @@ class LinkFaults(Firing):
             for link in links:
                 link.extra.remove(extra)
 
-        self._record(fault, machines, fault.length, undo)
+        self._record(fault, machines, fault.length, undo, roles=roles_of(found))
 
     def _lossy_link(self, fault: spec.LossyLink) -> None:
-        machines = self._machines(fault.target)
-        self._lose(fault, machines, self._links_of(machines), (fault.loss, fault.duplication))
+        machines, links, found = self._links_of(fault)
+        self._lose(fault, machines, links, (fault.loss, fault.duplication), roles=roles_of(found))
 
-    def _lose(self, fault: AnyFault, machines: list[Machine], links: list[Link], odds: tuple[float, float]) -> None:
+    def _lose(
+        self, fault: AnyFault, machines: list[Machine], links: list[Link], odds: tuple[float, float], **noted: Any
+    ) -> None:
         for link in links:
             link.lossy.append(odds)
             link.settle()
@@ -101,7 +114,7 @@ class LinkFaults(Firing):
                 link.lossy.remove(odds)
                 link.settle()
 
-        self._record(fault, machines, fault.length, undo)  # type: ignore[union-attr]
+        self._record(fault, machines, fault.length, undo, **noted)  # type: ignore[union-attr]
 
     def _send_omission(self, fault: spec.SendOmission) -> None:
         self._omit(fault, sending=True)

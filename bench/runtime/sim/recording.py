@@ -7,6 +7,8 @@ from dataclasses import dataclass, field
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
+import msgspec
+
 from ...checkers.verdict import Verdict
 from ...faults.load import with_load_changes
 from ...faults.spec import FaultRecord
@@ -141,14 +143,5 @@ def _shifted_verdict(verdict: Verdict, start: int) -> Verdict:
 
 
 def _shifted_record(record: FaultRecord, start: int) -> FaultRecord:
-    return FaultRecord(
-        kind=record.kind,
-        targets=record.targets,
-        start=record.start - start,
-        end=None if record.end is None else record.end - start,
-        detail=record.detail,
-        links=record.links,
-        damage=record.damage,
-        cut_a_message=record.cut_a_message,
-        roles=record.roles,
-    )
+    end = None if record.end is None else record.end - start
+    return msgspec.structs.replace(record, start=record.start - start, end=end)

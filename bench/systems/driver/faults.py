@@ -14,13 +14,17 @@ from random import Random
 from typing import TYPE_CHECKING, Any
 
 from ...faults.notation import format_fault, tag_of
-from ...faults.spec import MOST_LINKS, Action, ClockJump, Crash, Cut, FaultRecord, Pause, RetryStorm
+from ...faults.spec import MOST_LINKS, Action, ClockJump, Crash, Cut, FaultRecord, Partition, Pause, RetryStorm
 from ...faults.targets import (
+    AT_RANDOM,
     HOST,
     NO_LEADER,
     Found,
+    clients_cut_off,
+    ends_of,
     is_role,
     links_between,
+    named_links,
     resolve,
     roles_of,
     taken,
@@ -29,13 +33,12 @@ from ...faults.targets import (
 )
 from ...runtime.ray.driver.distance import ahead_of, earliest
 from ...runtime.ray.machine.hostclock import monotonic_ns
-from ...runtime.ray.orders import LinkTrouble
 from ..declared.layout import LEADER
 from ..interface import Refused
 from ..processes.timed import due_at
 from .between import Possible
 from .generators import RemoteClient
-from .linkfaults import LinkFault, Troubles, is_client, of_hosts, together, troubles_of
+from .linkfaults import LinkFault, Troubles, is_client, of_hosts, together, trouble_of, troubles_of
 from .nodes import Connection, Member
 from .power import Outage, powerless
 
@@ -188,13 +191,13 @@ class Injector:
         group = self._run.group
         found = await self._targets(fault)
         if not self._over:
-            hit = [name for name in found if name in self._up and await group.jump_clock(name, fault.offset)]
+            hit = [name for name in found if name in self._up(fault) and await group.jump_clock(name, fault.offset)]
             record = self._record(fault, tuple(hit))
             record["end"] = record["start"]
 
     async def _act(self, fault: Action) -> None:
         """Carry out an action at those targets that run. One that is declined has hit nobody."""
-        found = tuple(name for name in await self._targets(fault) if name in self._up)
+        found = tuple(name for name in await self._targets(fault) if name in self._up(fault))
         if self._over:
             return
         record = self._record(fault, found)
@@ -212,28 +215,30 @@ class Injector:
 
     async def _hinder(self, fault: LinkFault) -> None:
         """Cut links, slow them down, or lose what is sent over them."""
-        targets: tuple[str, ...] = ()
-        if isinstance(fault, RetryStorm):
-            targets = self._reached
-        elif not isinstance(fault, Cut):
-            targets = await self._targets(fault)
         layout = self._run.layout
         found: dict[str, tuple[str, ...]] = {}
         troubles: Troubles
-        if isinstance(fault, Cut):
+        cut_off = 0
+        if isinstance(fault, Cut) or named_links(fault):
             for word in words_of(fault):
                 found[word] = await self._nodes_of(word, fault, found)
-            troubles = dict.fromkeys(links_between(fault, found), LinkTrouble(cut=True))
+            troubles = dict.fromkeys(links_between(fault, found), trouble_of(fault))
             if not troubles:
                 return
+            targets = () if isinstance(fault, Cut) else tuple(ends_of(troubles))
         else:  # a network knows hosts, not the processes on them
+            targets = self._reached if isinstance(fault, RetryStorm) else await self._targets(fault)
             hosts = tuple(dict.fromkeys(map(layout.host_of, targets)))
-            troubles = of_hosts(troubles_of(fault, hosts, layout.hosts, self._reached, self._rng), layout)
+            between_hosts = troubles_of(fault, hosts, layout.hosts, self._reached, self._rng)
+            if isinstance(fault, Partition):
+                cut_off = clients_cut_off(between_hosts, hosts, layout.hosts)
+            troubles = of_hosts(between_hosts, layout)
         if self._over:
             return
         cut = tuple(pair for pair, trouble in troubles.items() if trouble.cut)
         number = len(self.records)
         record = self._record(fault, targets, links=cut if len(cut) <= MOST_LINKS else (), roles=roles_of(found))
+        record["clients_cut_off"] = cut_off
         self._troubles[number] = troubles
         await self._impose()
         if number in self._troubles:  # else it was healed meanwhile, and has its end
@@ -252,18 +257,20 @@ class Injector:
         found = await self._targets(fault)
         ahead = self._ahead(fault)
         await self._until(fault.at - ahead)
-        targets = tuple(name for name in self._up if name in found)
-        if isinstance(fault, Crash):
-            away, length = self._down, fault.down
-        else:
-            away, length = self._paused, fault.length
+        length = fault.down if isinstance(fault, Crash) else fault.length
         async with self._signals:
             if self._over:
                 return
+            targets = tuple(name for name in self._up(fault) if name in found)
+            if spared := sorted(self._starting.intersection(found)):
+                self._notes[format_fault(fault)] = f"it spared {', '.join(spared)}, which had not finished restarting"
             number, record = len(self.records), self._record(fault, targets)
             due = ahead and self._due(fault.at)
-            away.update(targets)
-            hit = await self._signal("kill" if away is self._down else "pause", targets, due)
+            if isinstance(fault, Crash):
+                self._mark_down(targets)
+            else:
+                self._paused.update(targets)
+            hit = await self._signal("kill" if isinstance(fault, Crash) else "pause", targets, due)
             for target in targets:
                 self._held[target].add(number)
             if due:
@@ -277,6 +284,13 @@ class Injector:
         end = record["start"] + length
         await self._until(end - ahead)
         await self._release(number, ahead and self._due(end))
+
+    def _mark_down(self, nodes: Collection[str]) -> None:
+        """Note that these nodes are killed. That ends their pauses, which therefore do not delay the restart."""
+        self._down.update(nodes)
+        self._paused.difference_update(nodes)
+        for name in nodes:
+            self._held[name].clear()
 
     async def _date(self, record: dict[str, Any], hit: Callable[[], Awaitable[int]]) -> None:
         try:
@@ -292,11 +306,9 @@ class Injector:
                 return
             targets = tuple(name for name in members if name not in self._down)
             number, record = len(self.records), self._record(fault, targets)
+            self._mark_down(targets)
             for name in targets:
                 await self._nodes[name].kill()
-                self._paused.discard(name)
-                self._down.add(name)
-                self._held[name].clear()
             record["start"] = await self._took_effect(targets, record["start"])
             for name in members:
                 self._held[name].add(number)
@@ -355,22 +367,21 @@ class Injector:
         if bare != "leader" and is_role(bare) and bare not in (*self._followers, *layout.targets):
             leader = found["leader"][0] if found.get("leader") else await self._run.group.leader()
             if leader is None:
-                self._notes[format_fault(fault)] = f"{NO_LEADER}, so the target was chosen at random"
+                self._notes[format_fault(fault)] = AT_RANDOM
             servers = layout.peers(leader or servers[0]) or servers  # no Sentinel, router or other shard
         elif bare == "leader" or bare.startswith(LEADER):
-            leader = await self._leader(bare.partition(":")[2])
+            leader = await self._leader(bare.partition(":")[2], fault)
             if leader is None:
-                self._notes[format_fault(fault)] = f"{NO_LEADER}, so no server was hit"
                 return ()
             return layout.sharing(leader) if bare != word else (leader,)
         elif word in layout.targets:
-            return layout.resolve(word, self._up, self._rng)
+            return layout.resolve(word, self._up(fault), self._rng)
         return resolve(
             word,
             rng=self._rng,
             servers=servers,
             clients=self._run.clients,
-            up=self._up,
+            up=self._up(fault),
             leader=leader,
             zones=self._zones,
             shares=layout.sharing,
@@ -378,17 +389,21 @@ class Injector:
             avoid=taken(found),
         )
 
-    async def _leader(self, shard: str) -> str | None:
+    async def _leader(self, shard: str, fault: Possible) -> str | None:
         until = time.monotonic() + max(LEADERLESS_S, self._run.failover_s)
-        while (leader := await self._run.group.leader(shard)) not in self._up:
+        while (leader := await self._run.group.leader(shard)) not in self._up(fault):
             if time.monotonic() >= until:
+                self._notes[format_fault(fault)] = f"{NO_LEADER}, so no server was hit"
                 return None
+            self._notes[format_fault(fault)] = f"{NO_LEADER}, so the fault waited for one"
             await asyncio.sleep(0.05)
         return leader
 
-    @property
-    def _up(self) -> list[str]:
-        away = self._down | self._paused | self._starting
+    def _up(self, fault: Possible) -> list[str]:
+        """The nodes that a fault can hit. Paused ones are among them, unless it needs an answer of its target."""
+        away = self._down | self._starting
+        if isinstance(fault, Action | ClockJump):
+            away |= self._paused
         return [node for node in self._nodes if node not in away]
 
 

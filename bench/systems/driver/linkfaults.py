@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from random import Random
 
 from ...faults.spec import AnyFault, Cut, LossyLink, Partition, RetryStorm, SlowLink
-from ...faults.targets import links_of, partition_groups
+from ...faults.targets import links_of, named_links, partition_links
 from ...runtime.ray.orders import LinkTrouble
 from ..declared.layout import Layout
 from ..proxy.links import Pair
@@ -23,9 +23,9 @@ def is_client(node: str) -> bool:
 
 def hits_members(fault: AnyFault, members: int) -> bool:
     """Whether it hits links between members."""
+    if links := named_links(fault):
+        return any(not is_client(source) and not is_client(target) for source, target in links)
     match fault:
-        case Cut(links=links):
-            return any(not is_client(source) and not is_client(target) for source, target in links)
         case Partition(shape="isolate" | "one-way", target=target) | SlowLink(target=target) | LossyLink(target=target):
             return members > 1 and not is_client(target)
         case Partition():
@@ -35,28 +35,35 @@ def hits_members(fault: AnyFault, members: int) -> bool:
 
 def hits_clients(fault: AnyFault) -> bool:
     """Whether it hits links between members and clients."""
-    if isinstance(fault, Cut):
-        return any(is_client(source) or is_client(target) for source, target in fault.links)
+    if links := named_links(fault):
+        return any(is_client(source) or is_client(target) for source, target in links)
+    if isinstance(fault, Partition):
+        return fault.clients == "random"
     return isinstance(fault, LinkFault)
+
+
+def trouble_of(fault: LinkFault) -> LinkTrouble:
+    """What a fault does to each link that it hits."""
+    match fault:
+        case SlowLink(extra=extra):
+            return LinkTrouble(extra=(extra,))
+        case LossyLink(loss=loss):
+            return LinkTrouble(loss=loss)
+    return LinkTrouble(cut=True)
 
 
 def troubles_of(
     fault: LinkFault, targets: Collection[str], servers: Sequence[str], clients: Sequence[str], rng: Random
 ) -> Troubles:
     """What a fault does to which links; ``clients`` is empty if they are out of its reach."""
-    what = LinkTrouble(cut=True)
     match fault:
-        case Partition(shape=shape):
-            pairs: Iterable[Pair] = sorted(partition_groups(shape, tuple(targets), servers, clients, rng))
-        case Cut(links=links):
-            pairs = links
+        case Partition():
+            pairs: Iterable[Pair] = partition_links(fault, tuple(targets), servers, clients, rng)
         case RetryStorm():
             pairs = links_of(clients, servers, clients)
-        case SlowLink(extra=extra):
-            pairs, what = links_of(tuple(targets), servers, clients), LinkTrouble(extra=(extra,))
-        case LossyLink(loss=loss):
-            pairs, what = links_of(tuple(targets), servers, clients), LinkTrouble(loss=loss)
-    return dict.fromkeys(pairs, what)
+        case _:
+            pairs = named_links(fault) or links_of(tuple(targets), servers, clients)
+    return dict.fromkeys(pairs, trouble_of(fault))
 
 
 def of_hosts(troubles: Troubles, layout: Layout) -> Troubles:

@@ -145,6 +145,7 @@ latencies = st.recursive(
     max_leaves=4,
 )
 FIELDS = {
+    "clients": st.sampled_from(["random", "connected"]),
     "daemon": st.sampled_from(["ntpd", "chrony-makestep"]),
     "poll": times,
     "smear": st.just(0) | st.integers(SECOND + 1, 2**53),

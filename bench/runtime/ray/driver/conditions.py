@@ -7,7 +7,7 @@ from typing import Any
 
 from ....faults import spec
 from ....faults.spec import AnyFault
-from ....faults.targets import links_between, links_of, partition_groups, roles_of
+from ....faults.targets import clients_cut_off, ends_of, links_between, links_of, named_links, partition_links, roles_of
 from .schedule import Schedule
 from .troubles import Pair
 
@@ -46,8 +46,9 @@ class ConditionFaults(Schedule):
     def _split(self, fault: spec.Partition, clients: tuple[str, ...]) -> None:
         names = self._names(fault.target)
         clients = clients or tuple(name for name in names if name in self.supervisor.clients)
-        pairs = partition_groups(fault.shape, names, list(self.supervisor.servers), list(clients), self.rng)
-        self._cut(fault, names, sorted(pairs), fault.length)
+        pairs = partition_links(fault, names, self.supervisor.servers, clients, self.rng)
+        self._cut(fault, names, pairs, fault.length)
+        self.records[-1]["clients_cut_off"] = clients_cut_off(pairs, names, self.supervisor.servers)
 
     def _fire_retry_storm(self, fault: spec.RetryStorm) -> None:
         clients, servers = self.supervisor.clients, self.supervisor.servers
@@ -58,12 +59,20 @@ class ConditionFaults(Schedule):
         return links_of(names, self.supervisor.servers, self.supervisor.exposed)
 
     def _fire_slow_link(self, fault: spec.SlowLink) -> None:
-        names = self._names(fault.target)
-        self._trouble_links(fault, names, self.troubles.extra, fault.extra, fault.length)
+        self._degrade(fault, self.troubles.extra, fault.extra)
 
     def _fire_lossy_link(self, fault: spec.LossyLink) -> None:
-        names = self._names(fault.target)
-        self._trouble_links(fault, names, self.troubles.lossy, fault, fault.length)
+        self._degrade(fault, self.troubles.lossy, fault)
+
+    def _degrade(self, fault: spec.SlowLink | spec.LossyLink, table: dict[Pair, list[Any]], what: Any) -> None:
+        """Hit the links that the fault names, or all links of its target."""
+        found = self._found(fault)
+        if named_links(fault):
+            pairs = links_between(fault, found)
+            self._trouble_links(fault, ends_of(pairs), table, what, fault.length, pairs)
+            self.records[-1]["roles"] = roles_of(found)
+        else:
+            self._trouble_links(fault, found[fault.target], table, what, fault.length)
 
     def _trouble_links(
         self,
@@ -132,7 +141,7 @@ class ConditionFaults(Schedule):
         self._counted(fault, self._names(fault.target), self.troubles.slow_disk, fault.extra, fault.length)
 
     def _fire_full_disk(self, fault: spec.FullDisk) -> None:
-        self._counted(fault, self._up(self._names(fault.target)), self.troubles.full, 1, fault.length)
+        self._counted(fault, self._names(fault.target), self.troubles.full, 1, fault.length)
 
     def _fire_clock_jump(self, fault: spec.ClockJump) -> None:
         names = self._names(fault.target)

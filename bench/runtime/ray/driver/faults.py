@@ -78,6 +78,11 @@ class Injector(ConditionFaults):
         if number >= 0:
             self._date(number, "end", booted)
             self._note_restart(number, victims)
+        if slowed := [name for name in victims if self.troubles.slow.get(name)]:  # a new process has full speed
+            self.at(booted, lambda: self._slow_again(slowed))
+
+    def _slow_again(self, names: list[str]) -> None:
+        self._set_speeds(self._up(names))
 
     def _note_restart(self, number: int, names: list[str]) -> None:
         """Record when Ray had restarted the processes, and that this was not at the scheduled time."""
@@ -230,7 +235,7 @@ class Injector(ConditionFaults):
 
     def _fire_slow_node(self, fault: spec.SlowNode) -> None:
         """Slow a node down. If such faults overlap, the largest factor applies; the factors do not multiply."""
-        names = self._up(self._names(fault.target))
+        names = self._names(fault.target)
         for name in names:
             self.troubles.slow.setdefault(name, []).append(fault.factor)
         start = self._set_speeds(names)

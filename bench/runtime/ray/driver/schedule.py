@@ -10,7 +10,7 @@ from typing import Any
 
 from ....faults.notation import format_fault
 from ....faults.spec import MOST_LINKS, PARTITIONS, SIM_ONLY, AnyFault, FaultRecord, carried_out
-from ....faults.targets import NO_LEADER, is_role, resolve, taken, words_of
+from ....faults.targets import AT_RANDOM, is_role, needs_leader, resolve, taken, words_of
 from ..machine.hostclock import monotonic_ns
 from .crew import Look
 from .supervisor import Supervisor
@@ -102,6 +102,7 @@ class Schedule:
                 respawned=None if record["respawned"] is None else record["respawned"] - start,
                 links=record["links"],
                 roles=record.get("roles", ()),
+                clients_cut_off=record.get("clients_cut_off", 0),
                 cut_a_message=number in cut_by if record["kind"] in PARTITIONS else None,
             )
             for number, record in enumerate(self.records)
@@ -126,7 +127,7 @@ class Schedule:
         if self.effects.due:  # the answers may have come late
             self.effects.aim(self.effects.due)
         if leader is None and self.supervisor.family.leader is not None:
-            self._note = f"{NO_LEADER}, so the target was chosen at random"
+            self._note = AT_RANDOM
         return leader
 
     def _found(self, fault: AnyFault) -> dict[str, list[str]]:
@@ -142,7 +143,7 @@ class Schedule:
         return self._resolve(target, self._leader() if self._needs_leader(target) else None)
 
     def _needs_leader(self, word: str) -> bool:
-        return is_role(word) and word not in self._followers
+        return needs_leader(word, self._followers)
 
     def _resolve(self, target: str, leader: str | None, avoid: Collection[str] = ()) -> list[str]:
         supervisor = self.supervisor
