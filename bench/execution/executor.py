@@ -67,6 +67,15 @@ class Executor(ABC):
     def collect(self, timeout_s: float) -> list[Done]:
         """What has finished; waits up to ``timeout_s`` for the first."""
 
+    def withdraw(self) -> list[Tag]:
+        """Give back the trials that still wait for their turn, if it can."""
+        return []
+
+    def occupied_s(self, tag: Tag) -> float | None:
+        """How long a trial of the last :meth:`collect` kept its worker busy; None if that was not timed."""
+        del tag
+        return None
+
     def remarks(self) -> list[str]:
         """What went wrong and was repaired since the last call, for people."""
         return []

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import logging
 import multiprocessing
+import time
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import ExitStack, closing, suppress
@@ -112,6 +113,7 @@ class _Job:
     demand: Demand = NOTHING
     reservation: Reservation | None = None
     overtaken: int = 0
+    began: float = 0.0
 
 
 @dataclass
@@ -155,6 +157,7 @@ class Lanes(Executor):
         self._waiting: list[_Job] = []
         self._lanes: dict[Connection, _Lane] = {}
         self._floors: dict[tuple[str, bool], Floor | None] = {}
+        self._occupied_s: dict[Tag, float] = {}
         self._deaths = 0
         self._ending: list[Any] = []  # the processes of lanes that were idle for too long
 
@@ -242,7 +245,7 @@ class Lanes(Executor):
         for earlier in self._waiting[: self._waiting.index(job)]:
             earlier.overtaken += 1
         self._waiting.remove(job)
-        job.reservation = reservation
+        job.reservation, job.began = reservation, time.monotonic()
         self._lanes[pipe] = _Lane(self._lanes[pipe].process, job, machines, job.demand)
         order = Order(job.trial)
         if self._trials is not None:
@@ -270,6 +273,7 @@ class Lanes(Executor):
         gcs.require()
         self._hand_out()
         done: list[Done] = []
+        self._occupied_s.clear()
         for pipe in wait(list(self._lanes), timeout_s):
             assert isinstance(pipe, Connection)
             lane = self._lanes[pipe]
@@ -280,7 +284,17 @@ class Lanes(Executor):
             if self._trials is not None and job.reservation is not None:
                 self._trials.session.reservations.give_back(job.reservation)
             done.append((job.tag, answer))
+            self._occupied_s[job.tag] = time.monotonic() - job.began
         return done
+
+    def withdraw(self) -> list[Tag]:
+        """See :class:`Executor`."""
+        waiting, self._waiting = self._waiting, []
+        return [job.tag for job in waiting]
+
+    def occupied_s(self, tag: Tag) -> float | None:
+        """See :class:`Executor`. That includes starting its lane, and checking its history."""
+        return self._occupied_s.get(tag)
 
     def _answer(self, pipe: Connection) -> Answer | Lost:
         """What a lane has to say. Its trial is lost if it failed because a machine or the lane itself died."""
@@ -385,6 +399,16 @@ class Live(Executor):
         self._open.difference_update(tag for tag, _ in done)
         self.workers = self._now.workers
         return done
+
+    def withdraw(self) -> list[Tag]:
+        """See :class:`Executor`."""
+        tags = self._now.withdraw()
+        self._open.difference_update(tags)
+        return tags
+
+    def occupied_s(self, tag: Tag) -> float | None:
+        """See :class:`Executor`."""
+        return self._now.occupied_s(tag)
 
     def remarks(self) -> list[str]:
         """See :class:`Executor`."""

@@ -40,14 +40,19 @@ class _Task(Generic[T]):
     encoded: bytes
     began: float = 0.0
     reruns: int = 0
+    occupied_s: float | None = None
 
 
 def _run_tasks(
-    take: Callable[[int], _Task[T] | None], executor: Executor, started: Callable[[T], None] = lambda _: None
+    take: Callable[[int], _Task[T] | None],
+    executor: Executor,
+    started: Callable[[T], None] = lambda _: None,
+    withdrawn: Callable[[], list[Tag]] = list,
 ) -> Iterator[list[tuple[_Task[T], Answer]]]:
     """Submit tasks, and yield batches of finished ones until none is running and ``take`` has no more.
 
-    ``take`` receives the number of running tasks, and returns the next task or None.
+    ``take`` receives the number of running tasks, and returns the next task or None. ``withdrawn`` returns the tasks
+    that it has just taken back from the executor.
     """
     running: dict[Tag, _Task[T]] = {}
     tags = itertools.count()
@@ -57,6 +62,8 @@ def _run_tasks(
             executor.submit(tag, task.encoded)
             task.began = time.monotonic()
             started(task.item)
+        for unstarted in withdrawn():
+            del running[unstarted]
         if not running:
             return
         finished = []
@@ -66,6 +73,7 @@ def _run_tasks(
                 task.reruns += 1
                 executor.submit(ended, task.encoded)
             else:
+                task.occupied_s = executor.occupied_s(ended)
                 finished.append((running.pop(ended), answer.answer if isinstance(answer, Lost) else answer))
         yield finished
 
@@ -166,8 +174,14 @@ class Runner(Generic[J]):
             active.wanted = plan.wanted() or 0
             return _Task((key, job), msgspec.json.encode(job.trial))
 
+        def withdrawn() -> list[Tag]:
+            # A trial may wait longer than was expected when it was submitted, as when other work holds the CPUs.
+            tags = active.withdraw() if queue.is_too_late() else []
+            queue.give_up(len(tags))
+            return tags
+
         try:
-            for finished in _run_tasks(take, active, lambda item: started(item[1])):
+            for finished in _run_tasks(take, active, lambda item: started(item[1]), withdrawn):
                 rows = [(task.item[1], self._row(task, answer, active)) for task, answer in finished]
                 self.recorder.add([row for _, row in rows])
                 self._finished(rows)
@@ -186,7 +200,8 @@ class Runner(Generic[J]):
         else:
             result = msgspec.json.decode(answer, type=Result)
             # With one slot no trial waits in a queue, so it is timed here, which includes starting its actors.
-            self.took[job.trial.runtime].add(time.monotonic() - task.began if executor.slots == 1 else result.took_s)
+            took_s = time.monotonic() - task.began if executor.slots == 1 else task.occupied_s or result.took_s
+            self.took[job.trial.runtime].add(took_s)
         return self.recorder.row(key, job, msgspec.structs.replace(result, reruns=task.reruns))
 
 
@@ -200,6 +215,7 @@ class _Queue(Generic[J]):
     def __init__(self, plan: Plan[J], recorder: Recorder, budget: Budget, expected_s: Callable[[Trial], float]) -> None:
         self._plan, self._recorder, self._budget, self._expected_s = plan, recorder, budget, expected_s
         self._next: tuple[str, J] | None = None
+        self._latest: Trial | None = None
         self._taken = 0
         self.over_budget = 0
 
@@ -223,7 +239,19 @@ class _Queue(Generic[J]):
         """Remove the job that is ready, and return its key and the job."""
         found, self._next = self._next, None
         assert found is not None
+        self._latest = found[1].trial
         return found
+
+    def is_too_late(self) -> bool:
+        """Return whether a trial like the last one would end after the budget, even if it started now."""
+        if self._latest is None or self._budget.least:  # the trials that wait may be exempt
+            return False
+        return time.monotonic() + self._expected_s(self._latest) > self._budget.ends
+
+    def give_up(self, count: int) -> None:
+        """Count jobs that were handed out but will not run. No further job starts then."""
+        if count:
+            self.over_budget = count + (self.over_budget or self._plan.wanted() or 0)
 
 
 def estimate_live_s(trial: Trial) -> float:

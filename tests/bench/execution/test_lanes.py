@@ -14,6 +14,7 @@ from bench.execution.executor import Done
 from bench.execution.parallel_live import IDLE_ROUNDS, Lanes, Live, _Job, _Lane
 from bench.execution.plan import Job, Listed
 from bench.runtime.ray.driver.placements import demand_of
+from bench.sweep.race import Race
 from bench.trial import Trial
 
 from ..sweep import fake
@@ -96,6 +97,29 @@ def test_waiting_trials_do_not_outlast_a_budget(monkeypatch: pytest.MonkeyPatch)
     plan = Listed(Job(trial, {}) for trial in trials)
     runner.Runner(mock.Mock(done={}, version="v"), lambda _: None, print).run(plan, lambda: lanes, runner.Budget(30))
     assert lanes.now == 30
+
+
+@pytest.mark.parametrize(("budget_s", "ends_s"), [(15, 10), (35, 30)])
+def test_a_race_side_by_side_keeps_its_budget(monkeypatch: pytest.MonkeyPatch, budget_s: int, ends_s: int) -> None:
+    """A trial says that it took a second, but starting and checking it keep its lane busy for ten."""
+    lanes, clock, rows = Unstarted(2, bundle=mock.Mock()), mock.Mock(return_value=0.0), list[Any]()
+
+    def wait(pipes: list[Any], timeout_s: float) -> list[Any]:
+        clock.return_value += 10
+        for pipe in pipes:
+            pipe.recv.return_value = msgspec.json.encode(fake.result(job.trial, took_s=1.0)), False, set()
+        return pipes
+
+    for module in (runner, parallel_live):
+        monkeypatch.setattr(module, "time", SimpleNamespace(monotonic=clock))
+    monkeypatch.setattr(runner, "stop_on_sigterm", lambda: None)
+    monkeypatch.setattr(parallel_live, "wait", wait)
+    monkeypatch.setattr(parallel_live, "Connection", mock.Mock)
+    job = Job(Trial(protocol="raft", runtime="ray", duration=10**9), {})
+    race = Race(Listed([job] * 4), lambda: Listed([job] * 4))
+    running = runner.Runner(mock.Mock(done={}, version="v"), rows.extend, print)
+    left = running.run(race, lambda: lanes, runner.Budget(budget_s))
+    assert (clock(), len(rows), left) == (ends_s, 2 * ends_s / 10, 2)
 
 
 @pytest.mark.parametrize(("cpus", "most", "trials"), [(2, 16, 1), (48, 16, 12), (128, 16, 16), (128, 2, 2)])
