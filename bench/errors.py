@@ -55,6 +55,14 @@ class HarnessError(Exception):
         self.history = history
 
 
+def overlong_path(error: BaseException) -> str | None:
+    """One sentence if the error means that a path is longer than Linux allows; otherwise None."""
+    if not isinstance(error, OSError) or error.errno != errno.ENAMETOOLONG:
+        return None
+    path = str(error.filename)
+    return f"the path {path[:60]}... is too long, with {len(path):,} characters: at most 4,095 bytes, and 255 per name"
+
+
 def storage_failure(error: BaseException) -> str | None:
     """One sentence if the error means that a disk is full, read-only or closed to this user; otherwise None."""
     if not isinstance(error, OSError):

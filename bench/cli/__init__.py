@@ -16,7 +16,16 @@ from typing import Any
 
 import click
 
-from ..errors import EXIT_HARNESS, EXIT_USAGE, HarnessError, ProgramError, UsageError, storage_failure, unknown_name
+from ..errors import (
+    EXIT_HARNESS,
+    EXIT_USAGE,
+    HarnessError,
+    ProgramError,
+    UsageError,
+    overlong_path,
+    storage_failure,
+    unknown_name,
+)
 from ..literal import escaped_output, one_line
 from ..uris import redacted
 from ..version import __version__
@@ -147,6 +156,8 @@ class Bench(click.Group):
         except MemoryError:
             code = _say("out of memory: this input is within the limits, but too large for this machine", EXIT_HARNESS)
         except Exception as error:
+            if sentence := overlong_path(error):
+                return _say(one_line(sentence), EXIT_USAGE)
             if sentence := storage_failure(error):
                 return _say(sentence, EXIT_HARNESS)
             traceback.print_exc()

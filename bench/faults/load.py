@@ -121,4 +121,5 @@ def _rate_at(at: int, rate: float, active: Sequence[LoadChange], ramp_ends: dict
         if isinstance(ramp, Ramp):
             first = ramp_ends.get(ramp.at, rate)
             rate = first + (ramp.rate - first) * (at - ramp.at) / ramp.length
-    return rate * math.prod(each.factor for each in active if isinstance(each, Surge))
+    rate *= math.prod(each.factor for each in active if isinstance(each, Surge))
+    return math.inf if math.isnan(rate) else rate  # an overflow times 0, which the limit on rates must still refuse

@@ -64,7 +64,7 @@ def opened(path: Path) -> Source:
     """
     if os.path.exists(path) and not path.is_file():
         raise UsageError(f"{path} is a folder, a pipe or a device: save the measurements in a file, and name that")
-    if not path.is_file():
+    if not os.path.isfile(path):  # Path.is_file raises if the name is too long
         near: list[str] = []
         with suppress(OSError):
             near = os.listdir(path.parent)

@@ -25,6 +25,8 @@ PRESETS: dict[str, tuple[tuple[str, float], ...]] = {
 }
 FUNCTIONS = ("read", "write", "cas", "delete")
 """What a mix may ask for. A history has a delete as a write of nil."""
+LEAST_RATE = 1e-100
+"""Far below any real rate. The gaps between arrivals, and a ramp's multiple of the rate, must not overflow."""
 DISTRIBUTIONS = ("uniform", "zipfian", "hotspot", "latest", "sequential")
 
 
@@ -135,6 +137,8 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
             raise UsageError("threads apply only to a closed loop: leave out either threads or the rate")
         if self.rate is not None and not self.rate > 0:
             raise UsageError(f"rate {self.rate:g} is out of range: operations per second, above 0")
+        if self.rate is not None and self.rate < LEAST_RATE:
+            raise UsageError(f"rate {self.rate:g} is out of range: at least {LEAST_RATE:g} operations per second")
         if self.keys < 1:
             raise UsageError(f"keys {self.keys} is out of range: at least 1")
         if self.distribution not in DISTRIBUTIONS:
@@ -190,7 +194,7 @@ class Workload(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=
                 raise unknown_name("function", function, known)
             if share < 0:
                 raise UsageError(f"the share of {function}, {share:g}, is negative")
-        if abs((total := sum(share for _, share in mix)) - 1) > 1e-6:
+        if not abs((total := sum(share for _, share in mix)) - 1) <= 1e-6:  # also refuses NaN
             raise UsageError(f"the shares of the workload's mix must sum to 1, not to {total:g}")
 
     def _other_kinds(self) -> list[Kind]:

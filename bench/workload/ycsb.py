@@ -168,9 +168,11 @@ class _File:
     def shares(self) -> dict[str, float]:
         """Of the operations that occur."""
         weights = {name: self.number(f"{name}proportion", default) for name, default in PROPORTIONS.items()}
-        if not (total := math.fsum(weights.values())):
+        if not (largest := max(weights.values())):
             raise UsageError(f"{self.path} asks for no operation: all its proportions are 0")
-        return {name: weight / total for name, weight in weights.items() if weight}
+        scaled = {name: weight / largest for name, weight in weights.items() if weight}  # or the sum may overflow
+        total = math.fsum(scaled.values())
+        return {name: weight / total for name, weight in scaled.items()}
 
     def mix(self, shares: Mapping[str, float]) -> dict[str, float]:
         functions = WITH_SCANS if "scan" in shares else FUNCTIONS

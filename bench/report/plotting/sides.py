@@ -14,6 +14,8 @@ LINEAR, LOG = SCALES = ("linear", "log")
 PER_SECOND = {"s": 1.0, "sec": 1.0, "seconds": 1.0, "ms": 1e3, "msec": 1e3, "milliseconds": 1e3}
 PER_SECOND |= {"µs": 1e6, "us": 1e6, "microseconds": 1e6, "min": 1 / 60, "minutes": 1 / 60}
 """The units of time that a label may name."""
+LARGEST = 1e100
+"""Of a limit. Matplotlib's arithmetic for margins and ticks overflows long before a float does."""
 _BRACKET = re.compile(r"[(\[]\s*([^()\[\]]+?)\s*[)\]]")
 _LIMIT = re.compile(r"([-+]?(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?)\s*([a-zµ%]*)")
 
@@ -71,6 +73,8 @@ def _limits(flag: str, text: str) -> tuple[float | None, float | None, str]:
         return seconds(parse_duration(match[1] + suffix, flag))
 
     low, high = value(found[0]) if ends[0] else None, value(found[-1]) if ends[1] else None
+    if any(end and not 1 / LARGEST <= abs(end) <= LARGEST for end in (low, high)):
+        raise UsageError(f"{flag} {text} is out of range: a limit is 0, or from {1 / LARGEST:g} to {LARGEST:g} in size")
     if low is not None and high is not None and low >= high:
         raise UsageError(f"{flag} {text} is empty: the first limit must be below the second")
     return low, high, {"": "", "%": "share"}.get(suffixes[0], "s")
