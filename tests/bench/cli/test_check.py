@@ -137,7 +137,9 @@ class TestVerdicts:
         assert bench("check", file, "--model", "bounded-staleness", "--stale-s", "0.0001").exit_code == 1
         assert bench("check", file, "--model", "bounded-staleness", "--stale-s", "1").exit_code == 0
         assert bench("check", file, "--model", "bounded-staleness", "--stale-k", "1").exit_code == 1
-        assert bench("check", file, "--model", "convergence").exit_code in (0, 1, 3)
+        assert bench("check", file, "--model", "convergence").exit_code == 1
+        fresh = jsonl(tmp_path / "fresh.jsonl", [*lines[:-1], {**lines[-1], "value": 2}])
+        assert bench("check", fresh, "--model", "convergence").exit_code == 0
 
     def test_keys_in_values(self, bench, tmp_path):
         """Jepsen's independent tests write ``[key, value]``."""

@@ -153,10 +153,11 @@ class TestShrink:
         live = msgspec.structs.replace(
             result, runtime="ray", spec=msgspec.structs.replace(result.spec, runtime="ray", liveness=100 * MS)
         )
-        done = bench("shrink", store.keep(live, record.history)[1])
-        assert done.exit_code in (0, 3), done.output
-        if done.exit_code == 0:
-            assert "became" in done.stdout
+        folder = store.keep(live, record.history)[1]
+        done = bench("shrink", folder)
+        assert done.exit_code == 0, done.output
+        assert len(load_script(str(folder / "scenario.py")).operations) < len(record.history) / 2
+        assert bench("run", folder / "scenario.py").exit_code == 1
 
     def test_ctrl_c_keeps_the_smallest_so_far(self, tmp_path, monkeypatch):
         monkeypatch.chdir(tmp_path)
