@@ -64,6 +64,13 @@ def sweep_of(runs: Sequence[str | Path | SweepResult]) -> SweepResult:
     return join([load(source_of(str(run))) if isinstance(run, str | Path) else run for run in runs])
 
 
+def _renaming(text: str, result: SweepResult) -> tuple[str, str]:
+    """The two names in ``OLD=NEW``. Both may contain ``=``, so OLD is the longest value of an axis that fits."""
+    values = {str(value).replace(" ", "") for point in result.description.points for value in point.values()}
+    splits = [(text[:at].strip(), text[at + 1 :].strip()) for at, letter in enumerate(text) if letter == "="]
+    return next((each for each in reversed(splits) if each[0].replace(" ", "") in values), splits[0])
+
+
 @verb("plot", HELP)
 @click.argument("runs", nargs=-1, required=True, metavar="RUN...")
 @option("What", "--kind", metavar="line|bar|heat|cdf|time", help="The kind of plot.  [default: follows the grid]")
@@ -124,10 +131,10 @@ def command(
         values[name] = f"{values[name]},{value}" if name in values else value
     if malformed := [each for each in label if "=" not in each[1:]]:
         raise UsageError(f"--label {malformed[0]!r} is malformed: write OLD=NEW, as in raft=Raft")
-    labels = {old.strip(): new.strip() for old, new in (each.split("=", 1) for each in label)}
+    result = sweep_of(runs)
+    labels = dict(_renaming(each, result) for each in label)
     styling = Styling(**{name: value for name, value in axes.items() if value}, labels=labels)
     request = Request(kind or "", x or "", names(y), names(by), values, statistic or "", step or "", styling)
-    result = sweep_of(runs)
     if publish_as is None:
         plot = requested(result, request)
         paper.save(paper.paper_figure(plot, inches), out)
