@@ -188,7 +188,8 @@ _OPTIONAL = (
     Metric(
         UNTIL_FAULT_END, "outage until a fault ended", NUMBER,
         "With a fault: 1 if the longest outage lasted until a fault ended, else 0. That fault must cover a tenth of "
-        "the outage. One that outlasts the load ends with it.",
+        "the outage. One that outlasts the load ends with it. It is 0 if most of the outage went into an election "
+        "that was won before the fault ended.",
         event=True,
     ),
     Metric(

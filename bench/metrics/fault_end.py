@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ..faults.spec import FaultRecord
 from ..trial import Result
 from ..units import seconds
 from .catalog import UNTIL_FAULT_END
@@ -26,10 +27,24 @@ def until_fault_end(result: Result, gap: Unavailability | None) -> dict[str, flo
     periods = [
         (seconds(each.start), result.duration_s if each.end is None else min(seconds(each.end), result.duration_s))
         for each in result.faults
-        if each.kind != "idle" and each.end != each.start
+        if each.kind != "idle"
+        and each.end != each.start
+        # A failover does nothing for a client that is cut off, so it excuses only the outage of all requests.
+        and not (length_s == result.unavailable_s and _failed_over(result, each, start_s, end_s))
     ]
     lasted = any(until <= end_s + 1e-9 and until - max(since, start_s) > least_s for since, until in periods)
     return {UNTIL_FAULT_END: float(lasted and is_outage(result, length_s))}
+
+
+def _failed_over(result: Result, fault: FaultRecord, start_s: float, end_s: float) -> bool:
+    """Whether most of an outage went into an election that another server won despite the fault.
+
+    Service was then about to resume, and it is a coincidence that the fault ended first.
+    """
+    since_s = max((start_s + end_s) / 2, seconds(fault.start))
+    until_s = result.duration_s if fault.end is None else seconds(fault.end)
+    elected = [each for each in result.leaders if start_s < each.at_s <= end_s]
+    return len(elected) == 1 and since_s < elected[0].at_s < until_s and elected[0].node not in fault.targets
 
 
 def served_after_fault(result: Result) -> bool:

@@ -22,7 +22,7 @@ from ..summary.sweeps import measures_of
 from ..units import plural
 from . import advice, capacity, model, single_trial
 from .basis import ALIKE, basis
-from .benchmark import conditions
+from .benchmark import conditions, disturbance
 from .benchmark.table import scores_of
 from .conclusions import alike_by, knee_lines
 from .digest import MOST_ROWS, trial_digest
@@ -49,6 +49,7 @@ class Opening:
         all_scores: makes the table of the summary with all its rows.
         whole_note: the note of ``whole``.
         command: for an undecided answer, the command line that decides it.
+        doubts: the cautions that could change the answer, to which a terminal keeps; None if any of them could.
     """
 
     lead: str
@@ -63,6 +64,7 @@ class Opening:
     all_scores: Callable[[], Table] | None = field(default=None, compare=False, repr=False)
     whole_note: str = ""
     command: str = ""
+    doubts: tuple[str, ...] | None = None
 
     @classmethod
     def of(
@@ -98,11 +100,13 @@ class Opening:
             note = self.whole_note if self.whole else self.note  # a terminal shows all rows
             lines = textwrap.wrap(one_line(note), terminal_width(), initial_indent=GAP, subsequent_indent=GAP)
             parts.append("\n".join([table.as_table().text(terminal_width()), *lines]))
-        below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *self.cautions]
+        doubts = self.cautions if self.doubts is None else self.doubts
+        below = [" ".join(self.facts)] * bool(self.facts) + [*self.warnings, *doubts]
         if self.scores is not None:
             parts[1] = "\n".join(map(wrapped_text, self.lead.splitlines()))
             if with_scores:
-                parts += [self.scores.text(terminal_width()), wrapped_text(self.scores.note)]
+                parts.append(self.scores.text(terminal_width()))
+                below[:0] = filter(None, [self.scores.legend])
             else:
                 below.append("The report also has the throughput, latency and harm of each setting.")
             below = [wrapped_text(each) for each in below]
@@ -155,6 +159,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None) -> Openi
     violations, lines = [*advice.violated(result), *advice.hindered(result)], answer.strip().splitlines()
     note, scores, ruled, command = "", None, "", ""
     measures: Sequence[Measure] = ()
+    deciding: Sequence[Measure] = ()
     raced: list[str] = []
     undecided = False
     if trial is not None and trial.protocol and not groups and table is None:
@@ -174,6 +179,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None) -> Openi
         raced = _race(result, summary)
         winners = [each.winner for each in summary.decisions if each.winner] if lines == ruled.splitlines() else []
         measures = summary.measures
+        deciding = () if answer.strip() else disturbance.deciding(summary)
         scores = partial(scores_of, groups, measures, winners) if groups else None
     else:
         measures = measures_of(groups, described.shown)
@@ -191,5 +197,6 @@ def opening(result: SweepResult, answer: str, table: Comparison | None) -> Openi
         all_scores=(lambda: marked(scores(whole=True))) if scores else None,
         facts=(*method, *conditions.facts(result, groups), *raced),
         cautions=tuple(conditions.cautions(result, groups, measures)),
+        doubts=tuple(conditions.doubts(result, groups, deciding or measures)),
     )
     return replace(found, rest=()) if found.rest == (single_trial.CLEAN,) else found  # the headline has said that

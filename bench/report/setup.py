@@ -83,6 +83,19 @@ def differing_loads(trials: Iterable[Trial]) -> list[str]:
 
 def network_text(trial: Trial) -> str:
     """The injected delay, loss and limits."""
+    return ", ".join(network_parts(trial))
+
+
+def client_delay_text(trial: Trial) -> str:
+    """The delay of clients, where they have their own; otherwise empty."""
+    network = trial.network
+    if network.client_latency is None or (network.regions is not None and network.regions.place):
+        return ""
+    return f"to and from clients {format_latency(network.client_latency)}"
+
+
+def network_parts(trial: Trial) -> list[str]:
+    """A phrase for each property of the network."""
     network, plain = trial.network, Network()
     if network.regions is not None:
         parts = [f"regions {', '.join(network.regions.names)}"]
@@ -91,13 +104,12 @@ def network_text(trial: Trial) -> str:
         parts = ["no injected delay"]
     else:
         parts = [f"one-way delay {format_latency(network.latency)}"]
-    if network.client_latency is not None and not (network.regions is not None and network.regions.place):
-        parts.append(f"to and from clients {format_latency(network.client_latency)}")
+    parts += filter(None, [client_delay_text(trial)])
     parts += [f"loss {network.loss:.2%}"] * bool(network.loss)
     parts += [f"duplication {network.duplication:.2%}"] * bool(network.duplication)
     parts += ["links keep order"] * network.fifo
     parts += [f"{number_text(network.bandwidth)} bytes/s per link"] * bool(network.bandwidth)
-    return ", ".join(parts)
+    return parts
 
 
 def _placement(trial: Trial) -> str:

@@ -66,6 +66,7 @@ class Table:
     """Columns and rows of cells, a note on how to read them, and the indices of the recommended rows.
 
     ``labels`` is the number of leading columns that together name a row. ``mark`` is the word beside a recommended row.
+    ``legend`` is the short form of ``note`` for a terminal.
     """
 
     columns: list[Column]
@@ -74,6 +75,7 @@ class Table:
     recommended: tuple[int, ...] = ()
     labels: int = 1
     mark: str = "recommended"
+    legend: str = ""
 
     def text(self, width: int) -> str:
         """Aligned columns for a terminal, with ``>`` before the recommended rows.

@@ -10,7 +10,7 @@ from typing import Any
 from ..checkers import harm as harms
 from ..stats.decision import Frequency
 from .cells import Group
-from .contest import DECIDED, Entry, Form, Reason, Sample, standing
+from .contest import DECIDED, EQUAL, Entry, Form, Reason, Sample, standing
 from .goals import Goal
 from .metrics import Measure, counts, measure
 from .outcomes import VIOLATION, VOID, avoidable, frequencies, has, is_final, set_aside
@@ -54,6 +54,14 @@ class Decision:
     ruled_out: Mapping[Group, Cause] = field(default_factory=dict)
     doubts: Mapping[Group, Cause] = field(default_factory=dict)
     ranking: tuple[Measure, ...] = ()
+
+    @property
+    def deciding(self) -> Sequence[Measure]:
+        """The ranked metrics up to the last one that rules a cell out or leaves one open; all of them if equal."""
+        if self.form == EQUAL:
+            return self.ranking
+        causes = [*self.ruled_out.values(), *self.doubts.values()]
+        return self.ranking[: 1 + max((at for at, each in enumerate(self.ranking) if each in causes), default=0)]
 
     @property
     def remaining(self) -> tuple[Group, ...]:

@@ -14,8 +14,8 @@ from ..results.grid import Cell, listed
 from ..results.repeats import MOST_REPEATS
 from ..results.result import SweepResult
 from ..stats.machine import worth_repeating
-from ..summary import Decision, Group, Measure, summarize
-from ..summary.contest import EQUAL, UNDECIDED
+from ..summary import Decision, Group, summarize
+from ..summary.contest import UNDECIDED
 from ..summary.disturbance import disturbances_of
 from ..trial import Result
 from .plan import CellJob
@@ -145,18 +145,10 @@ class Judge:
         jobs = []
         for decision in decisions:
             for group in decision.groups:
-                marks = [disturbances_of(group.trials, metric) for metric in _deciding(decision)]
+                marks = [disturbances_of(group.trials, metric) for metric in decision.deciding]
                 cell = self._cell(group)
                 hit = (each for each, *found in zip(group.trials, *marks, strict=True) if any(found))
                 seeds = sorted({each.seed for each in (*hit, *filter(worth_repeating, group.trials))})
                 again = (CellJob.of(cell, self._runtime, seed, attempts[cell.index, seed] + 1) for seed in seeds)
                 jobs += [job for job in again if job.attempt <= MOST_REPEATS]
         return jobs
-
-
-def _deciding(decision: Decision) -> Sequence[Measure]:
-    """The ranked metrics up to the last one that rules a cell out or leaves one open; all of them if equal."""
-    if decision.form == EQUAL:
-        return decision.ranking
-    causes = [*decision.ruled_out.values(), *decision.doubts.values()]
-    return decision.ranking[: 1 + max((at for at, each in enumerate(decision.ranking) if each in causes), default=0)]

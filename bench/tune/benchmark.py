@@ -63,11 +63,13 @@ def with_scores(top: Opening, result: StudyResult, measured: SweepResult) -> Ope
     chosen = [group for group in groups for each in best if _cell(each, settings).items() <= group.point.items()]
     served = any(row.result.operations.ok for row in measured.rows)  # a failure detector has no clients
     measures = measures_of(groups, [*result.ranked_by, *result.columns])
+    deciding = [each for each in measures if each.name in (*result.ranked_by, *result.columns)]
     return replace(
         top,
         scores=scores_of(groups, measures, chosen) if served else None,
         facts=(fresh, *conditions.facts(measured, groups)),
         cautions=tuple(conditions.cautions(measured, groups)),
+        doubts=tuple(conditions.doubts(measured, groups, deciding)),
     )
 
 

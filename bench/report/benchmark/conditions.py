@@ -21,7 +21,7 @@ from ...workload.spec import Workload
 from .. import live, model, sharing, single_trial
 from ..differences import differences
 from ..schedule import remarks, without_leader
-from ..setup import differing_loads, faults_text, network_text, operations_text, placements
+from ..setup import client_delay_text, differing_loads, faults_text, network_parts, operations_text, placements
 from ..skipped import skipped_text
 from . import disturbance
 
@@ -46,17 +46,25 @@ def _cut_nothing(trial: Result) -> bool:
 
 
 def cautions(result: SweepResult, groups: Sequence[Group], measures: Sequence[Measure] = ()) -> list[str]:
+    """The :func:`doubts`, and the trouble that was repaired by running trials again."""
+    said = doubts(result, groups, measures)
+    if repeated := sum(row.attempt for row in result.judged.rows):
+        said.append(f"The race repeated {plural(repeated, 'disturbed trial')}, and only the repeats count.")
+    if repeated := sum(row.result.reruns > 0 for row in result.rows):
+        said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
+    return said
+
+
+def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Measure] = ()) -> list[str]:
     """Warnings about the protocol, what disturbed the live trials, and why trials are overloaded, void or failed.
 
-    ``measures`` are the metrics that are shown; by default the standard ones.
+    ``measures`` are the metrics whose disturbance matters; by default the standard ones.
     """
     # One for each line of the protocol, although the values that they quote differ between trials.
     warnings = {each.partition(": ")[0]: each for row in result.rows for each in row.result.warnings}
     said = [*(f"Warning: {each}." for each in warnings.values()), *disturbance.cautions(result, measures)]
     cells = [(group.name, group.trials) for group in groups]  # a single run has none
     said += sharing.cautions(cells or [("", [row.result for row in result.rows])])
-    if repeated := sum(row.result.reruns > 0 for row in result.rows):
-        said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
     if idle := sum(_cut_nothing(row.result) for row in result.rows):
         said.append(f"In {plural(idle, 'trial')}, the partitions cut no message.")
     trials = [(group, each) for group in groups for each in group.trials if each.trial == "void" or overloaded(each)]
@@ -107,9 +115,12 @@ def _common(trials: Sequence[Trial]) -> list[str]:
     """The servers, the network and the parameters, as far as all trials had the same."""
     if not trials or any(each.existing is not None for each in trials):
         return []
-    nodes, networks = {each.nodes for each in trials}, {network_text(each) for each in trials}
+    nodes, networks = {each.nodes for each in trials}, [network_parts(each) for each in trials]
     parts = [plural(nodes.pop(), "server")] if len(nodes) == 1 else []
-    parts += [networks.pop()] if len(networks) == 1 else []
+    if shared := [part for part in networks[0] if all(part in each for each in networks)]:
+        # The clients' delay is worded as an addition to that of the servers, which may be what varies.
+        only_clients = shared[0] == client_delay_text(trials[0])
+        parts.append("one-way delay " * only_clients + ", ".join(shared))
     said = [f"Every trial had {listed(parts)}."] * bool(parts)
     if len(mutants := {each.mutant for each in trials}) == 1 and (mutant := mutants.pop()):
         said.append(f"The protocol was the mutant {mutant}.")

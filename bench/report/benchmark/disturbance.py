@@ -7,12 +7,11 @@ from collections.abc import Sequence
 from ...results.grid import listed
 from ...results.result import SweepResult
 from ...stats import bias
-from ...summary import Group, Measure
+from ...summary import Group, Measure, Summary
 from ...summary.cells import groups_of
 from ...summary.disturbance import delay_s, disturbances_of
 from ...summary.sweeps import measures_of
 from ...trial import Result
-from ...units import plural
 from .. import model
 
 CAUSES = {
@@ -52,6 +51,13 @@ def count_disturbed(group: Group, measures: Sequence[Measure]) -> int:
     return sum(any(found) or bool(_limits(trial)) for trial, *found in zip(group.trials, *marks, strict=True))
 
 
+def deciding(summary: Summary) -> list[Measure]:
+    """The metrics on which the choice of a setting rests; none if the answer makes no choice."""
+    bounded = {summary.goal.columns[each.key] for each in summary.goal.bounds}
+    ranked = (metric for each in summary.decisions for metric in each.deciding)
+    return [*dict.fromkeys([*ranked, *(each for each in summary.measures if each.name in bounded)])]
+
+
 def cautions(result: SweepResult, measures: Sequence[Measure] = ()) -> list[str]:
     """Which metrics the machine may have changed, in how many trials, and by what."""
     groups = [group for group in groups_of(result) if group.runtime == "ray"]
@@ -59,8 +65,6 @@ def cautions(result: SweepResult, measures: Sequence[Measure] = ()) -> list[str]
     said = [*_held_up(groups, measures or measures_of(groups)), *_limited(trials)]
     if said:
         said[-1] += " Use idle hosts, more cores or less load."
-    if repeated := sum(row.attempt for row in result.judged.rows):
-        said.append(f"The race repeated {plural(repeated, 'disturbed trial')}, and only the repeats count.")
     return said
 
 

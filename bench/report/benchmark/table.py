@@ -50,11 +50,13 @@ def scores_of(
     if model.judged(trials) or any(each.error for each in trials):
         columns.append(("verdict", [_verdict(group, measures) for group in groups]))
     rows = [list(row) for row in zip(*(cells for _, cells in columns), strict=True)]
-    note = _note(groups, measures, [cell for row in rows for cell in row[labels:]])
+    cells = [cell for row in rows for cell in row[labels:]]
+    note, legend = _note(groups, measures, cells), _legend(groups, cells)
     if len(groups) < len(every):
-        note += f" {len(groups)} of {plural(len(every), 'row')} are shown; the report has all under Results."
+        shortened = f" {len(groups)} of {plural(len(every), 'row')} are shown; the report has all under Results."
+        note, legend = note + shortened, legend + shortened
     marked = tuple(at for at, group in enumerate(groups) if group in chosen)
-    return Table([Column(name) for name, _ in columns], rows, note.strip(), marked, labels)
+    return Table([Column(name) for name, _ in columns], rows, note.strip(), marked, labels, legend=legend.strip())
 
 
 def _axes(groups: Sequence[Group]) -> list[tuple[str, list[Cell]]]:
@@ -115,7 +117,7 @@ def _cell(measure: Measure, group: Group) -> Cell:
         below = f"(served: {value_text(measure, median(known))})" if known else ""
     elif measure.built_in in LATENCIES and any(map(stalled, group.counted)):
         text += " *"
-    elif waited := _waited_for_a_fault(measure, group):
+    elif (waited := _waited_for_a_fault(measure, group)) and 2 * waited >= len(group.counted):  # as the median did
         bad, text = True, f"{text} {DAGGER}"
         text += f" {waited}/{len(group.counted)}" * (waited < len(group.counted))
     return Cell(text, look="amber" * bad, below=below)
@@ -155,6 +157,25 @@ def _harms(groups: Sequence[Group]) -> list[str]:
     return [axis_title(name) for name in dict.fromkeys(names)]
 
 
+def _marks(cells: Sequence[Cell]) -> list[str]:
+    said = []
+    if any(cell.text.endswith("*") for cell in cells):
+        said.append("A latency with * omits an outage.")
+    if any(DAGGER in cell.text for cell in cells):
+        said.append(f"With {DAGGER}, {AFTER_FAULT}, so a longer fault may mean a longer outage.")
+    return said
+
+
+def _legend(groups: Sequence[Group], cells: Sequence[Cell]) -> str:
+    """Only what the table cannot be read without: its brackets and its marks."""
+    sizes = sorted({len(group.counted) for group in groups} - {0, 1})
+    kinds = dict.fromkeys("their range" if interval(range(size)).level < LEVEL else "a 95% interval" for size in sizes)
+    said = [f"Medians over trials, with {' or '.join(kinds)} in brackets."] * bool(kinds)
+    if any(each.capacity for group in groups for each in group.trials):
+        said = ["A capacity's brackets reach up to a rate that did not hold. Latencies are measured at the capacity."]
+    return " ".join([*said, *_marks(cells)])
+
+
 def _note(groups: Sequence[Group], measures: Sequence[Measure], cells: Sequence[Cell]) -> str:
     said = [_intervals(sorted({len(group.counted) for group in groups} - {0}))]
     names = {each.built_in for each in measures}
@@ -162,10 +183,7 @@ def _note(groups: Sequence[Group], measures: Sequence[Measure], cells: Sequence[
         said = [NOTE]
     if any(UNANSWERED in cell.text + cell.below for cell in cells):
         said.append("A request that was refused or never answered counts as slower than every served one.")
-    if any(cell.text.endswith("*") for cell in cells):
-        said.append("A latency with * omits an outage.")
-    if any(DAGGER in cell.text for cell in cells):
-        said.append(f"With {DAGGER}, {AFTER_FAULT}, so a longer fault may mean a longer outage.")
+    said += _marks(cells)
     if any(cell.text == "none seen" for cell in cells):
         said.append('"None seen" means that this load can hide a harm.')
     if LONGEST_OUTAGE in names:

@@ -35,3 +35,12 @@ def test_the_summary_of_a_trial(bench):
     said = bench("run", "raft", "--rate", 200, "--duration", 1.5, "--fault", "crash majority at 300ms for 500ms").output
     assert "service resumed only after a fault had ended" in said
     assert "restarted or added servers caught up within" in said
+
+
+def test_a_pause_that_ends_during_a_failover_is_not_marked(tmp_path):
+    """An election after 50 to 100 ms ends about when the pause does. After 500 ms, none begins."""
+    how = {"runtime": "sim", "seeds": 10, "jobs": 1, "rate": 200, "arrival": "constant", "duration": 0.8}
+    how |= {"latency": "lognormal(5ms,0.5)", "fault": "pause leader at 300ms for 120ms"}
+    result = run_sweep("raft", {"election_timeout_s": ["50ms..100ms", "500ms..1s"]}, out=tmp_path, **how)
+    table = opening(result, "", None).scores
+    assert [any("†" in cell.text for cell in row) for row in table.rows] == [False, True]

@@ -52,3 +52,13 @@ def test_slow_syncs_are_named_with_the_metric_that_they_may_have_changed() -> No
     trials = [ruined, *live()[1:]]
     assert [each is not None for each in disturbances_of(trials, measure("p99_s"))] == [True, False, False]
     assert not any(disturbances_of(trials, measure("unavailable_s")))
+
+
+@pytest.mark.parametrize(("other_outage_s", "in_terminal"), [(4.0, False), (0.4, True)])
+def test_the_terminal_names_a_disturbed_p99_only_if_the_outage_does_not_decide(
+    other_outage_s: float, in_terminal: bool
+) -> None:
+    top = opening(by_nodes(live(costs=SLOW_DISK), cell(other_outage_s, 0.015, spec=LIVE, bias=IDLE), live=3), "", None)
+    assert "slow syncs" in " ".join(top.cautions)
+    assert ("slow syncs" in top.text()) == in_terminal
+    assert "Medians over trials, with their range in brackets.\n6 live trials" in top.text()
