@@ -7,13 +7,15 @@ Any sweep can be resumed, so the level of a test depends only on its number of t
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from statistics import median
 from typing import NamedTuple
 
 import numpy as np
 
-from .significance import ALPHA, FEWEST, mean_difference, p_value
+from .significance import ALPHA, FEWEST, mean_difference, p_value, paired_p_value
+from .spread import Spread
 
 EQUAL = 0.05
 """Two values that lie within this share of each other are equal."""
@@ -41,21 +43,69 @@ def repetitions(trials: int) -> int:
     return math.ceil(max(trials, FEWEST) / FEWEST / FIRST_SHARE)
 
 
-def is_above(high: float, low: float) -> bool:
-    """Whether one value exceeds another by more than :data:`EQUAL`."""
-    return high > low and high - low > EQUAL * min(abs(low), abs(high))
+@dataclass(frozen=True)
+class Standard:
+    """What it takes to show a difference. The defaults are those of an answer.
+
+    Attributes:
+        margin: a smaller relative difference does not count.
+        alpha: the chance of a false claim.
+        repeated: whether the test may be repeated with more trials.
+    """
+
+    margin: float = EQUAL
+    alpha: float = ALPHA
+    repeated: bool = True
+
+    def among(self, claims: int) -> Standard:
+        """The standard for each of so many claims, which share the chance of a false one."""
+        return replace(self, alpha=self.alpha / max(1, claims))
+
+    def level(self, trials: int) -> float:
+        """The p-value below which so many trials per cell show a difference."""
+        return self.alpha / repetitions(trials) if self.repeated else self.alpha
 
 
-def shown_below(lower: Sequence[float], upper: Sequence[float], comparisons: int) -> bool:
-    """Whether the trials show that a metric is lower in the first cell, whose median is not equal to the other's."""
-    if not lower or not upper or not is_above(median(upper), median(lower)):
+ANSWER = Standard()
+
+
+def is_above(high: float, low: float, margin: float = EQUAL) -> bool:
+    """Whether one value exceeds another by more than a share of the smaller one."""
+    return high > low and high - low > margin * min(abs(low), abs(high))
+
+
+def shown_below(
+    lower: Mapping[int, float], upper: Mapping[int, float], standard: Standard, spread: Spread | None = None
+) -> bool:
+    """Whether the trials show that a metric is lower in the first cell, whose median is not equal to the other's.
+
+    Args:
+        lower, upper: the value of each seed. They are tested in pairs, and as independent trials, because pairing
+            halves the degrees of freedom and helps only where a seed draws the same luck in both cells.
+        standard: of this one claim.
+        spread: that the cells of the sweep share, if they do.
+    """
+    low, high = list(lower.values()), list(upper.values())
+    trials = min(len(low), len(high))
+    if trials < FEWEST or not is_above(median(high), median(low), standard.margin):
         return False
+    # Nothing has no ratio to something. More trials can only end this pattern, so repeating its test costs nothing.
+    if not any(low) and min(high) > 0 and 2 / 4**trials < standard.alpha:
+        return True
+    seeds = [seed for seed in lower if seed in upper]
+    level = standard.level(trials)
+    if len(seeds) >= FEWEST:
+        # Both tests share the level. Most live sweeps end at three trials, so a race spends more of its chances there.
+        level /= 1 if standard.repeated and trials == FEWEST else 2
+        if paired_p_value([lower[seed] for seed in seeds], [upper[seed] for seed in seeds]) < level:
+            return True
+    shared = spread.p_value(low, high) if spread else None
     # Of a metric with two modes, a few trials often show one mode in one cell and both in the other.
-    return p_value(lower, upper, welch=True) < ALPHA / (comparisons * repetitions(min(len(lower), len(upper))))
+    return (p_value(low, high, welch=True) if shared is None else shared) < level
 
 
-def shown_at_most(first: Sequence[float], second: Sequence[float]) -> bool:
-    """Whether the trials show that a metric is at most 5% higher in the first cell. It is half of an equivalence test.
+def shown_at_most(first: Sequence[float], second: Sequence[float], share: float = EQUAL) -> bool:
+    """Whether the trials show that a metric is at most a share higher in the first cell: half of an equivalence test.
 
     The values come in pairs with the same seed. Simulated trials of one seed often draw the same timeouts and delays,
     so their differences vary far less than the trials do.
@@ -63,26 +113,28 @@ def shown_at_most(first: Sequence[float], second: Sequence[float]) -> bool:
     if len(first) < FEWEST:
         return False
     middle, other = median(first), median(second)
-    if is_above(middle, other):
+    if is_above(middle, other, share):
         return False
     if middle == 0 or other == math.inf:  # such values have no ratio, so only the pairs that disagree are counted
-        return shown_rare(Frequency(sum(map(is_above, first, second)), len(first)))
+        above = sum(is_above(own, theirs, share) for own, theirs in zip(first, second, strict=True))
+        return shown_rare(Frequency(above, len(first)))
     allowed = np.asarray(second, dtype=float)
-    allowed = np.where(allowed > 0, allowed * (1 + EQUAL), allowed * (1 - EQUAL))
+    allowed = np.where(allowed > 0, allowed * (1 + share), allowed * (1 - share))
     # All pairs of cells have to pass this test, so their number needs no correction.
-    return mean_difference(first, allowed, ALPHA / repetitions(len(first))) <= 0
+    return mean_difference(first, allowed, ANSWER.level(len(first))) <= 0
 
 
-def shown_more_often(one: Frequency, other: Frequency, comparisons: int) -> bool:
+def shown_more_often(one: Frequency, other: Frequency, standard: Standard) -> bool:
     """Whether something happens more often in the first cell: always against never, or by Fisher's exact test."""
     fewest = min(one.trials, other.trials)
     if fewest < FEWEST or one.share <= other.share:
         return False
     if one.hits == one.trials and not other.hits:  # three trials each do that by chance at most once in 64 sweeps
         return True
-    hits = one.hits + other.hits
-    ways = sum(math.comb(one.trials, own) * math.comb(other.trials, hits - own) for own in range(one.hits, hits + 1))
-    return ways / math.comb(one.trials + other.trials, hits) < ALPHA / (comparisons * repetitions(fewest))
+    from scipy.stats import fisher_exact
+
+    table = [[each.hits, each.trials - each.hits] for each in (one, other)]
+    return bool(fisher_exact(table, alternative="greater").pvalue < standard.level(fewest))
 
 
 def shown_rare(found: Frequency) -> bool:

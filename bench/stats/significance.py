@@ -1,7 +1,8 @@
 """The one test of whether two cells differ. Sweeps, scripts, studies and comparisons all decide by it.
 
 It is a t test on the logarithms of the trials. A rank test cannot reach 5% with three trials on a side, however
-far apart they are, and latencies vary by a factor, not by an amount.
+far apart they are, and latencies vary by a factor, not by an amount. SciPy's ``ttest_ind`` gives the same
+p-values, but has no least variance for counts.
 """
 
 from __future__ import annotations
@@ -105,20 +106,26 @@ def p_value(a: ArrayLike, b: ArrayLike, *, welch: bool = False) -> float:
     return float(2 * stdtr(freedom, -abs(mean_a - mean_b) / math.sqrt(error_a + error_b)))
 
 
-def trend(cells: Sequence[ArrayLike], comparisons: int = 1) -> bool:
-    """Whether the trials of all cells together rise or fall with the cells' order, by Spearman's rank correlation."""
+def paired_p_value(a: ArrayLike, b: ArrayLike) -> float:
+    """The chance that ``b`` lies so far above ``a``, or below it, in pairs with the same seed. 1 if it is not above."""
     from scipy.special import stdtr
 
+    (left, right), least_variance = _scaled(np.asarray(a, dtype=float), np.asarray(b, dtype=float))
+    mean, error, size = _moments(right - left, 2 * least_variance)
+    if mean <= 0:
+        return 1.0
+    return float(2 * stdtr(size - 1, -mean / math.sqrt(error))) if error else 0.0
+
+
+def trend(cells: Sequence[ArrayLike], comparisons: int = 1) -> bool:
+    """Whether the trials of all cells together rise or fall with the cells' order, by Spearman's rank correlation."""
     known = [known_values(each) for each in cells]
-    if min(map(len, known)) < FEWEST:
-        return False
     values, places = np.concatenate(known), np.repeat(np.arange(len(known)), [len(each) for each in known])
-    ordered = np.sort(values)
-    ranks = np.searchsorted(ordered, values, "left") + np.searchsorted(ordered, values, "right")
-    if not ranks.var():
+    if min(map(len, known)) < FEWEST or (values == values[0]).all():
         return False
-    correlation, freedom = min(abs(float(np.corrcoef(places, ranks)[0, 1])), 1 - 1e-12), len(values) - 2
-    return bool(2 * stdtr(freedom, -correlation * math.sqrt(freedom / (1 - correlation**2))) < ALPHA / comparisons)
+    from scipy.stats import spearmanr
+
+    return bool(spearmanr(places, values).pvalue < ALPHA / comparisons)
 
 
 def mean_difference(a: ArrayLike, b: ArrayLike, alpha: float) -> float:

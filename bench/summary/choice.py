@@ -8,7 +8,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..checkers import harm as harms
-from ..stats.decision import Frequency
+from ..stats.decision import ANSWER, Frequency
 from .cells import Group
 from .contest import DECIDED, EQUAL, Entry, Form, Reason, Sample, standing
 from .goals import Goal
@@ -74,7 +74,7 @@ def sample_of(group: Group, metric: Measure) -> Sample:
     trials = [each for each in group.trials if metric.harm or counts(each)]
     sample = Sample.of({each.seed: metric.read(each) for each in trials}, metric.maximise)
     found = group.estimate(metric) if metric.harm else None
-    return sample if found is None else replace(sample, pooled=found.value)
+    return sample if found is None else replace(sample, estimate=(found.value, found.value))
 
 
 def decide(
@@ -102,7 +102,7 @@ def decide(
     ranking = ranking if goal.order else [*(measure(name) for name in shared if name not in bounded), *ranking]
     counting = avoidable(within, bounded)
     entries = {group: _entry(group, seen[group], aside.get(group, ()), counting, ranking, goal) for group in groups}
-    found = standing(entries, decisions)
+    found = standing(entries, ANSWER.among(decisions), strict=bool(goal.order))
 
     def causes(reasons: Mapping[Group, Reason]) -> dict[Group, Cause]:
         return {group: ranking[each] if isinstance(each, int) else each for group, each in reasons.items()}

@@ -9,7 +9,7 @@ from functools import cache, cached_property
 
 import numpy as np
 
-from ..stats.decision import repetitions
+from ..stats.decision import ANSWER
 from ..stats.significance import below
 from ..summary.contest import DECIDED, EQUAL, UNDECIDED, Entry, Form, Reason, Sample, Standing, by_medians, standing
 from ..summary.metrics import Estimate, Reading, beats, cost
@@ -22,35 +22,6 @@ Estimates = Sequence[Estimate | None]
 
 WIDE = 6
 """An objective whose values on the front span more than this factor is scaled by its logarithm."""
-
-
-@dataclass(frozen=True)
-class ObjectiveSample(Sample):
-    """An objective of one finalist. Its estimate need not be a median: it may be another quantile, or a share of harm.
-
-    Attributes:
-        estimate: the least and the most that it may be.
-        q: the quantile that is compared.
-    """
-
-    estimate: tuple[float, float] = (math.nan, math.nan)
-    q: float = 0.5
-
-    @cached_property
-    def costs(self) -> tuple[float, float]:
-        """See :class:`Sample`."""
-        if not self.ranges:
-            return math.inf, math.inf
-        least, most = self.estimate
-        return (-most, -least) if self.maximise else (least, most)
-
-    def beats(self, other: Sample, comparisons: int) -> bool:
-        """See :class:`Sample`."""
-        if self.q == 0.5 or not other.ranges:
-            return super().beats(other, comparisons)
-        small, large = (other, self) if self.maximise else (self, other)
-        repeated = comparisons * repetitions(min(len(self.ranges), len(other.ranges)))
-        return self.leads(other) and below(small.most, large.least, repeated, q=self.q)
 
 
 def samples_of(finalists: Sequence[Sequence[Measurement]], rivals: Sequence[int], study: Study) -> list[list[Sample]]:
@@ -78,7 +49,7 @@ def _sample(trials: Sequence[Measurement], found: Estimate | None, objective: Ob
     whole = Reading(found.value, 0.0 if found.at_most else found.value, worst)
     estimate = Sample.of({0: whole}, objective.maximise).ranges[0]
     ranges = Sample.of(readings, objective.maximise).ranges
-    return ObjectiveSample(ranges, objective.maximise, estimate, objective.quantile)
+    return Sample(ranges, objective.maximise, estimate=estimate, q=objective.quantile)
 
 
 def better(one: Estimate | None, other: Estimate | None, objective: Objective, comparisons: int) -> bool:
@@ -123,13 +94,13 @@ def standing_of(entries: Mapping[int, Entry], study: Study) -> Standing[int]:
 
 def _at_the_knee(entries: Mapping[int, Entry], study: Study) -> Standing[int]:
     """The knee leads. A finalist that is shown to be worse in any objective is another compromise, and is out."""
-    contests = math.comb(max(2, sum(not each.refuted for each in entries.values())), 2)
+    standard = ANSWER.among(math.comb(sum(not each.refuted for each in entries.values()), 2))
 
     @cache
     def duels(one: int, other: int) -> list[Standing[int]]:
         """The contests of two finalists, with each objective first in one of them."""
         firsts = range(len(study.objectives))
-        return [standing({key: _rotated(entries[key], at) for key in (one, other)}, contests) for at in firsts]
+        return [standing({key: _rotated(entries[key], at) for key in (one, other)}, standard) for at in firsts]
 
     left = [key for key in entries if not entries[key].aside]
     # Chance can put a finalist on the front that is equal to another in one objective, and worse in the rest.
@@ -150,7 +121,9 @@ def _at_the_knee(entries: Mapping[int, Entry], study: Study) -> Standing[int]:
         if found[0].form != EQUAL:
             doubts[key] = next(iter(found[0].doubts.values()), 0)
     form: Form = DECIDED if len(remaining) == 1 else UNDECIDED if doubts else EQUAL
-    return Standing(form, leader, (leader, *sorted(remaining[1:])), ruled_out, doubts)
+    rivals = [key for key in by_medians(entries) if key != leader and not entries[key].refuted]
+    rivals.sort(key=lambda key: key in ruled_out)
+    return Standing(form, leader, (leader, *sorted(remaining[1:])), ruled_out, doubts, tuple(rivals))
 
 
 def _rotated(entry: Entry, first: int) -> Entry:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from ..stats.decision import Frequency
+from ..stats.decision import ANSWER, Frequency
 from ..stats.intervals import share
 from ..summary import Group
 from ..summary import metrics as summary
@@ -184,9 +184,9 @@ class Contest:
 
     def _alike(self, one: int, other: int) -> bool:
         # Every pair is compared in every objective, and each comparison is a chance to see a difference by luck.
-        comparisons = math.comb(max(2, len(self.feasible)), 2) * len(self.study.objectives)
+        standard = ANSWER.among(math.comb(max(2, len(self.feasible)), 2) * len(self.study.objectives))
         pairs = zip(self.samples[one], self.samples[other], strict=True)
-        return not any(own.beats(theirs, comparisons) or theirs.beats(own, comparisons) for own, theirs in pairs)
+        return not any(own.beats(theirs, standard) or theirs.beats(own, standard) for own, theirs in pairs)
 
     def finalists(self) -> list[Finalist]:
         """Each row as ``study.json`` stores it."""

@@ -1,7 +1,4 @@
-"""Races on seeded draws whose truth is known: how often they err, and how many trials they need.
-
-``python -m tests.bench.summary.test_race_errors`` prints the table of ``docs/adr/0023-one-summary.md``.
-"""
+"""Races on seeded draws whose truth is known: how often they err, and how many trials they need."""
 
 from __future__ import annotations
 
@@ -17,14 +14,16 @@ from bench.stats.significance import below
 from bench.summary.contest import Entry, Sample, Standing, standing
 from bench.sweep.race import next_seeds
 
-Noise = Callable[[random.Random], float]
+Noise = Callable[[random.Random, int], float]
+"""Draws the factor of one trial of the setting with this index."""
 NOISES: dict[str, Noise] = {
-    "a spread of 20%": lambda rng: rng.lognormvariate(0, 0.2),
-    "heavy tails": lambda rng: math.exp(0.15 * rng.gauss() / math.sqrt(rng.expovariate(1))),  # Student's t, 2 degrees
-    "two modes": lambda rng: rng.lognormvariate(0, 0.05) * (3 if rng.random() < 0.4 else 1),
+    "a spread of 20%": lambda rng, _: rng.lognormvariate(0, 0.2),
+    "heavy tails": lambda rng, _: math.exp(0.15 * rng.gauss() / math.sqrt(rng.expovariate(1))),  # Student's t(2)
+    "two modes": lambda rng, _: rng.lognormvariate(0, 0.05) * (3 if rng.random() < 0.4 else 1),
+    "unequal spreads": lambda rng, at: rng.lognormvariate(0, 0.4 if at == 1 else 0.1),
 }
 TWELVE = [1.1**at for at in range(12)]
-GRIDS = {"2 equal": [1.0] * 2, "4 equal": [1.0] * 4, "4 that lie 10% apart": TWELVE[:4]}
+GRIDS = {"2 equal": [1.0] * 2, "4 equal": [1.0] * 4, "2 equal and 3 worse": [1.0] * 2 + [3.0] * 3}
 LONG = pytest.mark.long
 
 
@@ -35,7 +34,7 @@ def race(medians: Sequence[float], noise: Noise, seed: int, most: int) -> tuple[
     turn = dict.fromkeys(range(len(medians)), range(1, 4))
     while True:
         for at, seeds in turn.items():
-            trials[at] |= {each: (value := medians[at] * noise(rng), value) for each in seeds}
+            trials[at] |= {each: (value := medians[at] * noise(rng, at), value) for each in seeds}
         found = standing({at: Entry(str(at), [Sample(dict(own))]) for at, own in enumerate(trials)})
         if found.form != "undecided" or max(map(len, trials)) >= most:
             return found, sum(map(len, trials))
@@ -54,7 +53,7 @@ def equal_numbers_decide(trials: int, draws: int) -> float:
     Only the best two are drawn, which favours it: the others are further away.
     """
     rng, noise = random.Random(1), NOISES["a spread of 20%"]
-    pairs = ([[median * noise(rng) for _ in range(trials)] for median in TWELVE[:2]] for _ in range(draws))
+    pairs = ([[median * noise(rng, 0) for _ in range(trials)] for median in TWELVE[:2]] for _ in range(draws))
     return mean(below(*pair, math.comb(len(TWELVE), 2)) for pair in pairs)
 
 
@@ -81,9 +80,3 @@ def test_at_most_one_race_in_twenty_chooses_wrongly(grid: str, noise: str, draws
 def test_a_race_needs_half_the_trials_of_equal_numbers() -> None:
     right, raced, equal_numbers = trials_to_decide(40)
     assert right >= 0.8 and raced <= equal_numbers / 2
-
-
-if __name__ == "__main__":
-    for name, noise in NOISES.items():
-        print(name, {grid: f"{wrong_choices(medians, noise, 400) / 400:.1%}" for grid, medians in GRIDS.items()})
-    print("right, trials of a race, trials of equal numbers:", trials_to_decide(100))

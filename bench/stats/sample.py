@@ -1,0 +1,102 @@
+"""One metric of one setting, and what its trials show beside those of another."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+from dataclasses import KW_ONLY, dataclass
+from functools import cached_property
+from statistics import median
+
+from .decision import ANSWER, EQUAL, Standard, is_above, shown_at_most, shown_below
+from .significance import FEWEST, below
+from .spread import Spread
+
+
+@dataclass(frozen=True)
+class Sample:
+    """One metric of one setting.
+
+    Attributes:
+        ranges: for each seed, the least and the most that the value may be. They differ where it is only a bound.
+        maximise: whether more is better.
+        estimate: such a range in place of the medians, such as the share of a harm over all trials.
+        q: the quantile that is compared.
+        spread: that it shares with the other settings of its contest.
+    """
+
+    ranges: Mapping[int, tuple[float, float]]
+    maximise: bool = False
+    _: KW_ONLY
+    estimate: tuple[float, float] | None = None
+    q: float = 0.5
+    spread: Spread | None = None
+
+    @classmethod
+    def of(cls, readings: Mapping[int, tuple[float, float, float] | None], maximise: bool) -> Sample:
+        """From each seed's value, best and worst. A latency that omits a stall or a backlog counts as unanswered."""
+        ends = {seed: each[1:] for seed, each in readings.items() if each is not None}
+        if maximise:
+            return cls({seed: (worst, best) for seed, (best, worst) in ends.items()}, True)
+        return cls({seed: (worst if math.isinf(worst) else best, worst) for seed, (best, worst) in ends.items()})
+
+    @cached_property
+    def least(self) -> dict[int, float]:
+        """The lower end of each seed's range."""
+        return {seed: each[0] for seed, each in self.ranges.items()}
+
+    @cached_property
+    def most(self) -> dict[int, float]:
+        """The upper end of each seed's range."""
+        return {seed: each[1] for seed, each in self.ranges.items()}
+
+    @cached_property
+    def costs(self) -> tuple[float, float]:
+        """The medians of the best and of the worst that it may be, with the sign that makes lower better."""
+        if not self.ranges:
+            return math.inf, math.inf
+        least, most = self.estimate or (median(self.least.values()), median(self.most.values()))
+        return (-most, -least) if self.maximise else (least, most)
+
+    @property
+    def exact(self) -> bool:
+        """Whether its median is a value, and not a bound or a range."""
+        return self.costs[0] == self.costs[1]
+
+    @property
+    def unbounded(self) -> bool:
+        """Whether it is only a lower bound, such as a capacity that the load generator did not reach."""
+        return self.costs[0] == -math.inf and math.isfinite(self.costs[1])
+
+    def leads(self, other: Sample, margin: float = EQUAL) -> bool:
+        """Whether its median is better. A bound leads only a value beyond it, and never another bound."""
+        return is_above(other.costs[0], self.costs[1], margin)
+
+    def beats(self, other: Sample, standard: Standard = ANSWER, by: float = 0.0) -> bool:
+        """Whether the trials show that it is better, by more than a share. What was measured beats what was not."""
+        if not other.ranges:
+            return len(self.ranges) >= FEWEST
+        if not self.leads(other, standard.margin):
+            return False
+        small, large = (other, self) if self.maximise else (self, other)
+        raised = {seed: value * (1 + math.copysign(by, value)) for seed, value in small.most.items()}
+        if self.q == 0.5:
+            return shown_below(raised, large.least, standard, self.spread)
+        level = standard.level(min(len(self.ranges), len(other.ranges)))
+        return below(list(raised.values()), list(large.least.values()), alpha=level, q=self.q)
+
+    def at_most_worse(self, other: Sample, share: float) -> bool:
+        """Whether the trials show that it is worse by at most this share, or by less than the metric's resolution."""
+        if other.unbounded or other.leads(self, share):
+            return False
+        high, low = (other, self) if self.maximise else (self, other)
+        seeds = [seed for seed in self.ranges if seed in other.ranges]
+        return shown_at_most([high.least[seed] for seed in seeds], [low.most[seed] for seed in seeds], share)
+
+    def equals(self, other: Sample) -> bool:
+        """Whether the trials show that both lie within 5% of each other, or within the metric's resolution."""
+        if not self.ranges or not other.ranges:
+            return not self.ranges and not other.ranges
+        if self.leads(other) or other.leads(self):
+            return False
+        return self.at_most_worse(other, EQUAL) and other.at_most_worse(self, EQUAL)
