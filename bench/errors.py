@@ -87,10 +87,14 @@ def storage_exit(error: OSError) -> int:
 def unknown_name(what: str, name: str, known: Iterable[str], *, cutoff: float = 0.5) -> UsageError:
     """``unknown protocol 'rfat': did you mean 'raft'? (known: raft, ...)``; ``cutoff``: the similarity for a hint."""
     names = sorted(known)
-    close = difflib.get_close_matches(name, names, n=1, cutoff=cutoff)
-    hint = f": did you mean {close[0]!r}?" if close else ""
     listing = f" (known: {', '.join(each or repr(each) for each in names)})" if names else ": there is none"
-    return UsageError(f"unknown {what} {name!r}{hint}{listing}")
+    return UsageError(nearest_name(what, name, names, cutoff=cutoff) + listing)
+
+
+def nearest_name(what: str, name: str, known: Iterable[str], *, cutoff: float = 0.5) -> str:
+    """The message of :func:`unknown_name` without the list of known names."""
+    close = difflib.get_close_matches(name, sorted(known), n=1, cutoff=cutoff)
+    return f"unknown {what} {name!r}" + (f": did you mean {close[0]!r}?" if close else "")
 
 
 def worst_exit(codes: Iterable[int]) -> int:

@@ -160,7 +160,7 @@ def _write_table(source: Path, joined: SweepResult | None, target: Path) -> Path
     """Write the first table of a report in the format that the file's extension names."""
     from ..errors import UsageError
     from ..report import answer
-    from ..report.first_screen import Opening, opening
+    from ..report.first_screen import Opening
     from ..report.render import kept_in, write_page
     from ..report.table_files import FORMATS
     from ..results import mirror
@@ -176,7 +176,7 @@ def _write_table(source: Path, joined: SweepResult | None, target: Path) -> Path
     else:
         result = joined or load(source)
         kept = kept_in(result.folder)
-        top = opening(result, kept.answer, kept.table)
+        top = kept.opening(result)
     table = next(iter(top.tables().values()), None)
     if table is None:
         raise UsageError(f"{mirror.shown(folder)} has no table, because no trial has finished")

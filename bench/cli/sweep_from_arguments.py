@@ -16,7 +16,7 @@ from protocols.family import Family
 
 from .. import plugins
 from ..bundle import families
-from ..errors import UsageError, unknown_name
+from ..errors import UsageError, nearest_name
 from ..faults.placeholders import FAULT
 from ..results.grid import UNUSED, axis_title, listed
 from ..sweep import Options, Sweep, scripts
@@ -69,16 +69,16 @@ def script_of(
     located = families.locate(Path(name)) if str(name).endswith(".py") else None
     try:
         path = scripts.find(name if located is None or located == Path(name).resolve() else located, what)
-    except UsageError as error:
+    except scripts.UnknownScriptError:
         text = str(name)
-        if not str(error).startswith("unknown") or "/" in text:
+        if "/" in text:
             raise
         if text.lower() in (*plugins.AKIN, *plugins.PARTS):
             raise plugins.unknown_product(f"{what} script or protocol", text, ()) from None
         verb = "sweep" if what == "sweep" else "tune"
         stems = [script.path.stem for script in scripts.discover(what=what)]
         known = {*stems, *plugins.protocol_names(), *plugins.real_names()}
-        nearest = str(unknown_name(f"{what} script", text, known)).partition(" (known")[0]
+        nearest = nearest_name(f"{what} script", text, known)
         raise UsageError(f"{nearest} ('bench {verb}' lists the scripts, and 'bench list' the protocols)") from None
     return None if plugins.declares_family(path) else path
 
@@ -149,7 +149,7 @@ def protocol_sweep(
         return applies and tuple(point[name] for name in faults.grid) in fault_points
 
     numeric = [name for name in setting_axes if any(isinstance(value, int | float) for value in grid[name])]
-    typed_names = [name.name if isinstance(name, Family) else str(name) for name in names]
+    typed_names = [families.typed(name.name) if isinstance(name, Family) else str(name) for name in names]
     if typed_names and scripts.named(typed_names[0]):
         typed_names.insert(0, "--protocol")
     typed_names += [word for text in variants for word in (FLAG, text)]

@@ -10,6 +10,7 @@ from typing import Any
 from protocols.family import Family
 
 from .. import plugins
+from ..bundle import families
 from ..errors import UsageError, unknown_name
 from ..tune import Study, StudyResult, TuneOptions
 from ..tune.outcome import FILE
@@ -55,7 +56,7 @@ def _of_protocols(names: Sequence[Any], trial_options: Mapping[str, Any], option
         runtime = StudyResult.load(options.out).runtime
     if runtime and runtime not in RUNTIMES:
         raise unknown_name("runtime", runtime, RUNTIMES)
-    typed = [name.name if isinstance(name, Family) else str(name) for name in names]
     protocols = programs.among(list(dict.fromkeys(map(plugins.protocol_of, names))), trial_options)
+    typed = [families.typed(name.name) if isinstance(name, Family) else str(name) for name in names]
     goal = bool(options.want)
     return study_of(typed, protocols, options.settings, trial_options, runtime or "ray", goal, options.across)

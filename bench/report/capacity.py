@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterable
 
@@ -24,6 +25,7 @@ SHARED = (
     f'The limit "{SHARED_CORES}" means that the processes had to wait for a free core on their machine, so the '
     "capacity may be higher with more cores or hosts."
 )
+NODE = re.compile(r"\b[a-z_]+\d+\b")
 
 
 def limit_text(trials: Iterable[Result]) -> str:
@@ -32,9 +34,10 @@ def limit_text(trials: Iterable[Result]) -> str:
     if not found:
         return "-"
     limits, generators = [each.limit for each in found], max(each.generators for each in found)
-    ((kind, _),) = Counter(each.partition(" of ")[0] for each in limits).most_common(1)
-    owners = sorted({each.partition(" of ")[2] for each in limits if each.startswith(f"{kind} of ")})
-    text = f"{kind} of {' or '.join(owners)}" if owners else kind
+    ((kind, _),) = Counter(NODE.sub("", each, count=1) for each in limits).most_common(1)
+    alike = [each for each in limits if NODE.sub("", each, count=1) == kind]
+    nodes = sorted({node for each in alike for node in NODE.findall(each)[:1]})
+    text = NODE.sub(" or ".join(nodes), alike[0], count=1)
     return f"{text}, with {generators} generators" if generators > 1 else text
 
 

@@ -21,6 +21,7 @@ from ..stats.significance import any_differ
 from ..summary import summarize
 from ..summary.metrics import stored_measure
 from ..units import plural
+from .phrases import noun_of, what_it_did
 from .recommendation import recommendation
 from .saturation import knees, setting_text
 
@@ -53,13 +54,12 @@ def concluded(
             name, folder = type(error).__name__, shown(result.folder)
             problem = f"the script's conclude function failed: {name}: {error}; the trials are kept in {folder}"
     if found is None:
-        found = Conclusion(answer=answer(result))
+        found = _answered(Conclusion(answer=""), result)
     elif not found.answer:
         few = 0 < len(found.details) <= FEW_DETAILS
-        told = {"answer": " ".join(found.details), "details": ()} if few else {"answer": answer(result)}
-        found = replace(found, **told)
+        found = replace(found, answer=" ".join(found.details), details=()) if few else _answered(found, result)
     elif result.description.want or _raced(result):  # the script knows neither the goal nor the race
-        found = replace(found, answer=answer(result), details=(found.answer, *found.details))
+        found = _answered(replace(found, details=(found.answer, *found.details)), result)
     beware = [sentence for sentence in remarks(result) if sentence not in found.answer]
     return replace(found, details=(*found.details, *beware)), problem
 
@@ -71,11 +71,17 @@ def _raced(result: SweepResult) -> bool:
 
 def answer(result: SweepResult) -> str:
     """The knees that were searched, or the setting that one would choose, in words."""
+    return _answered(Conclusion(answer=""), result).answer
+
+
+def _answered(found: Conclusion, result: SweepResult) -> Conclusion:
+    """The conclusion with the :func:`answer` in place of its own, and with the decisions behind that."""
     if not result.rows:
-        return "No trial finished."
+        return replace(found, answer="No trial finished.")
     if result.description.saturation is not None:
-        return "\n".join(knee_lines(result))
-    return recommendation(summarize(result))
+        return replace(found, answer="\n".join(knee_lines(result)))
+    summary = summarize(result)
+    return replace(found, answer=recommendation(summary), ruling=summary.stored(len(result.rows)))
 
 
 def ranking(result: SweepResult, metric: str | None = None, q: float = 0.5, runtime: str | None = None) -> Ranking:
@@ -89,7 +95,23 @@ def ranking(result: SweepResult, metric: str | None = None, q: float = 0.5, runt
     """
     metric = metric or result.description.metric
     highest = stored_measure(metric, (row.result for row in result.rows)).maximise
-    return rank(samples(result, metric, runtime), axis_title(metric), q=q, highest=highest)
+    runtime = runtime or ("sim" if any(row.result.runtime == "sim" for row in result.rows) else "ray")
+    found = rank(samples(result, metric, runtime), axis_title(metric), q=q, highest=highest)
+    return replace(found, ruled_out=_ruled_out(result, runtime))
+
+
+def _ruled_out(result: SweepResult, runtime: str) -> dict[str, str]:
+    """The cells that the summary sets aside or rules out, each with the reason."""
+    summary = summarize(result)
+    reasons: dict[str, str] = {}
+    for decision in summary.decisions_in(runtime):
+        causes = decision.ruled_out.items()
+        said = {group: f"has a worse {noun_of(cause)}" for group, cause in causes if not isinstance(cause, str)}
+        said |= {group: what_it_did(group, names, summary) for group, names in decision.aside.items()}
+        for group, reason in said.items():
+            points = (each for each in result.description.points if group.point.items() <= each.items())
+            reasons |= dict.fromkeys(map(describe, points), reason)
+    return reasons
 
 
 def samples(result: SweepResult, metric: str, runtime: str | None = None) -> dict[str, pd.Series[float]]:

@@ -12,21 +12,24 @@ import msgspec
 
 from ..literal import one_line
 from ..results.answer import Comparison, sentences
+from ..results.decision import Ruling
+from ..results.grid import same
 from ..results.mirror import shown
 from ..results.result import SweepResult
 from ..results.table import GAP, Table
 from ..results.terminal import terminal_width, wrapped_text
-from ..summary import Measure, Summary, summarize
-from ..summary.contest import UNDECIDED
+from ..stats.contest import DECIDED, UNDECIDED, Form
+from ..summary import Group, Measure, summarize
 from ..summary.sweeps import measures_of
 from ..units import plural
 from . import advice, capacity, model, single_trial
-from .basis import ALIKE, basis
+from .basis import basis
 from .benchmark import conditions, disturbance
 from .benchmark.table import scores_of
 from .conclusions import alike_by, knee_lines
 from .digest import MOST_ROWS, trial_digest
 from .recommendation import recommendation
+from .wording import MARKS
 
 MOST_CHARACTERS = 480
 """Four lines of a page. A second sentence that would pass this is folded, to keep the plot on the first screen."""
@@ -50,6 +53,7 @@ class Opening:
         whole_note: the note of ``whole``.
         command: for an undecided answer, the command line that decides it.
         doubts: the cautions that could change the answer, to which a terminal keeps; None if any of them could.
+        mark: what the saved ``table`` calls its marked row.
     """
 
     lead: str
@@ -65,6 +69,7 @@ class Opening:
     whole_note: str = ""
     command: str = ""
     doubts: tuple[str, ...] | None = None
+    mark: str = Table.mark
 
     @classmethod
     def of(
@@ -84,7 +89,7 @@ class Opening:
         """Its tables with all their rows, to be saved: ``table`` is a script's own, and ``scores`` the summary's."""
         found = {}
         if own := self.whole or self.table:
-            found["table"] = replace(own.as_table(), note=self.whole_note if self.whole else self.note)
+            found["table"] = replace(own.as_table(), note=self.whole_note if self.whole else self.note, mark=self.mark)
         if self.scores is not None:
             found["scores"] = self.all_scores() if self.all_scores else self.scores
         return found
@@ -137,12 +142,12 @@ def _sizes(result: SweepResult) -> list[tuple[str, int]]:
     ]
 
 
-def _race(result: SweepResult, summary: Summary) -> list[str]:
+def _race(result: SweepResult, form: Form | None) -> list[str]:
     """What ``--decide`` could not do."""
     described = result.description
-    if described.decide and (summary.form is None or described.saturation is not None):
+    if described.decide and (form is None or described.saturation is not None):
         return ["--decide had no effect, because this sweep does not choose between settings."]
-    return ["The race ended before it was decided."] * (described.decide and summary.form == UNDECIDED)
+    return ["The race ended before it was decided."] * (described.decide and form == UNDECIDED)
 
 
 def _deciding_command(result: SweepResult) -> str:
@@ -152,47 +157,55 @@ def _deciding_command(result: SweepResult) -> str:
     return f"{result.description.resume} --out {shlex.quote(shown(result.folder))} --decide"
 
 
-def opening(result: SweepResult, answer: str, table: Comparison | None) -> Opening:
-    """The opening of a sweep or a single trial. Where a script gives no answer or no table, the summary does."""
+def _leaders(ruling: Ruling, groups: Sequence[Group]) -> list[Group]:
+    points = [each.leader for each in ruling.decisions if each.leader is not None]
+    return [each for each in groups if each.runtime == ruling.runtime and any(same(each.point, at) for at in points)]
+
+
+def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: Ruling | None = None) -> Opening:
+    """The opening of a sweep or a single trial. Where a script gives no answer or no table, the summary does.
+
+    ``ruling`` has the decisions behind an answer of the summary. Without it, the answer is a script's own.
+    """
+    trials = len(result.rows)
+    if ruling is not None and ruling.trials != trials:  # the sweep has been resumed since
+        answer, ruling = "", None
     method, result = capacity.method(result), result.judged
     described, trial, groups = result.description, single_trial.only(result), conditions.benchmarked(result)
     violations, lines = [*advice.violated(result), *advice.hindered(result)], answer.strip().splitlines()
-    note, scores, ruled, command = "", None, "", ""
+    note, scores = "", None
     measures: Sequence[Measure] = ()
     deciding: Sequence[Measure] = ()
     raced: list[str] = []
-    undecided = False
     if trial is not None and trial.protocol and not groups and table is None:
         table = trial_digest(trial)
         lines = [*violations, *lines] if lines else [single_trial.answer(trial)]
-        violations = []
-    elif table is None or not lines or described.want or described.decide:
+        violations, ruling = [], None
+    elif table is None or not lines or ruling or described.want or described.decide:
         summary = summarize(result)
         groups, searched = list(summary.groups), described.saturation is not None
         if result.rows and searched:
             lines = lines or knee_lines(result)
-        else:
-            ruled = recommendation(summary) if result.rows else "No trial has finished."
-            lines = lines or ruled.splitlines()
-        if undecided := lines == ruled.splitlines() and summary.form == UNDECIDED:
-            command = _deciding_command(result)
-        raced = _race(result, summary)
-        winners = [each.winner for each in summary.decisions if each.winner] if lines == ruled.splitlines() else []
+        elif not lines:
+            lines = recommendation(summary).splitlines() if result.rows else ["No trial has finished."]
+            ruling = summary.stored(trials)
+        raced = _race(result, ruling.form if ruling else summary.form)
+        winners = _leaders(ruling, groups) if ruling else []
         measures = summary.measures
-        deciding = () if answer.strip() else disturbance.deciding(summary)
+        deciding = disturbance.deciding(summary) if ruling else ()
         scores = partial(scores_of, groups, measures, winners) if groups else None
     else:
         measures = measures_of(groups, described.shown)
         scores = partial(scores_of, groups, measures) if groups else None
-        alike = "" if any(ALIKE in line for line in lines) else alike_by(result)
-        note = basis(_sizes(result), alike_by=alike)
+        note = basis(_sizes(result), alike_by=alike_by(result))
     found = Opening.of([*violations, *lines], table, note, advice.harmed(result))
-    if lines == ruled.splitlines():  # its last sentences qualify the first, so none is folded away
+    if ruling is not None:  # its last sentences qualify the first, so none is folded away
         found = replace(found, lead="\n".join([*violations, *lines]), rest=())
-    marked = partial(replace, mark="leads so far" if undecided else "recommended")
+    form = ruling.form if ruling else None
+    marked = partial(replace, mark=MARKS[form or DECIDED])
     found = replace(
         found,
-        command=command,
+        command=_deciding_command(result) if form == UNDECIDED else "",
         scores=marked(scores()) if scores else None,
         all_scores=(lambda: marked(scores(whole=True))) if scores else None,
         facts=(*method, *conditions.facts(result, groups), *raced),

@@ -66,7 +66,10 @@ def tabular(table: Table) -> str:
     lines += [rf"\begin{{tabular}}{{{alignment}}}", r"\toprule", *_row(heading), r"\midrule"]
     for at, row in enumerate(table.rows):
         lines += _row(row, bold=at in table.recommended)
-    return "\n".join([*lines, r"\bottomrule", r"\end{tabular}", ""])
+    lines.append(r"\bottomrule")
+    if table.recommended and table.mark != Table.mark:  # bold type alone would read as a recommendation
+        lines.append(rf"\multicolumn{{{len(heading)}}}{{l}}{{\scriptsize Bold: {escaped(table.mark)}.}} \\")
+    return "\n".join([*lines, r"\end{tabular}", ""])
 
 
 def _row(cells: list[Cell], bold: bool = False) -> list[str]:

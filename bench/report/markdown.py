@@ -11,7 +11,7 @@ from pathlib import Path
 from ..errors import UsageError
 from ..results.result import SweepResult
 from . import flagged, harm, live, model, setup, single_trial, violations
-from .first_screen import Opening, opening
+from .first_screen import Opening
 from .panels import general_panels
 from .panels import panels as first_panels
 from .plots import on_white
@@ -52,7 +52,7 @@ def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]
     parts = [f"## {plain(result.description.question)}"]
     if trial is not None and (headline := harm.headline(trial)) is not None:
         parts.append(f"**{headline.word}**{plain(headline.caveat)}")
-    top = opening(result, kept.answer, kept.table)
+    top = kept.opening(result)
     parts += first_screen(top)
     parts += [f"⚠️ {plain(line)}" for line in top.warnings if trial is None]
     parts += plots(figures[:1])

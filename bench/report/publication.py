@@ -36,7 +36,7 @@ def write_files(result: SweepResult, conclusion: Conclusion, folder: Path) -> No
     counted = advice.violated(result, by_cell=False)
     cells = [each for each in advice.violated(result) if each not in counted]
     answer = [*conclusion.answer.splitlines(), *counted, *advice.harmed(result)]
-    top = opening(result, conclusion.answer, conclusion.table)
+    top = opening(result, conclusion.answer, conclusion.table, conclusion.ruling)
     table: Comparison | Table | None = conclusion.table
     about = [" ".join(top.facts), *top.cautions]
     if top.scores is None:

@@ -4,21 +4,22 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import islice, pairwise
 
 from ..metrics.longest_outage import had_fault
 from ..results.figure import LATENCIES
 from ..results.grid import axis_title, listed, show
-from ..stats.decision import EQUAL as MARGIN
+from ..stats.contest import DECIDED, EQUAL, UNDECIDED
 from ..stats.significance import FEWEST
 from ..summary import Decision, Group, Measure, Summary
 from ..summary.cells import point_text, split_by
 from ..summary.choice import Cause, sample_of
-from ..summary.contest import DECIDED, EQUAL, UNDECIDED
-from ..summary.metrics import THROUGHPUT
+from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, measure
 from ..summary.outcomes import outcomes_of
 from ..trial.capacity import CAPACITY
 from ..units import plural
+from . import wording
 from .phrases import (
     NAMED,
     OUTCOMES,
@@ -34,7 +35,7 @@ from .phrases import (
 )
 from .phrases import outcome_noun as outcome_noun
 from .phrases import outcome_text as outcome_text
-from .trend_text import trends_text
+from .trend_text import effects_text, trends_text
 
 _WORSE = {"shorter": "longer", "lower": "higher", "higher": "lower"}
 
@@ -53,9 +54,10 @@ def recommendation(summary: Summary) -> str:
     elif len(decisions) == 1:
         only = decisions[0]
         said = [*_verdict(only, summary), *_others(only, summary), *_simulated(only, summary)]
-        text = " ".join([*said, *_caveats([only], summary), *_untried(summary)])
+        text = " ".join([*said, *_caveats([only], summary), *_risk(summary), *_untried(summary)])
     else:
         text = _by_condition(summary)
+    text = " ".join([text, *_which_outage(summary)])
     if summary.unjudged:
         names = listed([noun_of(each) for each in summary.unjudged])
         return f"{text} These trials cannot judge {names}: no cell has a usable value, so other metrics decide."
@@ -79,18 +81,60 @@ def _verdict(decision: Decision, summary: Summary, where: str | None = None) -> 
     if winner is None:
         return [_no_choice(decision, summary, where)]
     if decision.form == DECIDED:
-        return [f"Choose {setting_of(winner, decision)}{where}: {_reason(decision, winner, summary)}."]
-    if decision.form == EQUAL:
-        return [f"Equal{where}: {_equal(decision)}, so the choice between them does not matter."]
-    names = _names(decision.remaining, decision)
-    among = "between" if len(decision.remaining) == 2 else "among"
-    return [f"Undecided {among} {names}{where}: {_doubt(decision, winner, summary)}.", _lead(decision, winner)]
+        said = [wording.decided(setting_of(winner, decision) + where, _reason(decision, winner, summary))]
+    elif decision.form == EQUAL:
+        said = [_equal(decision, where)]
+    else:
+        names, doubt = _names(decision.remaining, decision) + where, _doubt(decision, winner, summary)
+        said = [wording.undecided(names, len(decision.remaining), doubt), _lead(decision, winner)]
+    return [*said, *_compared(decision)]
+
+
+def _differences(decision: Decision, winner: Group, rival: Group) -> list[str]:
+    said = []
+    for metric, found in decision.differences.items():
+        values = value_of(winner, metric), value_of(rival, metric)
+        said.append(wording.difference(found, noun_of(metric), *values, length=better_word(metric) == "shorter"))
+    return said
+
+
+def _is_trade(decision: Decision) -> bool:
+    """Whether a later gain outweighed an earlier metric. The differences are then the reason for the choice."""
+    return bool(decision.rival and decision.conceded(decision.rival) and decision.differences)
+
+
+def _compared(decision: Decision) -> list[str]:
+    """What clearly differs between the leader and its nearest rival, and of equal settings also what may differ."""
+    winner, rival = decision.winner, decision.rival
+    if winner is None or rival is None or _is_trade(decision):
+        return []
+    if decision.form == DECIDED and [(rival, each) for each in decision.differences] == [decision.faster]:
+        return []  # the sentence on the faster setting says that
+    own, theirs = setting_of(winner, decision), setting_of(rival, decision)
+    subject = "it" if decision.form != EQUAL else own
+    said = wording.compared(subject, theirs, _differences(decision, winner, rival))
+    unequal = decision.unequal(rival) if decision.form == EQUAL else []
+    if unclear := [each for each in unequal if each not in decision.differences]:
+        parts = [f"{noun_of(each)} ({value_of(winner, each)} against {value_of(rival, each)})" for each in unclear]
+        said.append(f"The trials leave open whether {some_of([own, theirs])} differ in the {listed(parts)}.")
+    return said
 
 
 # --- decided --------------------------------------------------------------------------------------------------------
 
 
+def _trade(decision: Decision, winner: Group, rival: Group) -> str:
+    losses = [
+        f"its {noun_of(metric)} is at most {share:.0%} {_WORSE[better_word(metric)]}"
+        for metric, share in decision.conceded(rival).items()
+    ]
+    against = f"compared with {wording.quoted(setting_of(rival, decision))}, " * (len(decision.groups) > 2)
+    return f"{against}it has {listed(_differences(decision, winner, rival))}, and {listed(losses)}"
+
+
 def _reason(decision: Decision, winner: Group, summary: Summary) -> str:
+    if decision.rival is not None and _is_trade(decision):
+        return _trade(decision, winner, decision.rival)
     avoided = [cause for cause in decision.ruled_out.values() if isinstance(cause, str)]
     not_avoided = {*decision.unmeasured, *(each.text for each in summary.goal.bounds)}
     nouns = sorted({outcome_noun(name) for name in avoided if name not in not_avoided})
@@ -120,7 +164,7 @@ def _no_choice(decision: Decision, summary: Summary, where: str) -> str:
 # --- equal ----------------------------------------------------------------------------------------------------------
 
 
-def _equal(decision: Decision) -> str:
+def _equal(decision: Decision, where: str) -> str:
     """By how much the remaining settings may differ in the ranked metrics."""
     close, unresolved = [], []
     for metric in decision.ranking:
@@ -129,10 +173,8 @@ def _equal(decision: Decision) -> str:
             unresolved.append(noun_of(metric))
         elif all(math.isfinite(most) for _, most in costs):
             close.append(noun_of(metric))
-    parts = [f"by at most {MARGIN:.0%} in {listed(close)}"] * bool(close)
-    parts += [f"by less than these trials can resolve in {listed(unresolved)}"] * bool(unresolved)
-    names = _names(decision.remaining, decision)
-    return f"{names} differ {', and '.join(parts)}" if parts else f"no ranked metric distinguishes {names}"
+    matters = any(map(decision.unequal, decision.tied)) or decision.risk is not None
+    return wording.equal(_names(decision.remaining, decision), close, unresolved, matters=matters, where=where)
 
 
 # --- undecided ------------------------------------------------------------------------------------------------------
@@ -170,8 +212,13 @@ def _lead(decision: Decision, winner: Group) -> str:
     """Which setting leads, and the first metric in which its median is better than that of its closest rival."""
     rival = decision.tied[0]
     ahead = [each for each in decision.ranking if sample_of(winner, each).leads(sample_of(rival, each))]
-    by = [f" because of its {better_word(each)} {noun_of(each)}" for each in ahead[:1] if rival not in decision.aside]
-    return f"So far {setting_of(winner, decision)} leads{''.join(by)}."
+    leads = f"So far {setting_of(winner, decision)} leads"
+    if not ahead or rival in decision.aside:
+        return f"{leads}."
+    metric = ahead[0]
+    if any(sample_of(group, metric).leads(sample_of(winner, metric)) for group in decision.groups):
+        leads += f", and is ahead of {wording.quoted(setting_of(rival, decision))}"
+    return f"{leads} because of its {better_word(metric)} {noun_of(metric)}."
 
 
 def _others(decision: Decision, summary: Summary) -> list[str]:
@@ -205,7 +252,19 @@ def _ruled_out(decision: Decision, summary: Summary) -> list[str]:
         else:
             why = f"they had {outcome_noun(cause)}"
         said.append(f"The trials rule out {_names(groups, decision)}, because {why}.")
+        if isinstance(cause, Measure):
+            said += _worse_but_left(decision, groups, cause)
     return said
+
+
+def _worse_but_left(decision: Decision, ruled_out: Sequence[Group], metric: Measure) -> list[str]:
+    """Why a setting remains although its median is worse than that of one that is ruled out."""
+    best = min((sample_of(group, metric) for group in ruled_out), key=lambda each: each.costs[1])
+    if not (worse := [group for group in decision.tied if best.leads(sample_of(group, metric))]):
+        return []
+    varies = all(decision.doubts.get(group) == metric for group in worse)
+    why = "those trials vary too much to show that" if varies else "something that counts more is still open"
+    return [f"With {_names(worse, decision)} it seems {_WORSE[better_word(metric)]} still, but {why}."]
 
 
 def _simulated(decision: Decision, summary: Summary) -> list[str]:
@@ -243,6 +302,41 @@ def _caveats(decisions: Sequence[Decision], summary: Summary) -> list[str]:
     return said
 
 
+def _risk(summary: Summary) -> list[str]:
+    """What each leader does not promise, once for all conditions."""
+    said: dict[str, str] = {}
+    for each in summary.decisions:
+        if each.risk is not None:
+            weaker = next(group for group in each.groups if group.point == each.risk.setting)
+            rival = next(group for group in each.groups if group.point == each.risk.rival)
+            name = setting_of(weaker, each)
+            said.setdefault(name, wording.risk(each.risk, name, setting_of(rival, each)))
+    return list(said.values())[:NAMED]
+
+
+def _which_outage(summary: Summary) -> list[str]:
+    """Which of the table's outages counted, where that is not the one that the reader would expect."""
+    if any(each.cut_off for each in summary.decisions):
+        return [wording.CUT_OFF]
+    of_all, longest = measure(OUTAGE), measure(LONGEST_OUTAGE)
+    wanted = summary.goal.columns.get("outage") == LONGEST_OUTAGE
+    if wanted and any(value_of(group, of_all) != value_of(group, longest) for group in summary.leading):
+        return [f'In your goal, "outage" is the column "{longest.title}".']
+    return []
+
+
+def _effects(summary: Summary) -> list[str]:
+    """What the conditions do to the setting that leads under the first of them."""
+    first = summary.decisions[0]
+    if first.winner is None:
+        return []
+    settings = [axis for axis in first.winner.point if axis not in first.conditions]
+    own = next(part for part in split_by(settings, summary.leading) if first.winner in part)
+    cells = [replace(group, point={axis: group.point[axis] for axis in first.conditions}) for group in own]
+    name = wording.quoted(setting_of(first.winner, first))
+    return [f"With {name}, {each[0].lower()}{each[1:]}" for each in effects_text(cells, summary)]
+
+
 def _by_condition(summary: Summary) -> str:
     """One answer if all conditions agree, and otherwise one per condition."""
     decisions, first = summary.decisions, summary.decisions[0]
@@ -250,13 +344,17 @@ def _by_condition(summary: Summary) -> str:
     everywhere = f" for every value of {listed([*dict.fromkeys(titles)])}"
     answers = {(each.form, frozenset(setting_of(group, each) for group in each.remaining)) for each in decisions}
     complete = len(decisions) == len(split_by(list(first.conditions), summary.groups))
-    if complete and len(answers) == 1 and first.winner is not None and first.form != UNDECIDED:
+    closing = [*_risk(summary), *_effects(summary), *_untried(summary)]
+    # Equal settings that differ in something else do so under one condition, so each gets its own line.
+    differing = any(each.form == EQUAL and each.rival and each.unequal(each.rival) for each in decisions)
+    if complete and not differing and len(answers) == 1 and first.winner is not None and first.form != UNDECIDED:
         if first.form == EQUAL:
             said = _verdict(first, summary, everywhere)
         else:
             reason = f"{capitalized(where_of(first))}, {_reason(first, first.winner, summary)}."
-            said = [f"Choose {setting_of(first.winner, first)}{everywhere}.", reason, *_others(first, summary)]
-        return " ".join([*said, *_caveats(decisions, summary), *_untried(summary)])
+            said = [f"Choose {setting_of(first.winner, first)}{everywhere}.", reason, *_compared(first)]
+            said += _others(first, summary)
+        return " ".join([*said, *_caveats(decisions, summary), *closing])
     lines = [
         " ".join([*_verdict(each, summary), *_simulated(each, summary), *_caveats([each], summary)])
         if len(each.groups) > 1
@@ -267,7 +365,7 @@ def _by_condition(summary: Summary) -> str:
         undecided = sum(each.form == UNDECIDED for each in hidden)
         of_them = f", of which {undecided} {'is' if undecided == 1 else 'are'} undecided" * bool(undecided)
         lines.append(f"The table marks the leading setting under {plural(len(hidden), 'more condition')}{of_them}.")
-    return "\n".join([*lines, *_untried(summary)])
+    return "\n".join([*lines, " ".join(closing)] if closing else lines)
 
 
 def _where_met(summary: Summary) -> str:

@@ -14,6 +14,7 @@ import msgspec
 from ..errors import UsageError
 from ..history.readers.text import json_text
 from ..results.answer import Comparison
+from ..results.decision import Ruling
 from ..results.files import damage
 from ..results.grid import listed
 from ..results.hosts import hosts_of
@@ -25,7 +26,8 @@ from ..trial.programs import subject
 from ..units import plural
 from . import clocks, harm, live, logs, model, setup, single_trial, violations, warnings
 from .benchmark.disturbance import count_disturbed
-from .first_screen import opening
+from .earlier_answers import OF_THE_SUMMARY
+from .first_screen import Opening, opening
 from .labels import draw_as_typed
 from .long_parts import LongParts
 from .panels import general_panels
@@ -44,12 +46,23 @@ class Drawn:
 
 
 class Kept(msgspec.Struct, frozen=True):
-    """A conclusion as it is stored in the run's folder, so that ``bench report`` does not need the script."""
+    """A conclusion as it is stored in the run's folder, so that ``bench report`` does not need the script.
+
+    ``ruling`` is None if the answer is a script's own, and unset in the files of releases up to 0.4.0.
+    """
 
     answer: str
     details: tuple[str, ...]
     figures: tuple[tuple[str, str, str], ...]
     table: Comparison | None = None
+    ruling: Ruling | msgspec.UnsetType | None = msgspec.UNSET
+
+    def opening(self, result: SweepResult) -> Opening:
+        """The first screen. An answer of the summary that was stored without its decision is judged again."""
+        if self.ruling is msgspec.UNSET:
+            own = (self.table or self.figures) and not (result.description.want or result.description.decide)
+            return opening(result, "" if not own and OF_THE_SUMMARY.match(self.answer) else self.answer, self.table)
+        return opening(result, self.answer, self.table, self.ruling)
 
 
 def render(
@@ -159,7 +172,7 @@ OWN = "figures/own-{}.png"
 
 def _store_conclusion(result: SweepResult, conclusion: Conclusion) -> Kept:
     figures = tuple((drawn.title, drawn.caption, drawn.svg) for drawn in draw(list(conclusion.panels), "own"))
-    kept = Kept(conclusion.answer, tuple(conclusion.details), figures, conclusion.table)
+    kept = Kept(conclusion.answer, tuple(conclusion.details), figures, conclusion.table, conclusion.ruling)
     if result.folder.is_dir() and os.access(result.folder, os.W_OK):
         (result.folder / "conclusion.json").write_bytes(msgspec.json.encode(kept))
         for number, panel in enumerate(conclusion.panels):
@@ -213,7 +226,7 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
         again: returns the command that repeats a trial. The report shows it beside violations.
     """
     figures = all_figures(result, kept)
-    top = opening(result, kept.answer, kept.table)
+    top = kept.opening(result)
     summary = summarize(result)
     disturbed = sum(count_disturbed(group, summary.measures) for group in summary.groups if group.runtime == "ray")
     measured = draw(first_panels(result), "benchmark")

@@ -22,6 +22,12 @@ def trends_text(summary: Summary) -> str:
     return " ".join(said) or "No two cells differ in only one axis, so there is no trend to report. See the table."
 
 
+def effects_text(groups: Sequence[Group], summary: Summary) -> list[str]:
+    """What the conditions clearly do to one setting. Its cells have only those conditions as their axes."""
+    measures = [*dict.fromkeys([*summary.ranking, *summary.asked])]
+    return [_trend(each, measures) for each in trends_of(groups, measures) if each.changes]
+
+
 def _trend(trend: Trend, measures: Sequence[Measure]) -> str:
     start = trend.line[0]
     spelt = start.conditions if trend.axis in start.conditions else ()

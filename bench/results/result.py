@@ -21,6 +21,7 @@ from ..units import plural
 from . import fault_phases, histories, hosts
 from .answer import Comparison
 from .axis_columns import add_axis_columns
+from .decision import Ruling
 from .figure import LATENCIES as LATENCIES
 from .figure import figure_of
 from .figure import more_is_better as more_is_better
@@ -362,6 +363,7 @@ class Conclusion:
         table: a ``Comparison`` of the few settings and metrics that decide. The first screen shows up to eight rows,
             always including the current and the recommended one. Without a table, the report shows a few cells with
             the sweep's metric.
+        ruling: the summary's decisions, filled in where the answer is the summary's and not the script's.
     """
 
     answer: str
@@ -369,6 +371,7 @@ class Conclusion:
     panels: Sequence[Panel] = ()
     invitation: str = ""
     table: Comparison | None = None
+    ruling: Ruling | None = field(default=None, kw_only=True, compare=False)
 
 
 @dataclass

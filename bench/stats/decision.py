@@ -133,7 +133,7 @@ def shown_more_often(one: Frequency, other: Frequency, standard: Standard) -> bo
         return True
     from scipy.stats import fisher_exact
 
-    table = [[each.hits, each.trials - each.hits] for each in (one, other)]
+    table = np.array([[each.hits, each.trials - each.hits] for each in (one, other)])
     return bool(fisher_exact(table, alternative="greater").pvalue < standard.level(fewest))
 
 

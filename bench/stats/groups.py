@@ -2,16 +2,20 @@
 
 from __future__ import annotations
 
+import itertools
 import math
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import numpy as np
 from numpy.typing import ArrayLike
 
+from .contest import best_of
+from .decision import Standard
 from .effects import Effect, effect
 from .intervals import LEVEL, Interval, interval, known_values
-from .significance import FEWEST, below
+from .sample import Sample
+from .significance import FEWEST, MARGIN
 
 
 @dataclass(frozen=True)
@@ -27,6 +31,7 @@ class Ranking:
             It is for information, and decides nothing.
         few: labels with too few trials to be told from anything.
         level: of confidence, over all comparisons together.
+        ruled_out: label -> why the sweep's answer does not choose that cell, whatever its place here.
     """
 
     metric: str
@@ -36,6 +41,7 @@ class Ranking:
     p_value: float
     few: tuple[str, ...] = ()
     level: float = LEVEL
+    ruled_out: Mapping[str, str] = field(default_factory=dict)
 
     @property
     def best(self) -> str | None:
@@ -53,7 +59,11 @@ class Ranking:
         return len(self.tied) == len(self.cells)
 
     def sentence(self) -> str:
-        """What can be said, in one sentence."""
+        """What can be said of this metric, and why the best cell is no choice if the sweep rules it out."""
+        reason = "" if self.indistinguishable else self.ruled_out.get(str(self.best), "")
+        return self._order() + f" But the sweep rules out {self.best}, because it {reason}." * bool(reason)
+
+    def _order(self) -> str:
         if len(self.cells) < 2:
             return f"There are fewer than two cells to compare by {self.metric}."
         trials = [found.n for found in self.cells.values()]
@@ -85,7 +95,7 @@ def rank(
 ) -> Ranking:
     """Order cells by the ``q`` quantile of their trials, and say which of them the trials cannot tell from the best.
 
-    :func:`bench.stats.significance.below` decides that.
+    The rule is that of a sweep's answer, for a single analysis and with a margin of 2%.
 
     Args:
         samples: label -> a value a trial. NaNs are left out, infinite values count as longer than all others. Cells
@@ -111,12 +121,14 @@ def rank(
         return Ranking(metric, {}, (), {}, math.nan, few, level)
     best = ordered[0]
     pairs = max(1, math.comb(len(ordered), 2))  # the best one was chosen from all pairs
-    tied, effects = [best], {}
-    for label in ordered[1:]:
-        effects[label] = effect(known[label], known[best], level=1 - (1 - level) / pairs, seed=seed)
-        lower, upper = (known[label], known[best]) if highest else (known[best], known[label])
-        if not below(lower, upper, pairs, alpha=1 - level, q=q):
-            tied.append(label)
+    effects = {each: effect(known[each], known[best], level=1 - (1 - level) / pairs, seed=seed) for each in ordered[1:]}
+    seeds = itertools.count()  # nothing says which trials had the same seed, so none are paired
+
+    def sample(label: str) -> Sample:
+        ranges = {next(seeds): (value, value) for value in known[label].tolist()}
+        return Sample(ranges, highest, estimate=(found[label].estimate, found[label].estimate), q=q)
+
+    tied = best_of({label: sample(label) for label in ordered}, Standard(MARGIN, 1 - level, repeated=False))
     p = math.nan
     if len(known) > 1 and not few:
         together = np.concatenate(list(known.values()))

@@ -5,15 +5,21 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import cached_property
 from typing import Any
 
 from ..checkers import harm as harms
-from ..stats.decision import ANSWER, Frequency
+from ..results.decision import Difference, Judgement, Risk
+from ..stats.contest import DECIDED, EQUAL, Entry, Form, Reason, standing
+from ..stats.decision import ANSWER, Frequency, Standard
+from ..stats.sample import Sample
 from .cells import Group
-from .contest import DECIDED, EQUAL, Entry, Form, Reason, Sample, standing
+from .cut_off import only_cut_off
+from .differences import Side, clear_differences, concession
 from .goals import Goal
-from .metrics import Measure, counts, measure
+from .metrics import LONGEST_OUTAGE, OUTAGE, Measure, counts, measure
 from .outcomes import VIOLATION, VOID, avoidable, frequencies, has, is_final, set_aside
+from .promises import risk_of
 
 Cause = Measure | str
 """A ranked metric, the name of a bad outcome, or the text of a bound."""
@@ -38,6 +44,10 @@ class Decision:
         ruled_out: the cells that are shown to be worse, and in what.
         doubts: for cells in ``tied``, the first thing in which the trials leave them open.
         ranking: the metrics by which the cells were ranked.
+        rivals: the cells beside the winner that had no violation, the nearest first.
+        asked: further metrics that the user asked to see, and ``shown``: all those of the table.
+        standard: by which its differences are tested.
+        cut_off: the longest outage was that of a client that a fault cut off, so that of all requests is ranked.
     """
 
     conditions: Mapping[str, Any]
@@ -54,6 +64,11 @@ class Decision:
     ruled_out: Mapping[Group, Cause] = field(default_factory=dict)
     doubts: Mapping[Group, Cause] = field(default_factory=dict)
     ranking: tuple[Measure, ...] = ()
+    rivals: tuple[Group, ...] = ()
+    asked: tuple[Measure, ...] = ()
+    shown: tuple[Measure, ...] = ()
+    standard: Standard = ANSWER
+    cut_off: bool = False
 
     @property
     def deciding(self) -> Sequence[Measure]:
@@ -67,6 +82,71 @@ class Decision:
     def remaining(self) -> tuple[Group, ...]:
         """The cells that are not ruled out, the leader first."""
         return self.tied if self.winner is None else (self.winner, *self.tied)
+
+    @cached_property
+    def rival(self) -> Group | None:
+        """The cell with which the answer compares the winner: the nearest, unless another has more to be told."""
+        if self.form == EQUAL:
+            return next(filter(self.unequal, self.tied), self.tied[0])
+        return max(self.rivals, key=lambda each: max(self.conceded(each).values(), default=0), default=None)
+
+    @cached_property
+    def differences(self) -> dict[Measure, Difference]:
+        """What clearly differs between the winner and its rival."""
+        winner, rival = self.winner, self.rival
+        if winner is None or rival is None:
+            return {}
+        further = self.unequal(rival) if self.form == EQUAL else self.asked
+        metrics = {each.name: each for each in (*self.ranking, *further)}
+        sides = {name: (_side(winner, each), _side(rival, each)) for name, each in metrics.items()}
+        found = clear_differences(sides, self.standard, _name(self.ruled_out.get(rival, "")))
+        return {metrics[each.metric]: each for each in found}
+
+    @cached_property
+    def risk(self) -> Risk | None:
+        """In what the winner promises less than another cell, or else one that is equal to it."""
+        return None if self.winner is None else risk_of(self.winner, self.rivals, self.tied * (self.form == EQUAL))
+
+    def unequal(self, rival: Group) -> list[Measure]:
+        """The table's unranked metrics whose medians differ, and those asked for that are not shown to be equal."""
+        assert self.winner is not None
+        found = []
+        for metric in (each for each in self.shown if each not in self.ranking):
+            own, theirs = sample_of(self.winner, metric), sample_of(rival, metric)
+            if own.leads(theirs) or theirs.leads(own) or (metric in self.asked and not own.equals(theirs)):
+                found.append(metric)
+        return found
+
+    def conceded(self, rival: Group) -> dict[Measure, float]:
+        """If a later gain decided against a rival, the share by which the winner may be worse in earlier metrics."""
+        cause = self.ruled_out.get(rival)
+        if self.form != DECIDED or self.winner is None or not isinstance(cause, Measure):
+            return {}
+        earlier = self.ranking[: self.ranking.index(cause)]
+        shares = {each: concession(sample_of(self.winner, each), sample_of(rival, each)) for each in earlier}
+        return {each: share for each, share in shares.items() if share is not None}
+
+    def stored(self) -> Judgement:
+        """The decision without its trials."""
+        conceded = {} if self.rival is None else self.conceded(self.rival)
+        return Judgement(
+            form=self.form,
+            leader=None if self.winner is None else dict(self.winner.point),
+            remaining=tuple(dict(group.point) for group in self.remaining),
+            ruled_out=tuple((dict(group.point), _name(cause)) for group, cause in self.ruled_out.items()),
+            rival=None if self.rival is None else dict(self.rival.point),
+            differences=tuple(self.differences.values()),
+            conceded={each.name: share for each, share in conceded.items()},
+            risk=self.risk,
+        )
+
+
+def _name(cause: Cause) -> str:
+    return cause if isinstance(cause, str) else cause.name
+
+
+def _side(group: Group, metric: Measure) -> Side:
+    return Side(sample_of(group, metric), group.estimate(metric))
 
 
 def sample_of(group: Group, metric: Measure) -> Sample:
@@ -100,9 +180,12 @@ def decide(
     # Where every cell did the same harm, doing less of it comes before speed.
     shared = [name for name in harms.WORDS if left and all(outcomes[group].get(name) for group in left)]
     ranking = ranking if goal.order else [*(measure(name) for name in shared if name not in bounded), *ranking]
-    counting = avoidable(within, bounded)
+    longest = measure(LONGEST_OUTAGE)
+    if cut_off := longest in ranking and only_cut_off(group.trials for group in left):
+        ranking = list(dict.fromkeys(measure(OUTAGE) if each == longest else each for each in ranking))
+    counting, standard = avoidable(within, bounded), ANSWER.among(decisions)
     entries = {group: _entry(group, seen[group], aside.get(group, ()), counting, ranking, goal) for group in groups}
-    found = standing(entries, ANSWER.among(decisions), strict=bool(goal.order))
+    found = standing(entries, standard, strict=bool(goal.order))
 
     def causes(reasons: Mapping[Group, Reason]) -> dict[Group, Cause]:
         return {group: ranking[each] if isinstance(each, int) else each for group, each in reasons.items()}
@@ -118,6 +201,9 @@ def decide(
         ruled_out=causes(found.ruled_out),
         doubts=causes(found.doubts),
         ranking=tuple(ranking),
+        rivals=found.rivals,
+        standard=standard,
+        cut_off=cut_off,
     )
     if winner is None:
         return decision

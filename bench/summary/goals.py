@@ -20,6 +20,7 @@ from ..stats.rare import MONTH_S
 from ..trial import Result
 from ..trial.programs import OWN_METRIC
 from ..units import parse_duration, seconds
+from .bounds import Limits
 from .metrics import LONGEST_OUTAGE, Measure, column_of, own_measure, script_measure
 
 MONTH, SHARE, NONE = "month", "share", "no "
@@ -48,6 +49,7 @@ class Bound:
         text: both, as they may be written.
         unit: the time in which events are counted, ``share``, or an objective's.
         more: it is a lower bound.
+        never: it asks for no event at all in its time.
     """
 
     key: str
@@ -55,6 +57,7 @@ class Bound:
     text: str
     unit: str
     more: bool = False
+    never: bool = field(default=False, compare=False)
 
 
 @dataclass(frozen=True)
@@ -87,13 +90,13 @@ def _met(bound: Bound, column: str, trials: Sequence[Result]) -> bool:
     metric = script_measure(column, trials).bounded
     if (found := metric.of(trials)) is None:
         return False
-    value = found.worst
+    limits = Limits(at_least=bound.limit) if bound.more else Limits(at_most=bound.limit)
     if bound.unit in PERIODS:
         months = sum(each.duration_s for each in trials if metric.read(each)) / MONTH_S
-        value = sum(each.worst for each in found.readings) / months
-    elif metric.always:
-        value = max(each.worst for each in found.readings)
-    return value >= bound.limit if bound.more else value <= bound.limit
+        return not limits.broken(sum(each.worst for each in found.readings) / months)
+    if metric.harm and not metric.always:
+        return not limits.broken(found.worst)
+    return limits.met(found.readings, always=metric.always)
 
 
 class Quantity(Protocol):
@@ -230,7 +233,8 @@ def _rare(key: str, sign: str, value: str, per: str) -> Bound:
                 raise unknown_name(f"time in --want {key}", of, PERIODS)
             of = of or MONTH
             if events == 0:
-                return Bound(key, RARELY / PERIODS[of], f"{NONE}{key} in {'an' if of == 'hour' else 'a'} {of}", of)
+                text = f"{NONE}{key} in {'an' if of == 'hour' else 'a'} {of}"
+                return Bound(key, RARELY / PERIODS[of], text, of, never=True)
             return Bound(key, events / PERIODS[of], f"{key} <= {_plain(events)}/{of}", of)
         limit = events / 100 if value.strip().endswith("%") else events / float((of or "1").replace(",", ""))
     except (ValueError, ZeroDivisionError):

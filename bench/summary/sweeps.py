@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ..checkers import harm as harms
@@ -12,15 +12,16 @@ from ..errors import UsageError
 from ..faults.spec import LOAD_CHANGES
 from ..metrics.catalog import CATCH_UP
 from ..metrics.longest_outage import had_fault
+from ..results.decision import Ruling
 from ..results.fault_phases import LOSS
 from ..results.result import SweepResult
+from ..stats.contest import DECIDED, EQUAL, UNDECIDED, Form
 from ..trial import Result
 from ..trial.capacity import CAPACITY
 from ..trial.mutation import load_family
 from ..workload.loads import kind_of
 from .cells import Group, conditions_of, groups_of, leading, split_by
 from .choice import Decision, decide
-from .contest import DECIDED, EQUAL, UNDECIDED, Form
 from .goals import Goal, goal_of
 from .metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, UNSERVED, Measure, columns_named, measure, script_measure
 from .outcomes import IN_THE_MEDIAN, outcomes_of
@@ -45,6 +46,7 @@ class Summary:
         ranking: the metrics by which settings are ranked, the most important first.
         goal: what the user asked for with ``--want``.
         unjudged: the goal's objectives for which no cell has a usable value. They are left out of the ranking.
+        asked: the metrics of ``--show``.
     """
 
     groups: tuple[Group, ...]
@@ -52,6 +54,7 @@ class Summary:
     ranking: tuple[Measure, ...]
     goal: Goal
     unjudged: tuple[Measure, ...] = ()
+    asked: tuple[Measure, ...] = ()
 
     @cached_property
     def leading(self) -> list[Group]:
@@ -76,10 +79,17 @@ class Summary:
         if self.goal.order and cells and len(conditions) == len(cells[0].point):
             conditions = ()  # every axis is a condition, so the goal chooses among them, such as the highest rate
         parts = [part for part in split_by(conditions, cells) if len(part) > 1 or self.goal.bounds]
-        return tuple(
+        decisions = (
             decide({name: part[0].point[name] for name in conditions}, part, self.ranking, self.goal, len(parts))
             for part in parts
         )
+        return tuple(replace(each, asked=self.asked, shown=self.measures) for each in decisions)
+
+    def stored(self, trials: int) -> Ruling:
+        """Return the decisions as they are stored with a sweep of so many trials."""
+        runtime = self.leading[0].runtime if self.leading else ""
+        decisions = tuple(each.stored() for each in self.decisions)
+        return Ruling(trials=trials, runtime=runtime, form=self.form, decisions=decisions)
 
     @property
     def winner(self) -> Group | None:
@@ -122,7 +132,9 @@ def summarize(result: SweepResult) -> Summary:
         goal.measure(name, trials) for name in dict.fromkeys([*script_metric, *_default_ranking(trials, measures)])
     ]
     ranking = [each for each in wanted if each not in unjudged] or default
-    return Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged))
+    shown = columns_named(description.shown, trials)
+    asked = tuple(each for each in measures if each.name in shown)
+    return Summary(tuple(groups), measures, tuple(ranking), goal, tuple(unjudged), asked)
 
 
 def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Measure, ...]:

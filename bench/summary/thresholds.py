@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass, replace
-from functools import partial
+from dataclasses import dataclass
 
 from ..results.grid import describe
 from ..results.harmed import COLUMNS
 from ..results.result import Counts, SweepResult
-from ..trial import Result
-from .metrics import Measure, Reading, stored_measure
+from .bounds import Limits
+from .metrics import stored_measure
 
 
 @dataclass(frozen=True)
@@ -40,7 +39,6 @@ class Threshold:
         if self.metric not in frame or (frame[self.metric].isna().all() and self.metric in COLUMNS):
             return [f"no trial measured {self.metric}, so its bound cannot be checked"]
         metric = stored_measure(self.metric, (row.result for row in result.rows)).bounded  # a harm is a count here
-        metric = replace(metric, read=partial(self._read, metric))
         sentences = []
         for (cell, runtime), rows in frame.groupby(["cell", "runtime"]):
             point = describe(result.description.points[int(str(cell))])
@@ -50,16 +48,12 @@ class Threshold:
             found = metric.of(result.rows[at].result for at in rows.index)
             if found is None:
                 sentences.append(f"{where}: no complete trial measured {self.metric}")
-            elif self.at_most is not None and found.worst > self.at_most:
+            elif self.at_most is not None and not Limits(self.at_most, detected_only=True).met(found.readings):
                 problem = f"is above {self.at_most:g}"
                 if found.value <= self.at_most:
                     problem = "meets no bound, because the system was overloaded or a closed loop had a longer outage"
                 sentences.append(f"{where}: median {self.metric} {'up to ' * found.at_most}{found.value:.4g} {problem}")
-            elif self.at_least is not None and (value := 0 if found.at_most else found.value) < self.at_least:
+            elif not Limits(at_least=self.at_least).met(found.readings):
+                value = 0 if found.at_most else found.value
                 sentences.append(f"{where}: median {self.metric} {value:.4g} is below {self.at_least:g}")
         return sentences
-
-    def _read(self, metric: Measure, trial: Result) -> Reading | None:
-        found = metric.read(trial)
-        # No load could prove that there was no outage at all, so a bound of 0 means that none is detected.
-        return Reading(0.0, 0.0, 0.0) if found and self.at_most == 0 and not found.best else found

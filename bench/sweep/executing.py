@@ -95,7 +95,7 @@ def _execute(sweep: Sweep, options: Options, script: str, path: Path | None) -> 
     for sentence in result.uncounted():
         print(f"trials: {sentence}")
     print()
-    print(opening(result, conclusion.answer, conclusion.table).text(), flush=True)
+    print(opening(result, conclusion.answer, conclusion.table, conclusion.ruling).text(), flush=True)
     try:  # The plots take seconds to draw, so the answer is printed first.
         report = render(result, result.folder / "report.html", conclusion=conclusion)
     except KeyboardInterrupt:

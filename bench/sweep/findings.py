@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
@@ -10,7 +9,10 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from ..results.grid import listed, show
-from ..stats.significance import below
+from ..stats.contest import best_of
+from ..stats.decision import ANSWER, Standard
+from ..stats.sample import Sample
+from ..stats.significance import MARGIN
 from .panels import one_world
 
 if TYPE_CHECKING:
@@ -18,6 +20,9 @@ if TYPE_CHECKING:
 
     from ..results.answer import Comparison
     from ..results.result import SweepResult
+
+SINGLE_ANALYSIS = Standard(MARGIN, repeated=False)
+"""The standard with which :func:`leaders` and :func:`best` were released."""
 
 
 def comparable(result: SweepResult, *metrics: str) -> pd.DataFrame:
@@ -61,23 +66,38 @@ class Leaders:
         return f"For {merit}, these trials cannot distinguish {self.text(name)}." if self.values[1:] else sentence
 
 
-def leaders(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, how: str = "median") -> Leaders:
-    """Rank the values of an axis by a statistic (``how``) of a metric; see :func:`bench.stats.significance.below`.
+def contenders(
+    rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, how: str = "median", standard: Standard = ANSWER
+) -> Leaders:
+    """The values of an axis that a sweep's answer would not rule out by a statistic (``how``) of this metric.
 
     Trials of one value with the same seed count as one, so that the cells of other axes do not pass for repetitions.
     """
-    known = rows.dropna(subset=metric)
-    costs = known[metric].astype(float) * (-1 if highest else 1)
+    known = rows.dropna(subset=metric).reset_index(drop=True)
+    sign, samples = -1 if highest else 1, {}
+    costs = sign * known[metric].astype(float)
     groups = costs.groupby(known[by], sort=False, observed=True)
-    order = groups.agg(how).sort_values(kind="stable").index.tolist()
-    samples = {value: each.groupby(known["seed"]).agg(how) if "seed" in known else each for value, each in groups}
-    pairs = math.comb(len(order), 2)  # the best one was chosen from all pairs
-    return Leaders(tuple(value for value in order if not below(samples[order[0]], samples[value], pairs)))
+    for value, cost in groups.agg(how).to_dict().items():
+        own = groups.get_group(value)
+        by_seed: dict[Any, float] = (own.groupby(known["seed"]).agg(how) if "seed" in known else own).to_dict()
+        ranges = {seed: (sign * each, sign * each) for seed, each in by_seed.items()}
+        samples[value] = Sample(ranges, highest, estimate=(sign * cost, sign * cost))
+    return Leaders(tuple(best_of(samples, standard)))
+
+
+def leaders(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, how: str = "median") -> Leaders:
+    """The :func:`contenders` in a single analysis with a margin of 2%, so it names a winner sooner than a sweep."""
+    return contenders(rows, by, metric, highest=highest, how=how, standard=SINGLE_ANALYSIS)
 
 
 def best(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False) -> str:
-    """The :func:`leaders` in words; empty if there is none, or if the trials separate none of several values."""
-    found = leaders(rows, by, metric, highest=highest)
+    """As :func:`ahead`, of the :func:`leaders`."""
+    return ahead(rows, by, metric, highest=highest, standard=SINGLE_ANALYSIS)
+
+
+def ahead(rows: pd.DataFrame, by: str, metric: str, *, highest: bool = False, standard: Standard = ANSWER) -> str:
+    """The :func:`contenders` in words; empty if there is none, or if the trials separate none of several values."""
+    found = contenders(rows, by, metric, highest=highest, standard=standard)
     return "" if 1 < len(found.values) == rows.dropna(subset=metric)[by].nunique() else found.text()
 
 

@@ -1,6 +1,6 @@
 """A race: further trials for the settings that remain, in turns, until the answer is decided or equal.
 
-The model is irace (López-Ibáñez et al. 2016). :mod:`bench.summary.contest` says which settings remain.
+The model is irace (López-Ibáñez et al. 2016). :mod:`bench.stats.contest` says which settings remain.
 """
 
 from __future__ import annotations
@@ -13,9 +13,9 @@ from ..execution.plan import J, Plan
 from ..results.grid import Cell, listed
 from ..results.repeats import MOST_REPEATS
 from ..results.result import SweepResult
+from ..stats.contest import UNDECIDED
 from ..stats.machine import worth_repeating
 from ..summary import Decision, Group, summarize
-from ..summary.contest import UNDECIDED
 from ..summary.disturbance import disturbances_of
 from ..trial import Result
 from .plan import CellJob

@@ -87,6 +87,10 @@ def _outline(source: str) -> _Outline:
     )
 
 
+class UnknownScriptError(UsageError):
+    """No script, folder or file has that name."""
+
+
 def find(name: str | Path, what: str = "sweep") -> Path:
     """The script of that path, ``SECTION/SCRIPT`` or ``SCRIPT``.
 
@@ -109,7 +113,7 @@ def find(name: str | Path, what: str = "sweep") -> Path:
     if other is not None:
         raise UsageError(f"{name} declares no {what}, and runs by itself: python {typed(other)} (see its --help)")
     known = [script.name if "/" in text else script.name.partition("/")[2] for script in discover(what=what)]
-    raise unknown_name(f"{what} script", str(name), known)
+    raise UnknownScriptError(*unknown_name(f"{what} script", str(name), known).args)
 
 
 def typed(path: Path) -> str:

@@ -141,17 +141,21 @@ def caveats(trial: Trial, family: Family) -> list[str]:
     return [*found, text] if (text := family.caveat(*_configs(trial, family), trial.nodes)) else found
 
 
+def allowed(trial: Trial, family: Family) -> Mapping[str, str]:
+    """See :attr:`protocols.family.Family.allows`."""
+    if family.allows is None:
+        return {}
+    return family.allows(*_configs(trial, family), trial.nodes, kind_of(trial.workload, family).name)
+
+
 def allowed_because(trial: Trial, family: Family, harm: Mapping[str, Harm], happened: Happened | None = None) -> str:
     """Why this harm breaks no promise, as a clause that names the setting if there is one; empty without harm."""
     if not (names := done(harm)):
         return ""
     if trial.existing is not None:
         return trial.existing.reason
-    kind = kind_of(trial.workload, family).name
-    if (promise := _in_run(trial, family, happened)) is not None:
-        own = promise.allows
-    else:
-        own = {} if family.allows is None else family.allows(*_configs(trial, family), trial.nodes, kind)
+    promise = _in_run(trial, family, happened)
+    own = allowed(trial, family) if promise is None else promise.allows
     models = ", ".join(promised(trial, family, happened))
     otherwise = f"{trial.protocol} promises {f'only {models}' if models else 'nothing'} with these parameters"
     reason = " and ".join(dict.fromkeys(own.get(name) or GENERAL.get(name, otherwise) for name in names))

@@ -9,15 +9,15 @@ from statistics import NormalDist
 import numpy as np
 
 from ..checkers.harm import WORDS as HARMS
+from ..report import wording
 from ..report.model import number_text, seconds_text
 from ..report.recommendation import outcome_noun, outcome_text
 from ..results.grid import listed as in_a_list
 from ..results.harmed import UNCHECKED, harm_in
-from ..stats.decision import EQUAL as MARGIN
+from ..stats.contest import DECIDED, EQUAL, UNDECIDED
 from ..stats.intervals import LEVEL
 from ..stats.significance import exceeds
 from ..summary import Group
-from ..summary.contest import DECIDED, EQUAL, UNDECIDED
 from ..summary.metrics import cost
 from ..units import plural
 from . import metrics
@@ -27,7 +27,7 @@ from .goals import BREACH, in_words
 from .log import harm_of
 from .outcome import Comparison, Estimate, Finalist, Kept, StudyResult, interval_name
 from .search import excess
-from .study import YOURS, Objective, Study, shown_name
+from .study import YOURS, Objective, Point, Study, shown_name
 
 
 def text_of(value: float, unit: str) -> str:
@@ -66,11 +66,17 @@ UNSETTLED = "Not settled:"
 """How a sentence begins that doubts whether the recommended setting keeps a constraint."""
 NAMED = 3
 """So many of the remaining settings are named in the first sentence."""
-EXTREME = "Where "
-"""How a sentence begins that names the best setting for one objective alone."""
 _NO_OUTCOMES = {NOT_HELD: f"did not hold in {NOT_HELD}", OUTSIDE: "was not among the searched values"}
 NO_MARGIN = 0.1
 """If the trials leave room for a larger share of runs that break a bound, the answer says so."""
+
+
+class Doubt(str):
+    """A line that doubts whether the recommended setting keeps a constraint. A page never folds it."""
+
+
+class Extreme(str):
+    """A line that names the best setting for one objective alone. A page folds it, since the table shows that."""
 
 
 # --- words ----------------------------------------------------------------------------------------------------------
@@ -97,10 +103,12 @@ def answer(contest: Contest, found: Sequence[Finalist]) -> tuple[tuple[str, ...]
     undecided = len(feasible) > 1 and set(best.alike) == {each.name for each in feasible} - {best.name}
     lines = [_first(contest, found, best)]
     if len(study.objectives) > 1 and not undecided:
-        lines += _extremes(found, best, study)
-    lines += _doubts(best)
+        lines += map(Extreme, _extremes(found, best, study))
+    if best.void:
+        lines.append(f"{best.void} of its {best.trials} fresh trials were void: its metrics leave them out.")
+    lines += map(Doubt, _doubts(best))
     if study.trial is not None:
-        lines += _no_margin(best, study)
+        lines += map(Doubt, _no_margin(best, study))
     if passed := [_named(each) for each in found if each.passed_over]:
         more = f" and {len(passed) - 2} more" * (len(passed) > 2)
         named = "; ".join(passed[:2]) + more
@@ -114,26 +122,49 @@ def _first(contest: Contest, found: Sequence[Finalist], best: Finalist) -> str:
     leader = f"{shown_name(YOURS)} ({best.settings})" if mine else _named(best)
     metrics_text = _figures(best, study)
     if standing.form == DECIDED:
-        return f"{'Keep' if mine else 'Choose'} {leader}: {metrics_text}."
+        return wording.decided(leader, metrics_text, current=mine)
     remaining = [best, *(found[at] for at in standing.remaining if found[at] is not best)]
     names = _quoted([_named(each) for each in remaining])
     harm = " Compare their harm before you choose." * any(each.harmful for each in remaining)
     if standing.form == EQUAL:
-        same = in_a_list([each.title for each in study.objectives])
-        close = f"Equal: {names} lie within {MARGIN:.0%} of each other in {same}"
-        close += f".{harm}" if harm else ", so the choice between them does not matter."
+        matters = bool(harm) or contest.judgement.risk is not None
+        close = wording.equal(names, [each.title for each in contest.ranked], (), matters=matters) + harm
         return f"{close} {'Keep' if mine else 'One of them is'} {leader}: {metrics_text}."
     reasons = dict.fromkeys(standing.doubts.values())
-    doubts = in_a_list([study.objectives[each].title if isinstance(each, int) else _noun(each) for each in reasons])
+    doubts = in_a_list([contest.ranked[each].title if isinstance(each, int) else _noun(each) for each in reasons])
     lead = f"Keep {leader}, for now" if mine else f"So far, {leader} leads"
-    among = "between" if len(remaining) == 2 else "among"
-    return f"Undecided {among} {names}: the trials are too few to compare their {doubts}.{harm} {lead}: {metrics_text}."
+    first = wording.undecided(names, len(remaining), f"the trials are too few to compare their {doubts}")
+    return f"{first}{harm} {lead}: {metrics_text}."
+
+
+def beside_its_rival(contest: Contest, found: Sequence[Finalist], best: Finalist) -> list[str]:
+    """What clearly differs between the recommended setting and its nearest rival, and what it does not promise."""
+    judged, cut_off = contest.judgement, contest.ranked != list(contest.study.objectives)
+
+    def at(point: Point) -> Finalist:
+        return next(each for each in found if each.point == point)
+
+    said = [wording.CUT_OFF] * cut_off
+    rival = None if judged.rival is None else at(judged.rival)
+    # The baseline has its own sentence, and so has a better setting that was set aside.
+    if rival is not None and not rival.aside and (cut_off or rival is not baseline(found, best)):
+        rows = [contest.rows[found.index(each)] for each in (best, rival)]
+        parts = []
+        for difference in judged.differences:
+            objective = next(each for each in contest.ranked if each.name == difference.metric)
+            estimates = (Estimate.stored(metrics.estimate(row.found, objective)) for row in rows)
+            own, theirs = (value_text(each, objective.unit) for each in estimates)
+            parts.append(wording.difference(difference, objective.title, own, theirs, length=objective.unit == "s"))
+        said += wording.compared("this setting", _named(rival), parts)
+    if (risk := judged.risk) is not None:
+        said.append(wording.risk(risk, _named(at(risk.setting)), _named(at(risk.rival))))
+    return said
 
 
 def _quoted(names: Sequence[str]) -> str:
     """Some settings in a sentence. One with several parameters has commas of its own."""
     named = names if len(names) <= NAMED else names[: NAMED - 1]
-    some = [f'"{name}"' if "," in name else name for name in named]
+    some = map(wording.quoted, named)
     return in_a_list([*some, *[f"{len(names) - len(named)} other settings"] * (len(names) > len(named))])
 
 
@@ -176,15 +207,13 @@ def _extremes(found: Sequence[Finalist], best: Finalist, study: Study) -> list[s
             continue
         lost = f", with {harm_in(extreme.harmful, extreme.trials, extreme.harm)}" if extreme.harmful else ""
         values = _figures(extreme, study)
-        lines.append(f"{EXTREME}only {objective.title} matters, choose {_named(extreme)}: {values}{lost}.")
+        lines.append(f"Where only {objective.title} matters, choose {_named(extreme)}: {values}{lost}.")
     return lines
 
 
 def _doubts(best: Finalist) -> list[str]:
     """What the trials do not settle about the recommended one."""
     lines = []
-    if best.void:
-        lines.append(f"{best.void} of its {best.trials} fresh trials were void: its metrics leave them out.")
     for name, kept in best.constraints.items():
         if kept.word == "likely":
             more = "more fresh seeds (--confirm) may" if kept.broken else f"--confirm {_enough(kept.tolerated)} can"

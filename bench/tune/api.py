@@ -12,6 +12,7 @@ from pathlib import Path
 
 import msgspec
 
+from ..bundle import local
 from ..bundle.loading import unchanging
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, worst_exit
 from ..execution.runner import stop_on_sigterm
@@ -174,6 +175,7 @@ class Tuning:
             lead, rest = [*lead, *rest], []
         else:
             lead += advice.gain(contest, finalists, best, comparisons)
+            lead += advice.beside_its_rival(contest, finalists, best)
             lead += [*longer.told(best.point), *advice.caveats(contest, finalists, best)]
         rest += feasibility.told(study, rows, finalists, best)
         # Resampling needs the same seeds for all finalists, and a race has already tested the lead.
@@ -188,7 +190,10 @@ class Tuning:
         result = msgspec.structs.replace(
             self.header,
             finished=True,
-            answer=lines,
+            answer=tuple(map(str, lines)),
+            doubts=tuple(at for at, line in enumerate(lines) if isinstance(line, advice.Doubt)),
+            extremes=tuple(at for at, line in enumerate(lines) if isinstance(line, advice.Extreme)),
+            decision=None if void else contest.judgement,
             lead=len(lead),
             ranked_by=tuple(each.figure for each in study.objectives if isinstance(each.figure, str)),
             details=advice.details(finalists, study),
@@ -265,7 +270,7 @@ def tune(study: Study, options: TuneOptions | None = None, script: str = "") -> 
 
 def _resume(study: Study, options: TuneOptions, script: str) -> str:
     """The command without ``--out``, whose folder holds all other options; empty if only a program can start it."""
-    if not study.command and not script:
+    if (not study.command and not script) or any(map(local.has, shlex.split(study.command))):
         return ""
     words = shlex.split(study.command) or [options.script or script]
     given = {"--jobs": options.jobs, "--address": options.address, "--wait": options.wait_s}

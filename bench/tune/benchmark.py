@@ -66,7 +66,7 @@ def with_scores(top: Opening, result: StudyResult, measured: SweepResult) -> Ope
     deciding = [each for each in measures if each.name in (*result.ranked_by, *result.columns)]
     return replace(
         top,
-        scores=scores_of(groups, measures, chosen) if served else None,
+        scores=replace(scores_of(groups, measures, chosen), mark=top.mark) if served else None,
         facts=(fresh, *conditions.facts(measured, groups)),
         cautions=tuple(conditions.cautions(measured, groups)),
         doubts=tuple(conditions.doubts(measured, groups, deciding)),

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import math
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
-from functools import cache, cached_property
+from dataclasses import replace
+from functools import cache
 
 import numpy as np
 
+from ..stats.contest import DECIDED, EQUAL, UNDECIDED, Entry, Form, Reason, Standing, by_medians, standing
 from ..stats.decision import ANSWER
-from ..stats.significance import below
-from ..summary.contest import DECIDED, EQUAL, UNDECIDED, Entry, Form, Reason, Sample, Standing, by_medians, standing
+from ..stats.sample import Sample
 from ..summary.metrics import Estimate, Reading, beats, cost
 from . import metrics
 from .log import Measurement

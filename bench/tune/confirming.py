@@ -7,15 +7,20 @@ from __future__ import annotations
 
 import math
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
+from ..results.decision import Difference, Judgement
+from ..stats.contest import EQUAL, Entry, Standing
 from ..stats.decision import ANSWER, Frequency
 from ..stats.intervals import share
+from ..stats.sample import Sample
 from ..summary import Group
 from ..summary import metrics as summary
-from ..summary.contest import Entry, Sample, Standing
+from ..summary.cut_off import only_cut_off
+from ..summary.differences import Side, clear_differences
 from ..summary.outcomes import VOID, is_final
+from ..summary.promises import risk_of
 from . import metrics
 from .choice import better, costs_of, pareto, samples_of, standing_of
 from .conditions import by_condition
@@ -128,6 +133,7 @@ class Contest:
         feasible: those that keep the constraints and are not set aside.
         safe: those of them that are not passed over for a safer one.
         front: those of the safe ones that no other dominates.
+        ranked: the objectives, with the outage of all requests in place of that of a client that was cut off.
         samples: of each row, one for each objective.
     """
 
@@ -143,7 +149,9 @@ class Contest:
         ]
         self.feasible = [at for at in range(len(rows)) if admitted[at] and not self.aside[at]]
         self.safe = [self.feasible[at] for at in safest([rows[at].found for at in self.feasible], study)]
-        self.samples: list[list[Sample]] = samples_of([row.found for row in rows], self.safe, study)
+        self.ranked = [self._ranked(each) for each in study.objectives]
+        as_ranked = replace(study, objectives=self.ranked)
+        self.samples: list[list[Sample]] = samples_of([row.found for row in rows], self.safe, as_ranked)
         self.front = [self.safe[at] for at in pareto(costs_of([self.samples[at] for at in self.safe]))]
 
     @cached_property
@@ -158,6 +166,42 @@ class Contest:
         leader = self.standing.leader
         mine = (at for at in self.standing.remaining if at in self.safe and self.rows[at].name == YOURS)
         return next((at for at in mine if leader is not None and self._alike(at, leader)), leader)
+
+    @property
+    def rivals(self) -> list[int]:
+        """The rows beside the winner that no trial has refuted, the nearest first."""
+        return [at for at in (self.standing.leader, *self.standing.rivals) if at is not None and at != self.winner]
+
+    @cached_property
+    def judgement(self) -> Judgement:
+        """The decision as it is stored."""
+        found, rows, winner = self.standing, self.rows, self.winner
+        rival = next(iter(self.rivals), None)
+        causes = {at: why if isinstance(why, str) else self.ranked[why].name for at, why in found.ruled_out.items()}
+        differences: tuple[Difference, ...] = ()
+        if winner is not None and rival is not None:
+            sides = {each.name: (self._side(winner, at), self._side(rival, at)) for at, each in enumerate(self.ranked)}
+            differences = clear_differences(sides, proven=causes.get(rival, ""))
+        sound = [row.group for at, row in enumerate(rows) if not self.constraints[at][VIOLATIONS].broken]
+        equal = [rows[at].group for at in found.remaining if found.form == EQUAL]
+        return Judgement(
+            form=found.form,
+            leader=None if winner is None else rows[winner].point,
+            remaining=tuple(rows[at].point for at in found.remaining),
+            ruled_out=tuple((rows[at].point, cause) for at, cause in causes.items()),
+            rival=None if rival is None else rows[rival].point,
+            differences=differences,
+            risk=None if winner is None else risk_of(rows[winner].group, sound, equal),
+        )
+
+    def _side(self, row: int, objective: int) -> Side:
+        return Side(self.samples[row][objective], metrics.estimate(self.rows[row].found, self.ranked[objective]))
+
+    def _ranked(self, objective: Objective) -> Objective:
+        trials = (metrics.results(metrics.worst_parts(self.rows[at].found, objective)[0]) for at in self.safe)
+        if objective.figure == summary.LONGEST_OUTAGE and only_cut_off(trials):
+            return replace(objective, figure=summary.OUTAGE, label="outage of all requests")
+        return objective
 
     def _entry(self, at: int, bad: Sequence[str]) -> Entry:
         """A row as a contest sees it. More trials may clear it of a bad outcome, or of a constraint in doubt."""

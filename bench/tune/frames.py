@@ -10,7 +10,7 @@ from .. import display
 from ..results.harmed import COLUMNS
 from ..results.own import OVER_AXES
 from ..results.store import all_columns
-from ..summary.contest import Form
+from ..stats.contest import Form
 from .log import Log
 from .outcome import StudyResult, point_of
 from .study import FRESH, LONG

@@ -10,7 +10,7 @@ from typing import Any
 from ..report.model import number_text
 from ..stats.rare import Lengths, longer
 from ..summary import goals
-from ..summary.goals import NONE, PERIODS, SHARE, Bound, Goal, share_text
+from ..summary.goals import PERIODS, SHARE, Bound, Goal, share_text
 from ..units import format_duration
 from . import metrics
 from .study import Constraint, Objective, Rate, Study
@@ -106,9 +106,9 @@ def rides_out(study: Study, rate: Rate, point: Mapping[str, Any]) -> float:
 def weaker(bound: Bound) -> Bound:
     """The next weaker bound: ten times as many, or a quarter more; after none at all, one a month or a thousand."""
     if bound.unit in PERIODS:
-        events = 1.0 if bound.text.startswith(NONE) else bound.limit * PERIODS[bound.unit] * 10
+        events = 1.0 if bound.never else bound.limit * PERIODS[bound.unit] * 10
         text = f"{bound.key} <= {events:.3g}/{bound.unit}"
-        return replace(bound, limit=events / PERIODS[bound.unit], text=text)
+        return replace(bound, limit=events / PERIODS[bound.unit], text=text, never=False)
     if bound.unit == SHARE:
         limit = min(1.0, bound.limit * 10) or 0.001
         return replace(bound, limit=limit, text=f"{bound.key} <= {share_text(limit)}")

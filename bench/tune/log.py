@@ -125,14 +125,15 @@ class Measurement(msgspec.Struct, frozen=True, kw_only=True, dict=True):
         return self.trial == "complete" if self.result is None else counts(self.result)
 
     @cached_property
-    def _readings(self) -> dict[str, Reading | None]:
+    def _readings(self) -> dict[tuple[str, bool], Reading | None]:
         return {}
 
-    def reading(self, column: str) -> Reading | None:
-        """A column of its result as the summary reads it. A search asks for the same one many times."""
-        if column not in self._readings:
-            self._readings[column] = measure(column).read(self.result) if self.result and self.counts else None
-        return self._readings[column]
+    def reading(self, column: str, *, bounded: bool = False) -> Reading | None:
+        """A column of its result as the summary reads it, or as a bound does. A search asks for it many times."""
+        if (column, bounded) not in self._readings:
+            metric = measure(column).bounded if bounded else measure(column)
+            self._readings[column, bounded] = metric.read(self.result) if self.result and self.counts else None
+        return self._readings[column, bounded]
 
     def figure(self, name: str) -> float:
         """A figure; NaN if it was not observed or the trial is void."""

@@ -95,7 +95,7 @@ def reading(trial: Measurement, metric: Objective | Constraint) -> Reading | Non
     """The metric of one trial; None if that did not measure it."""
     # To a script, the column of a harm is a count. The summary would read it as a share.
     if trial.result is not None and isinstance(metric.figure, str) and metric.figure not in HARMS:
-        return trial.reading(metric.figure)
+        return trial.reading(metric.figure, bounded=isinstance(metric, Constraint))
     value = trial.figure(metric.name)
     return None if math.isnan(value) else Reading(value, value, value)
 
@@ -117,9 +117,7 @@ def _estimate(found: Sequence[Measurement], objective: Objective) -> Estimate | 
 
 def breaches(found: Sequence[Measurement], constraint: Constraint) -> list[bool]:
     """For each trial that measured the constraint's metric, whether it may have broken the constraint."""
-    # A script that allows no outage at all can only mean that none was detected.
-    detected = constraint.figure == OUTAGE and constraint.at_most == 0
-    return [constraint.broken(each.best if detected else each.worst) for each in readings(found, constraint)]
+    return constraint.limits.breaches(readings(found, constraint))
 
 
 def comparable(objectives: Sequence[float]) -> bool:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import product
@@ -10,6 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from .. import limits
+from ..bundle import families
 from ..durations import Durations, FromFile
 from ..durations.settings import echo, given, read_lines
 from ..errors import UsageError, unknown_name
@@ -245,7 +247,8 @@ def begun(study: Study, options: TuneOptions) -> StudyResult | None:
     before = StudyResult.load(options.out)
     if before.name != study.name:
         raise UsageError(f"{_place(options)} holds the study {before.name}: give another folder with --out")
-    if before.command != study.command:
+    # Up to release 0.4.0, the command named a Family object, where it now names its file.
+    if study.command not in (before.command, shlex.join(map(families.typed, shlex.split(before.command)))):
         raise UsageError(f"{_place(options)} began as bench tune {before.command}: give another folder with --out")
     return before
 

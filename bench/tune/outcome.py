@@ -12,10 +12,11 @@ from .. import display
 from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..history.readers.text import json_text
+from ..results.decision import Judgement
+from ..stats.contest import Form
 from ..stats.intervals import LEVEL, Interval, interval
 from ..stats.rare import Lengths
 from ..summary import metrics as summary
-from ..summary.contest import Form
 from ..units import plural
 from . import metrics
 from .log import Number, harm_of, read, written
@@ -239,6 +240,8 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
         across: the conditions under which every candidate ran. Each estimate is that of its worst one.
         generations: the candidates that each generation had room for. A large cluster gets more than the study
             declares, and a resumed study repeats these sizes on any machine.
+        decision: who leads, who is ruled out and why; None if all trials were void, and up to release 0.4.0.
+        doubts, extremes: which lines of the answer doubt a constraint, and which name the best for one objective.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -298,6 +301,9 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     raced: bool = False
     resume: str = ""
     generations: tuple[int, ...] = ()
+    decision: Judgement | None = None
+    doubts: tuple[int, ...] = ()
+    extremes: tuple[int, ...] = ()
 
     @property
     def ranked(self) -> list[Finalist]:

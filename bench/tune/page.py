@@ -13,21 +13,23 @@ import msgspec
 
 from ..checkers.harm import Harm
 from ..history.readers.text import json_text
+from ..report import earlier_answers
 from ..report.basis import basis
 from ..report.first_screen import Opening
 from ..report.model import Cell, Column, Table
 from ..report.recommendation import outcome_noun
 from ..report.render import deciding, draw, write_page
 from ..report.templates import environment
+from ..report.wording import MARKS
 from ..results import mirror
 from ..results.answer import Choice, Comparison, Metric, Source, words
 from ..results.grid import axis_title, show
 from ..results.harmed import Harmed, harm_in
-from ..summary.contest import EQUAL, UNDECIDED
+from ..stats.contest import DECIDED, EQUAL, UNDECIDED
 from ..trial import Result
 from ..units import plural
 from . import benchmark
-from .advice import EXTREME, UNSETTLED, ruled_out_by, spanned, text_of
+from .advice import ruled_out_by, spanned, text_of
 from .goals import in_words
 from .live import LiveResult
 from .log import read
@@ -114,15 +116,18 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     titles = [f"{note.title}{' (worst case)' * bool(result.across)}" for note in result.objectives]
     columns = (*titles, *["harm"] * harmed, *["why it is ruled out"] * ruled_out)
     lines = result.answer or ("The study has not ended yet.",)
+    doubting, extremes = result.doubts, result.extremes
+    if result.decision is None:
+        doubting, extremes = earlier_answers.lines_of_a_study(lines)
     # A recommendation that may break a constraint must not hide that in a folded part.
-    doubts = [line for line in lines[1:] if line.startswith(UNSETTLED)]
-    said = [line for line in lines if line not in doubts]
+    doubts = [line for at, line in enumerate(lines) if at in doubting]
+    said = [line for at, line in enumerate(lines) if at not in doubting]
     if result.failed:
         doubts.append(f"{plural(result.failed, 'trial')} failed, so a better candidate may have been missed.")
-    end = next((at for at, line in enumerate(said) if line.startswith(EXTREME)), len(said))  # the table has those
+    end = min(extremes, default=len(said))  # the table has those, and the doubts come after them
     note = basis((("live" if result.real else "simulated", each.trials) for each in result.ranked), "finalist")
     found = Opening.of(said[:end], Comparison(columns, tuple(rows)), note, doubts)
-    found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated)
+    found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated, mark=MARKS[result.form or DECIDED])
     if result.lead > 1 or result.form in (EQUAL, UNDECIDED):  # all of it qualifies the first sentence
         found = replace(found, lead="\n".join(said[: result.lead]), rest=tuple(said[result.lead :]))
     if result.form == UNDECIDED and result.resume and folder is not None:

@@ -11,7 +11,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from ..summary.contest import Entry
+from ..stats.contest import Entry
 from . import metrics
 from .choice import leader_of, samples_of
 from .conditions import by_condition

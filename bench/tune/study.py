@@ -15,6 +15,8 @@ from ..execution.worker import ENTRY, THEN
 from ..results.figure import Figure
 from ..results.figure import figure_of as figure_of
 from ..results.grid import axis_title, show
+from ..summary.bounds import Limits
+from ..summary.metrics import OUTAGE
 from ..trial import Result, Trial
 from ..units import nanoseconds
 
@@ -142,11 +144,14 @@ class Constraint:
     computed: Callable[[Point], float] | None = None
     computed_high: Callable[[Point], float] | None = None
 
+    @property
+    def limits(self) -> Limits:
+        """Its bounds, as the summary judges them."""
+        return Limits(self.at_most, self.at_least, detected_only=self.figure == OUTAGE)
+
     def broken(self, value: float) -> bool:
         """Whether a trial with that figure breaks it."""
-        return (self.at_most is not None and value > self.at_most) or (
-            self.at_least is not None and value < self.at_least
-        )
+        return self.limits.broken(value)
 
 
 @dataclass(frozen=True)

@@ -8,7 +8,6 @@ trials, it is computed from those.
 
 from __future__ import annotations
 
-import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
@@ -22,8 +21,9 @@ from bench.network import Lognormal, Network
 from bench.report.model import seconds_text, world
 from bench.results import answer
 from bench.results.grid import listed, show, spaced
+from bench.stats.contest import best_of
 from bench.stats.intervals import Interval, interval, share
-from bench.stats.significance import below
+from bench.stats.sample import Sample
 from bench.sweep import Conclusion, Counts, Panel, Sweep, SweepResult, observed
 from bench.sweep.subsets import one_world
 from bench.theory import divergence
@@ -161,8 +161,8 @@ def choose(nodes: int, rtt_s: float, trials: dict[Timeout, pd.DataFrame]) -> Cho
     candidates = [t for t in cells if t not in restless and t not in silent]
     ranked = sorted(candidates or cells, key=lambda t: tail[t].estimate)
     best = ranked[0]
-    pairs = math.comb(len(ranked), 2)  # the best one was chosen from all pairs
-    tied = [timeout for timeout in ranked if not below(outages[best], outages[timeout], pairs, q=TAIL)]
+    ranges = {t: {at: (each, each) for at, each in enumerate(outages[t])} for t in ranked}
+    tied = best_of({t: Sample(ranges[t], estimate=(tail[t].estimate, tail[t].estimate), q=TAIL) for t in ranked})
     clear = len(tied) == 1 and tail[best].known and bool(candidates)
     source: answer.Source = "measured" if (cells[best]["runtime"] == "ray").all() else "simulated"
     needless = {t: answer.counted((rows["leader_changes"] > 1).sum(), len(rows), source) for t, rows in cells.items()}

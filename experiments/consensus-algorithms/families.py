@@ -17,7 +17,7 @@ from bench.network import Constant, Network
 from bench.results.answer import Choice, Comparison, number, shown
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import pairs
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop, open_loop
@@ -126,7 +126,7 @@ def _answer(df: pd.DataFrame, medians: dict[str, pd.Series[float]]) -> str:
         if setting == "one client":  # these are counts, which need no test
             alike = listed(list(medians[name].index[abs(medians[name] - value) <= 0.01 * value]))
         else:
-            alike = leaders(df[df["setting"] == setting], "family", column, highest=how == "max").text()
+            alike = contenders(df[df["setting"] == setting], "family", column, highest=how == "max").text()
         return f"{shown(value, unit)} ({alike})"
 
     def span(name: str) -> str:

@@ -19,7 +19,7 @@ from bench.network.presets import EC2_2013, network
 from bench.results.answer import Choice, Comparison, Source, number, shown
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import one_world, tables, unfolded
 from bench.theory.quorums import between, quorum_round_trip
 from bench.theory.sampling import draw as draw_delays
@@ -151,7 +151,7 @@ def conclude(result: SweepResult) -> Conclusion:
         for way in df["reads"].unique()
     }
     source: Source = "simulated" if df["runtime"].iloc[0] == "sim" else "measured"
-    fastest = leaders(long[long["reads"] == mode], "leader", "write_s", how="mean")
+    fastest = contenders(long[long["reads"] == mode], "leader", "write_s", how="mean")
     advice = _advice(means / 1e3)
     if tied := [NAMES[each] for each in fastest.values if each != means.index[0]]:
         advice += f" These trials cannot distinguish {listed([NAMES[means.index[0]], *tied])}."

@@ -17,7 +17,7 @@ from bench.network.presets import network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import one_world
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -105,7 +105,7 @@ def conclude(result: SweepResult) -> Conclusion:
     )
     served = df.groupby("system")["served"].mean()
     most = df[df["system"] == served.idxmax()]
-    answer = leaders(df, "system", "served", highest=True, how="mean").claim(
+    answer = contenders(df, "system", "served", highest=True, how="mean").claim(
         f"During the partition, the most operations ({shown(served.max(), 'share')}) were served by "
         f"{NAMES[served.idxmax()]}, with {int(most['nonlinear'].sum())} of {plural(len(most), 'history')} not "
         "linearizable.",

@@ -17,7 +17,7 @@ from bench.network.presets import network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.subsets import one_world
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -117,7 +117,7 @@ def _answer(df: pd.DataFrame) -> str:
         rows = worst.loc[data]
         exact = rows[rows["wrong"] == 0]
         if data != "stock":
-            fastest = leaders(df[(df["data"] == data) & df["way"].isin(exact.index)], "way", "write_s", how="mean")
+            fastest = contenders(df[(df["data"] == data) & df["way"].isin(exact.index)], "way", "write_s", how="mean")
             best = " or ".join(conflicts.named(way, data) for way in fastest.values) or "none"
             parts.append(f"{best} for {data}s")
             continue

@@ -14,7 +14,7 @@ from bench.errors import UsageError
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.subsets import one_world, only
 from bench.trial import Trial
 
@@ -67,7 +67,7 @@ def conclude(result: SweepResult) -> Conclusion:
     answer += f", against {last}." if len(calm) > 1 else "."
     sent = f"{shown(calm['sent'].min())} bytes per update, against {shown(calm['sent'].max())} with {costliest}"
     merit = f"the least traffic at an interval of {shown(interval_s, 's')} ({sent})"
-    answer = leaders(rows[rows["away_s"] == least], "style", "sent", how="mean").claim(answer, merit)
+    answer = contenders(rows[rows["away_s"] == least], "style", "sent", how="mean").claim(answer, merit)
     columns = {
         "bytes per update": only(statistic("sent", how="mean"), away_s=least),
         "time to reach all": only(statistic(SPREAD, "s", "mean"), away_s=least),

@@ -12,7 +12,7 @@ from bench.network.presets import network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import one_world
 from bench.trial import Trial
 from bench.units import nanoseconds
@@ -98,11 +98,11 @@ def conclude(result: SweepResult) -> Conclusion:
         f"{shown(stale(df[df['system'] == fastest]), 'share')} of the reads are stale."
     )
     merit = f"the lowest median latency ({shown(medians.min(), 's')})"
-    answer = leaders(df, "system", "p50_s").claim(answer, merit, ABOUT.__getitem__)
+    answer = contenders(df, "system", "p50_s").claim(answer, merit, ABOUT.__getitem__)
     promised = medians[medians.index.isin(("abd", "raft"))]
     if len(promised) and promised.idxmin() != fastest:
         took = shown(promised.min(), "s")
-        answer += " " + leaders(df[df["system"].isin(promised.index)], "system", "p50_s").claim(
+        answer += " " + contenders(df[df["system"].isin(promised.index)], "system", "p50_s").claim(
             f"Guaranteed linearizability takes {took}, with {ABOUT[promised.idxmin()]}.",
             f"the lowest with guaranteed linearizability ({took})",
             ABOUT.__getitem__,

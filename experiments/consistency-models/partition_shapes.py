@@ -14,7 +14,7 @@ from bench.network.presets import network
 from bench.results.answer import Choice, Comparison, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import share_of, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import one_world
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -108,7 +108,7 @@ def conclude(result: SweepResult) -> Conclusion:
         least[system], hardest[system] = by_shape.min(), worst
         wrong = mine.assign(nonlinear=mine["holds.register"].map({"invalid": 1.0, "valid": 0.0}))
         served = statistic("served", "share", "mean")
-        tied = leaders(mine, "shape", "served", how="mean")
+        tied = contenders(mine, "shape", "served", how="mean")
         named = "no clear one" if 1 < len(tied.values) == len(by_shape) else " or ".join(tied.values)
         cells = (served(mine), words(named), served(mine[mine["shape"] == worst]), share_of("nonlinear")(wrong))
         choices.append(Choice(about, cells))
@@ -120,7 +120,7 @@ def conclude(result: SweepResult) -> Conclusion:
     best = max(least, key=lambda system: least[system])
     mine = df[df["system"] == best]
     at_worst = df[df["shape"] == df["system"].map(hardest)]
-    answer = leaders(at_worst, "system", "served", highest=True, how="mean").claim(
+    answer = contenders(at_worst, "system", "served", highest=True, how="mean").claim(
         f"Under its worst partition {_name(best)} serves the most operations ({least[best]:.0%}), with "
         f"{int(mine['right'].sum())} of {plural(len(mine), 'history')} linearizable.",
         f"the most operations served under the worst partition ({least[best]:.0%})",
@@ -130,7 +130,7 @@ def conclude(result: SweepResult) -> Conclusion:
     if promised and best not in promised:
         safe = max(promised, key=lambda system: least[system])
         rows = at_worst[at_worst["system"].isin(promised)]
-        answer += " " + leaders(rows, "system", "served", highest=True, how="mean").claim(
+        answer += " " + contenders(rows, "system", "served", highest=True, how="mean").claim(
             f"Of the systems that promise linearizability, {_name(safe)} serves the most ({least[safe]:.0%}).",
             f"the most with a promise of linearizability ({least[safe]:.0%})",
             _name,

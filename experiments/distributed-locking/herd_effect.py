@@ -13,7 +13,7 @@ from bench.results.answer import shown
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.lockless import without_a_lock
 from bench.sweep.panels import lines
 from bench.trial import Trial
@@ -63,7 +63,7 @@ def conclude(result: SweepResult) -> Conclusion:
         f"{each['wake_ups'][best]:,.0f}{' wake-ups' * (len(each) == 1)}. "
         f"The lock was then idle for {shown(each['handover_s'][best], 's')} between two holders."
     )
-    fewest = leaders(longest, "wake", "wake_ups")
+    fewest = contenders(longest, "wake", "wake_ups")
     answer = fewest.claim(answer, f"the fewest wake-ups of {most} clients", WAKES.__getitem__)
     columns = {
         f"wake-ups of {most} clients": statistic("wake_ups"),

@@ -18,7 +18,7 @@ from bench.network import Lognormal, Network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.lockless import WAYS as LOCKLESS
 from bench.sweep.panels import lines, pairs
 from bench.trial import Result, Trial
@@ -78,14 +78,14 @@ def conclude(result: SweepResult) -> Conclusion:
     rates = longest.groupby("way")["throughput_ops_s"].median()
     best, general = rates.idxmax(), rates[longest[longest["general"]]["way"].unique()]
     load = f"{plural(int(most), 'client')} on one key{' and the longest work' * (len(longest) < len(busiest))}"
-    answer = leaders(longest, "way", "throughput_ops_s", highest=True).claim(
+    answer = contenders(longest, "way", "throughput_ops_s", highest=True).claim(
         f"With {load}, the fastest way tried is '{best}', at {shown(rates[best])} updates per second.",
         f"the fastest way with {load} ({shown(rates[best])} updates per second)",
         repr,
     )
     if len(general) and best not in general:
         otherwise = "updates are not idempotent and cannot be merged"
-        answer += " " + leaders(longest[longest["general"]], "way", "throughput_ops_s", highest=True).claim(
+        answer += " " + contenders(longest[longest["general"]], "way", "throughput_ops_s", highest=True).claim(
             f"If {otherwise}, it is '{general.idxmax()}', at {shown(general.max())}.",
             f"the fastest if {otherwise} ({shown(general.max())})",
             repr,

@@ -13,7 +13,7 @@ from bench.results.answer import shown
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, best, comparable, credited, filled
+from bench.sweep.findings import ahead, alone, comparable, credited, filled
 from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import only
 from bench.trial import Result, Trial
@@ -83,9 +83,9 @@ def conclude(result: SweepResult) -> Conclusion:
     for kind, orders in (("Without a total order", WEAK), ("Of the total orders", set(df["order"]) - WEAK)):
         quiet, crashed = (rows[rows["order"].isin(orders)] for rows in (largest, crash))
         merits = [
-            (best(quiet, "order", "messages_per_operation"), "sent the fewest messages"),
-            (best(quiet, "order", "everywhere_s"), "delivered soonest"),
-            (best(crashed, "order", "unavailable_s"), "had the shortest outage after a crash"),
+            (ahead(quiet, "order", "messages_per_operation"), "sent the fewest messages"),
+            (ahead(quiet, "order", "everywhere_s"), "delivered soonest"),
+            (ahead(crashed, "order", "unavailable_s"), "had the shortest outage after a crash"),
         ]
         if orders is WEAK and len(quiet):
             count = shown(quiet["messages_per_operation"].median())

@@ -20,7 +20,7 @@ from bench.network import Constant, Network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, comparable, leaders
+from bench.sweep.findings import alone, comparable, contenders
 from bench.sweep.panels import lines, tables
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
@@ -148,7 +148,7 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(quiet):
         far = quiet[quiet["rtt_s"] == quiet["rtt_s"].max()]
         rtt_s, count = far["rtt_s"].max(), quiet["participants"].max()
-        fastest = leaders(far, "way", "p50_s")
+        fastest = contenders(far, "way", "p50_s")
         answers.append(fastest.claim(f"Commit latency is lowest with {fastest.text()}.", "the lowest commit latency"))
         columns[f"latency at {shown(rtt_s, 's')} round trip"] = only(statistic("p50_s", "s"), part="quiet", rtt_s=rtt_s)
         columns[f"messages per commit, {count} participants"] = only(
@@ -185,7 +185,7 @@ def conclude(result: SweepResult) -> Conclusion:
     if len(crash):
         longest = crash[crash["down_s"] == crash["down_s"].max()]
         down_s, blocked = longest["down_s"].max(), longest.groupby("way")["blocked_s"].median()
-        shortest, took = leaders(longest, "way", "blocked_s"), shown(blocked.min(), "s")
+        shortest, took = contenders(longest, "way", "blocked_s"), shown(blocked.min(), "s")
         dies = f"the coordinator dies for {shown(down_s, 's')} after it has asked all participants"
         answers.append(
             shortest.claim(
@@ -212,7 +212,7 @@ def conclude(result: SweepResult) -> Conclusion:
         )
     if len(crashes):
         most = crashes[crashes["crash_rate"] == crashes["crash_rate"].max()]
-        rate, top = most["crash_rate"].max(), leaders(most, "way", "throughput_ops_s", highest=True)
+        rate, top = most["crash_rate"].max(), contenders(most, "way", "throughput_ops_s", highest=True)
         won = f"Under repeated crashes, throughput is highest with {top.text()}."
         answers.append(top.claim(won, "the highest throughput under repeated crashes"))
         columns[f"transactions per second, of {RATE:g}, at {rate:g} crashes per second"] = only(

@@ -20,7 +20,7 @@ from bench.results.answer import shown
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, best, comparable, credited, filled
+from bench.sweep.findings import ahead, alone, comparable, credited, filled
 from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
@@ -106,11 +106,11 @@ def _merits(calm: pd.DataFrame, crowded: pd.DataFrame, down: pd.DataFrame) -> st
     """What each of these ways did best, as clauses. The outage is mentioned only if nothing else was run."""
     seen = calm.groupby("way", sort=False)["half_seen"].max()
     merits = [
-        (best(calm, "way", "order_p50_s"), "had the lowest latency"),
+        (ahead(calm, "way", "order_p50_s"), "had the lowest latency"),
         (listed(list(seen.index[seen == 0])), "never showed half an order"),
-        (best(crowded, "way", "orders_s", highest=True), "completed the most orders under contention"),
+        (ahead(crowded, "way", "orders_s", highest=True), "completed the most orders under contention"),
     ]
-    outage = [(best(down, "way", "supply_held_up"), "delayed the least new stock while payments were down")]
+    outage = [(ahead(down, "way", "supply_held_up"), "delayed the least new stock while payments were down")]
     return credited(merits) or credited(outage) or "none is clearly ahead in these trials"
 
 
@@ -122,7 +122,7 @@ def conclude(result: SweepResult) -> Conclusion:
     calm, crowded, down = (df[df["part"] == part] for part in PARTS)
     fewest = min(crowded["keys"], default=0)
     parts = [calm, crowded[crowded["keys"] == fewest], down]
-    database = calm["way"].nunique() > 1 and best(calm, "way", "order_p50_s") == "one database"
+    database = calm["way"].nunique() > 1 and ahead(calm, "way", "order_p50_s") == "one database"
     if database:
         took = shown(calm[calm["way"] == "one database"]["order_p50_s"].median(), "s")
         others = _merits(*(rows[rows["way"] != "one database"] for rows in parts))

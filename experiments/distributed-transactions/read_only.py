@@ -17,7 +17,7 @@ from bench.network import Constant, Network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import best, comparable
+from bench.sweep.findings import ahead, comparable
 from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import commits
@@ -91,7 +91,7 @@ def conclude(result: SweepResult) -> Conclusion:
         )
     else:
         found = f"the fewest forced writes are {costs['forced'].min():.0f}"
-        if winner := best(most, "way", "forced"):
+        if winner := ahead(most, "way", "forced"):
             found += f", with {winner}"
     columns = {
         "median latency": statistic("p50_s", "s"),

@@ -17,7 +17,7 @@ from bench.results.answer import shown
 from bench.stats.significance import below
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import best, comparable
+from bench.sweep.findings import ahead, comparable
 from bench.sweep.panels import lines
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
@@ -64,7 +64,7 @@ def _finding(df: pd.DataFrame) -> str:
     events = df[df["style"] == "events"].groupby("broker_s")["order_s"]
     if direct.empty or not len(events):
         rows = df[df["broker_s"] == df["broker_s"].max()]
-        winner = best(rows, "style", "order_s") or "no style is clearly ahead"
+        winner = ahead(rows, "style", "order_s") or "no style is clearly ahead"
         return (
             f"With a broker that adds {shown(df['broker_s'].max(), 's')}, the lowest latency of an order is "
             f"{shown(rows.groupby('style')['order_s'].median().min(), 's')} ({winner})"

@@ -16,7 +16,7 @@ from bench.network import Constant, Network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import comparable, leaders
+from bench.sweep.findings import comparable, contenders
 from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.units import nanoseconds
@@ -107,7 +107,7 @@ def conclude(result: SweepResult) -> Conclusion:
     top = df[df["rate"] == df["rate"].max()]
     lost = top.groupby("guard")["lost"].mean()
     safe = top[top["guard"].isin(lost.index[lost == 0]) & (top["guard"] != "none")]
-    fastest = leaders(safe, "guard", "order_p99_s")
+    fastest = contenders(safe, "guard", "order_p99_s")
     chosen = fastest.winner if len(lost) > 1 else None
     said = []
     if fastest.values and len(lost) > 1:

@@ -17,7 +17,7 @@ from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import alone, best, comparable, credited, filled
+from bench.sweep.findings import ahead, alone, comparable, credited, filled
 from bench.sweep.panels import lines
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
@@ -121,9 +121,9 @@ def conclude(result: SweepResult) -> Conclusion:
         panels.append(lines(hanging, "steps", "questions", mean=True, title=title, y_label=title.lower(), **style))
     most = df[df["steps"] == df["steps"].max()]
     merits = [
-        (best(most[most["part"] == "calm"], "style", "order_s"), "had the lowest latency"),
-        (best(most, "style", "lines"), "needed the fewest changes for a new step"),
-        (best(most, "style", "questions"), "located a stuck order with the fewest queries"),
+        (ahead(most[most["part"] == "calm"], "style", "order_s"), "had the lowest latency"),
+        (ahead(most, "style", "lines"), "needed the fewest changes for a new step"),
+        (ahead(most, "style", "questions"), "located a stuck order with the fewest queries"),
     ]
     found = credited((winner and f"{winner} sagas", merit) for winner, merit in merits)
     found = found or "these trials cannot distinguish the styles"

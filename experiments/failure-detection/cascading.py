@@ -22,7 +22,7 @@ from bench.results.answer import Comparison, Metric, number, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import lines, tables, unfolded
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes
@@ -183,7 +183,7 @@ def advice(df: pd.DataFrame, load: float) -> tuple[str, Comparison]:
     """The quickest detector that never cascades and the one that cascades first; the table compares all at ``load``."""
     limits = thresholds(df)
     cascading = {detector: limit for detector, limit in limits.items() if limit is not None}
-    quickest = leaders(df[~df["detector"].isin(list(cascading))], "detector", "noticed_s", how="mean")
+    quickest = contenders(df[~df["detector"].isin(list(cascading))], "detector", "noticed_s", how="mean")
     best = quickest.winner
     if not quickest.values:
         answer = "No detector both noticed the crash and avoided a cascade at every load."

@@ -17,7 +17,7 @@ from bench.results.answer import Metric, shown, words
 from bench.runtime.sim.world import World
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import filled, leaders
+from bench.sweep.findings import contenders, filled
 from bench.sweep.panels import pairs
 from bench.trial import ServiceTimes
 from protocols.gossip import Client, ClientConfig, GossipConfig, Server, formulas
@@ -133,7 +133,7 @@ def conclude(result: SweepResult) -> Conclusion:
         missed = f"{shown(best.residue, 'share')} of {members:,} never hear it"
         trials = df[(df["members"] == members) & df["way"].isin(rumors.index.unique("way"))]
         answer.append(
-            leaders(trials, "way", "residue", how="mean").claim(
+            contenders(trials, "way", "residue", how="mean").claim(
                 f"Of the rumors, '{way}' reaches the most members: {missed}, at a cost of {best.traffic:.2g} updates "
                 "per member.",
                 f"the rumor that reaches the most members ({missed})",

@@ -15,7 +15,7 @@ from bench.network import Exponential, Lognormal, Network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.subsets import one_world
 from bench.trial import ServiceTimes, Trial
 from bench.units import nanoseconds
@@ -98,7 +98,7 @@ def conclude(result: SweepResult) -> Conclusion:
     means = df.groupby("extension")["healthy"].mean()
     swim, whole = means.get("SWIM"), means.get("Lifeguard")
     better = swim is not None and whole is not None and whole < swim
-    fewest = leaders(df, "extension", "healthy", how="mean")
+    fewest = contenders(df, "extension", "healthy", how="mean")
     if swim is None or whole is None:
         answer = "Nothing to compare: SWIM and Lifeguard need complete trials, both of them."
     elif not swim:

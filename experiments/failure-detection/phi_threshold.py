@@ -15,7 +15,7 @@ from bench.faults.spec import Crash
 from bench.network import Exponential, Lognormal, Mixture, Network
 from bench.results.answer import Choice, Comparison, Metric, Source, number, rate, words
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.subsets import one_world
 from bench.trial import Trial
 from bench.units import nanoseconds
@@ -164,7 +164,7 @@ def advice(found: pd.DataFrame, trials: pd.DataFrame) -> tuple[str, Comparison]:
     equal = settings.index[(settings["networks"] == first["networks"]) & (settings["mistakes"] == first["mistakes"])]
     rivals = trials[trials.set_index(axes).index.isin(equal)]
     forms = [_form(row.detector, row.threshold) for row in rivals.itertuples()]
-    quickest = leaders(rivals.assign(form=forms), "form", "detection_s", how="max")
+    quickest = contenders(rivals.assign(form=forms), "form", "detection_s", how="max")
     name = _form(*best[:2])
     common = [each for each in sorted(settings.index) if each[1] in (8.0, 12.0) and each[2] == longest]
     others = sorted(settings.index) if len(settings) <= FEW else common or settings.index[:FEW]

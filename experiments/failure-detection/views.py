@@ -18,7 +18,7 @@ from bench.results.answer import shown
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, share_of, statistic
-from bench.sweep.findings import filled, leaders
+from bench.sweep.findings import contenders, filled
 from bench.sweep.panels import tables
 from bench.sweep.subsets import one_world, only
 from bench.trial import Result, Trial
@@ -81,7 +81,7 @@ def conclude(result: SweepResult) -> Conclusion:
     outages = medians.groupby("system", sort=False).mean()
     wrong = df.groupby("system", sort=False)["contradicted"].sum()
     right = df[df["system"].isin(wrong.index[wrong == 0])]
-    shortest = leaders(right, "system", "unavailable_s", how="mean")
+    shortest = contenders(right, "system", "unavailable_s", how="mean")
     best = shortest.winner
     answer = []
     if shortest.values:

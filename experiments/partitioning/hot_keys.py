@@ -22,7 +22,7 @@ from bench.results.grid import describe, listed
 from bench.run import run_trial
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import filled, leaders
+from bench.sweep.findings import contenders, filled
 from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import only
 from bench.trial import ServiceTimes, Trial
@@ -228,7 +228,7 @@ def other_part(rows: pd.DataFrame) -> tuple[str, Comparison]:
         )
     else:
         rows = rows.assign(setting=[describe(point) for point in rows[list(PARTS[part])].to_dict("records")])
-        fastest = leaders(rows, "setting", "served_ops_s", highest=True)
+        fastest = contenders(rows, "setting", "served_ops_s", highest=True)
         most = f"{shown(rows.groupby('setting')['served_ops_s'].median().max())} operations per second"
         answer = fastest.claim(
             f"Throughput is highest with {fastest.winner}: {most}.", f"the highest throughput ({most})"

@@ -17,7 +17,7 @@ import numpy as np
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import pairs
 from protocols.partitioning.bounded import bounded
 from protocols.partitioning.hashing import hash_keys
@@ -148,7 +148,7 @@ def conclude(result: SweepResult) -> Conclusion:
     df = df.assign(strategy=df["strategy"].map(label))
     medians = df.groupby("strategy", sort=False).median(numeric_only=True)
     peaks = medians.loc[medians[["join_needless", "leave_needless"]].max(axis=1) < 0.01, "peak"]
-    best = peaks[peaks.index.isin(leaders(df[df["strategy"].isin(peaks.index)], "strategy", "peak").values)]
+    best = peaks[peaks.index.isin(contenders(df[df["strategy"].isin(peaks.index)], "strategy", "peak").values)]
     undecided = 1 < len(best) == len(peaks)
     details = [
         f"With {name}, a leave moves {row.leave_moves:.2f} times the fair share, and the placement takes "

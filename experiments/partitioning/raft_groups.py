@@ -13,7 +13,7 @@ from bench.network import Lognormal, Network
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import lines
 from bench.sweep.subsets import one_world, only
 from bench.trial import Result, ServiceTimes, Trial
@@ -78,7 +78,7 @@ def conclude(result: SweepResult) -> Conclusion:
     answers, columns, panels = [], {}, []
     if len(fast):
         best = {
-            servers: leaders(rows, "groups", "throughput_ops_s", highest=True).values
+            servers: contenders(rows, "groups", "throughput_ops_s", highest=True).values
             for servers, rows in fast.groupby("servers")
         }
         found = []

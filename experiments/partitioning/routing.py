@@ -12,7 +12,7 @@ from bench.network import Lognormal, Network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import lines, one_world, pairs
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
@@ -82,7 +82,7 @@ def conclude(result: SweepResult) -> Conclusion:
                 f"; the other ways reach {others.min() / rates.max():.0%} to {others.max() / rates.max():.0%} of that"
             )
         answers.append(
-            leaders(full, "way", "throughput_ops_s", highest=True).claim(
+            contenders(full, "way", "throughput_ops_s", highest=True).claim(
                 f"{answer} if every message costs the same CPU time.",
                 f"the router that serves the most ({shown(rates.max())} reads per second)",
                 lambda way: ROUTERS.get(way, way),

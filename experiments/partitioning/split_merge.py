@@ -13,7 +13,7 @@ from bench.network import Constant, Network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import best
+from bench.sweep.findings import ahead
 from bench.sweep.panels import lines, pairs
 from bench.sweep.subsets import one_world, only
 from bench.trial import Result, ServiceTimes, Trial
@@ -140,7 +140,7 @@ def contrast(rows: pd.DataFrame) -> str:
     if len(several := rates.drop(NAMES["range, never split"], errors="ignore")) > 1:
         rates = several
     rows = rows[rows["partitioning"].isin(rates.index)]
-    fastest, slowest = (best(rows, "partitioning", "throughput_ops_s", highest=high) for high in (True, False))
+    fastest, slowest = (ahead(rows, "partitioning", "throughput_ops_s", highest=high) for high in (True, False))
     if not fastest or not slowest:
         return f"{shown(rates.min())} to {shown(rates.max())} operations per second, with no scheme clearly ahead"
     text = f"{shown(rates.max())} operations per second with {fastest}"

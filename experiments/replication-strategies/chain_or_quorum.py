@@ -24,7 +24,7 @@ from bench.results.answer import Comparison, shown
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.panels import lines
 from bench.trial import Result, ServiceTimes, Trial
 from bench.trial.presets import closed_loop
@@ -87,7 +87,7 @@ def _answer(df: pd.DataFrame) -> str:
     capacity = df.dropna(subset="capacity").groupby(["read_share", "system"])["capacity"].median().unstack()
     if capacity.shape[1] > 1:
         by_share = df.dropna(subset="capacity").groupby("read_share")
-        ranked = [leaders(rows, "system", "capacity", highest=True) for _, rows in by_share]
+        ranked = [contenders(rows, "system", "capacity", highest=True) for _, rows in by_share]
         best = [tuple(sorted(each.values)) for each in ranked]
         first = next(place for place in range(len(best)) if len(set(best[place:])) == 1)
         shares, top = capacity.index, capacity.iloc[-1]
@@ -101,7 +101,7 @@ def _answer(df: pd.DataFrame) -> str:
     if len(writes) > 1:
         took = f"{shown(writes.iloc[0], 's')}, against up to {shown(writes.iloc[-1], 's')}"
         told.append(
-            leaders(df, "system", "write_s").claim(
+            contenders(df, "system", "write_s").claim(
                 f"A write is fastest with {writes.index[0]} ({took}), with small values on servers 1 ms apart.",
                 f"the fastest write of a small value ({took})",
             )

@@ -13,7 +13,7 @@ from bench.network.presets import network
 from bench.results.answer import shown
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import leaders
+from bench.sweep.findings import contenders
 from bench.sweep.subsets import one_world, only
 from bench.trial import Trial
 from bench.units import nanoseconds, plural
@@ -56,7 +56,7 @@ def conclude(result: SweepResult) -> Conclusion:
     df = one_world(df)
     most = df["keys"].max()
     took = df[df["keys"] == most].groupby("repairs", sort=False)[AFTER].median().dropna()
-    soonest = leaders(df[df["keys"] == most], "repairs", AFTER)
+    soonest = contenders(df[df["keys"] == most], "repairs", AFTER)
     best = took.idxmin() if len(took) else None
     if best is None:
         answer = f"After {most:,} missed writes, the replicas did not become equal in time."

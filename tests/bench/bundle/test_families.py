@@ -124,3 +124,12 @@ def test_a_bad_file_is_refused(project: Path, old: str, new: str, message: str) 
     write(project, {"other.py": FILES["mine.py"].replace(old, new)})
     with pytest.raises(UsageError, match=message):
         protocol_of(project / "other.py")
+
+
+def test_the_command_that_resumes_a_sweep_of_a_family_names_its_file(project: Path) -> None:
+    sys.path.insert(0, str(project))
+    family = importlib.import_module("mine").family
+    options = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 100, "duration": 0.3}
+    assert bench.run_sweep(family, {"nodes": [3]}, out="a", **options).description.resume.split()[2].endswith("mine.py")
+    unsaved = replace(load("abd"), name="unsaved")
+    assert bench.run_sweep(unsaved, {"nodes": [3]}, out="b", **options).description.resume == ""

@@ -28,6 +28,11 @@ def cell(outage: float = 0.2, p99: float | None = 0.01, *, spec: Trial = OPEN, n
     return [fake.result(spec, outage * factors[at], latency_s=latencies[at], **more) for at in range(n)]
 
 
+def with_outages(*outages: float, **more: Any) -> list[Result]:
+    """One trial for each outage, in the order of their seeds."""
+    return [each for outage in outages for each in cell(outage, n=1, **more)]
+
+
 def swept(cells: Iterable[tuple[dict[str, Any], list[Result]]], **described: Any) -> SweepResult:
     """The axis ``nodes`` is a setting, and every other one a condition."""
     listed, rows = list(cells), []

@@ -24,8 +24,9 @@ SEEDS = 20
 CRASH = {"rate": 100, "duration": 4, "latency": "lognormal(2ms,0.3)", "fault": "crash leader at 500ms"}
 REPEATED = CRASH | {"duration": 6, "fault": "crash leader at 500ms for 1s every 2s"}
 REGIONS = {"rate": 50, "duration": 3, "network": "ec2-2013", "nodes": 5, "param": {"election_timeout_s": "1s..2s"}}
-PHI = {"rate": 20, "duration": 3, "warmup": 1, "latency": "lognormal(10ms,0.25)", "fault": "crash n3 at 2500ms"}
-DETECTOR = {"detector": "phi-normal", "period_s": "100ms", "floor_s": "1ms"}
+PHI = {"rate": 20, "duration": 3, "warmup": 1, "latency": "lognormal(10ms,0.25)"}
+PHI |= {"fault": "crash n3 at 2500ms for 300ms"}
+DETECTOR = {"detector": "phi-normal", "period_s": "20ms", "floor_s": "1ms"}
 SWEEPS: dict[str, tuple[str, dict[str, list[Any]], dict[str, Any]]] = {
     "three-timeouts": ("raft", {"election_timeout_s": ["150ms", "500ms", "1s"]}, CRASH),
     "two-timeouts": ("raft", {"election_timeout_s": ["500ms", "1s"]}, CRASH),

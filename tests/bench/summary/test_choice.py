@@ -23,6 +23,7 @@ DEPOSED = {"needless_elections": 1.0}
 def test_a_faster_cell_with_a_bad_outcome_is_set_aside_and_named() -> None:
     assert told(cell(0.12, metrics=DEPOSED), cell(0.363), cell(0.7)) == (
         "Choose nodes 2: it has the shortest outage (363 ms) without a needless election. "
+        "Compared with nodes 3, it has a 48% shorter outage (363 ms against 700 ms). "
         "With nodes 1 the outage is shorter (120 ms), but it deposed a leader that was still alive."
     )
 
@@ -31,7 +32,7 @@ def test_harm_counts_in_any_trial_and_a_needless_election_in_the_median_one() ->
     once = [*cell(0.1, n=1, harm=STALE), *cell(0.1, harm=FRESH)]
     assert told(once, cell(harm=FRESH)) == (
         "Undecided between nodes 1 and 2: nodes 1 had stale reads (0.75%), but that may be chance. "
-        "So far nodes 2 leads."
+        "So far nodes 2 leads. Compared with nodes 1, it has 2.0 times the outage (200 ms against 100 ms)."
     )
     assert told(cell(0.1, harm=STALE), cell(harm=FRESH)).startswith("Choose nodes 2: it is the only setting without")
     once = [*cell(0.1, n=1, metrics=DEPOSED), *cell(0.1, n=9, metrics={"needless_elections": 0.0})]
@@ -41,7 +42,9 @@ def test_harm_counts_in_any_trial_and_a_needless_election_in_the_median_one() ->
 
 def test_an_outcome_that_no_cell_avoids_is_named_and_less_harm_wins() -> None:
     assert told(cell(0.1, harm={"stale_reads": Harm(30, 100)}), cell(harm=STALE)) == (
-        "Choose nodes 2: it has the lowest share of stale reads (3%). The chosen setting had stale reads (3%)."
+        "Choose nodes 2: it has the lowest share of stale reads (3%). Compared with nodes 1, it has a 90% lower "
+        "share of stale reads (3% against 30%) and 2.0 times the outage (200 ms against 100 ms). "
+        "The chosen setting had stale reads (3%)."
     )
 
 
@@ -57,11 +60,13 @@ def test_a_later_metric_decides_only_where_the_earlier_ones_are_equal() -> None:
     assert told(noisy, cell(0.21, 0.22), cell(0.9, 0.01)) == (
         "Undecided between nodes 1 and 2: the outage (200 ms and 210 ms) is about the same, but it takes more trials "
         "to show that. "
-        "So far nodes 2 leads because of its lower p99. "
+        "So far nodes 2 leads, and is ahead of nodes 1 because of its lower p99. "
+        "Compared with nodes 1, it has a 56% lower p99 (220 ms against 500 ms). "
         "The trials rule out nodes 3, because its outage is longer (900 ms)."
     )
     assert told(cell(0.205, 0.5), cell(0.21, 0.22), cell(0.9, 0.01)) == (
-        "Choose nodes 2: it has the lowest p99 (220 ms) of those with the shortest outage."
+        "Choose nodes 2: it has the lowest p99 (220 ms) of those with the shortest outage. "
+        "Compared with nodes 1, it has a 56% lower p99 (220 ms against 500 ms)."
     )
 
 
@@ -94,7 +99,10 @@ def test_undetected_outages_are_upper_bounds_and_do_not_differ() -> None:
 
 def test_without_a_fault_a_slow_response_is_no_outage() -> None:
     result = by_nodes(cell(0.00964, 0.02, spec=CLOSED, faults=()), cell(0.0552, 0.01, spec=CLOSED, faults=()))
-    assert answer(result) == "Choose nodes 2: it is the fastest, with the lowest p99 (10.0 ms). No fault was tried."
+    assert answer(result) == (
+        "Choose nodes 2: it is the fastest, with the lowest p99 (10.0 ms). "
+        "Compared with nodes 1, it has a 50% lower p99 (10.0 ms against 20.0 ms). No fault was tried."
+    )
     assert "outage" not in opening(result, "", None).text()
 
 
@@ -128,8 +136,11 @@ def test_settings_are_compared_only_under_equal_conditions() -> None:
 
     assert grid(0.1, 0.2, 0.3, 0.4).startswith("Choose nodes 3 for every value of latency. At latency 1 ms, it has")
     assert grid(0.1, 0.2, 0.4, 0.3).splitlines() == [
-        "Choose nodes 3 at latency 1 ms: it has the shortest outage (100 ms).",
-        "Choose nodes 5 at latency 18 ms: it has the shortest outage (300 ms).",
+        "Choose nodes 3 at latency 1 ms: it has the shortest outage (100 ms). "
+        "Compared with nodes 5, it has a 50% shorter outage (100 ms against 200 ms).",
+        "Choose nodes 5 at latency 18 ms: it has the shortest outage (300 ms). "
+        "Compared with nodes 3, it has a 25% shorter outage (300 ms against 400 ms).",
+        "With nodes 3, from latency 1 ms to 18 ms, outage rises from 100 ms to 400 ms.",
     ]
 
 
@@ -168,7 +179,7 @@ def test_a_small_later_difference_does_not_overrule_a_large_undecided_one() -> N
     slow = [each for outage in (0.3, 1, 2) for each in cell(outage, 0.010, n=1)]
     quick = [each for outage in (0.1, 0.2, 0.6) for each in cell(outage, 0.012, n=1)]
     assert told(slow, quick).startswith("Undecided")
-    assert told(slow, quick).endswith("2 leads because of its shorter outage.")
+    assert "2 leads because of its shorter outage." in told(slow, quick)
 
 
 @pytest.mark.parametrize(("objective", "title"), [("p99", "p99"), ("detection", "time to detect")])
@@ -185,7 +196,7 @@ def test_what_was_not_checked_or_measured_is_not_called_good() -> None:
 
 def test_a_goal_gives_a_scripts_own_metric_its_direction() -> None:
     cells = [cell(figures={"availability": value}) for value in (0.9, 0.9999)]
-    assert told(*cells, want="highest availability") == "Choose nodes 2: it has the highest availability (0.9999)."
+    assert "Choose nodes 2: it has the highest availability (0.9999)." in told(*cells, want="highest availability")
     assert told(*cells, want="availability >= 0.99").startswith("Choose nodes 2: it is the only setting")
 
 

@@ -10,8 +10,9 @@ from statistics import mean
 import pytest
 from scipy import stats
 
+from bench.stats.contest import Entry, Standing, standing
+from bench.stats.sample import Sample
 from bench.stats.significance import below
-from bench.summary.contest import Entry, Sample, Standing, standing
 from bench.sweep.race import next_seeds
 
 Noise = Callable[[random.Random, int], float]
@@ -74,6 +75,11 @@ def trials_to_decide(draws: int) -> tuple[float, float, int]:
 )
 def test_at_most_one_race_in_twenty_chooses_wrongly(grid: str, noise: str, draws: int, most: int) -> None:
     assert wrong_choices(GRIDS[grid], NOISES[noise], draws, most) <= stats.binom.ppf(0.95, draws, 0.05)
+
+
+def test_three_trials_name_a_threefold_winner_among_nine_in_most_sweeps() -> None:
+    ends = [race([1] + [3] * 8, NOISES["a spread of 20%"], seed, 3)[0] for seed in range(20)]
+    assert sum(end.form == "decided" and end.leader == 0 for end in ends) > 10
 
 
 @LONG

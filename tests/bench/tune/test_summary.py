@@ -94,10 +94,10 @@ def test_an_undetected_outage_is_an_upper_bound(tmp_path: Path, want: str | None
         assert "less than" in text(run)
 
 
-def test_a_closed_loop_with_an_outage_meets_no_bound_on_latency(tmp_path: Path) -> None:
+def test_a_closed_loop_meets_no_bound_on_latency_that_its_outage_exceeds(tmp_path: Path) -> None:
     load = {"clients": 2, "latency": "5ms", "duration": 1.5, "fault": CRASH}
-    run = studied(tmp_path, "raft", {"nodes": [3, 5]}, "p50 <= 1s", **load)
-    assert run.best is None and run.frame()["p50_s"].max() < 1
+    run = studied(tmp_path, "raft", {"nodes": [3, 5]}, "p50 <= 100ms", **load)
+    assert run.best is None and run.frame()["p50_s"].max() < 0.1
     assert "closed loop sent nothing" in text(run) and "its latency omits an outage" in text(run)
 
 

@@ -1,0 +1,76 @@
+"""The sentences that state a decision. Sweeps and studies supply the names of their settings and metrics."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ..results.decision import Difference, Risk
+from ..results.grid import axis_title, listed
+from ..stats.decision import EQUAL
+
+MARKS = {"decided": "recommended", "equal": "first among equals", "undecided": "leads so far"}
+"""What a table calls the leader in each form of the answer."""
+TIMES = 1.5
+"""From this ratio on, a difference is given as a factor."""
+CUT_OFF = (
+    "In every setting, a client that the fault cut off waited for it to end, so the outage of all requests is ranked."
+)
+
+
+def decided(setting: str, reason: str, *, current: bool = False) -> str:
+    """``Choose nodes 3: it has the lowest p99.``"""
+    return f"{'Keep' if current else 'Choose'} {setting}: {reason}."
+
+
+def equal(settings: str, close: Sequence[str], unresolved: Sequence[str], *, matters: bool, where: str = "") -> str:
+    """In what some settings are equal.
+
+    Args:
+        settings: their names.
+        close, unresolved: the metrics in which they lie within 5%, and within the resolution.
+        matters: whether they may differ in anything else.
+        where: the conditions.
+    """
+    parts = [f"by at most {EQUAL:.0%} in {listed(close)}"] * bool(close)
+    parts += [f"by less than these trials can resolve in {listed(unresolved)}"] * bool(unresolved)
+    how = f"{settings} differ {', and '.join(parts)}" if parts else f"no ranked metric distinguishes {settings}"
+    return f"Equal{where}: {how}{'' if matters else ', so the choice between them does not matter'}."
+
+
+def undecided(settings: str, count: int, doubt: str) -> str:
+    """``Undecided between nodes 3 and 5: the p99 varies too much.``"""
+    return f"Undecided {'between' if count == 2 else 'among'} {settings}: {doubt}."
+
+
+def difference(found: Difference, noun: str, own: str, theirs: str, *, length: bool = False) -> str:
+    """``1.8 times the throughput (165/s against 90/s)``. A ``length`` is longer or shorter, not higher or lower."""
+    values = f"({own} against {theirs})"
+    word = (("lower", "higher"), ("shorter", "longer"))[length][found.higher]
+    if found.ratio is not None and found.ratio >= TIMES:
+        return f"{found.ratio:,.{1 if found.ratio < 10 else 0}f} times the {noun} {values}"
+    percent = 100 if found.ratio is None else round(100 * abs(found.ratio - 1))
+    if percent == 100:
+        return f"a {word} {noun} {values}"
+    article = "an" if percent in (8, 11, 18, *range(80, 90)) else "a"
+    return f"{article} {percent}% {word} {noun} {values}"
+
+
+def compared(leader: str, rival: str, differences: Sequence[str]) -> list[str]:
+    """The sentence with each clear :func:`difference`, if there is any."""
+    return [f"Compared with {quoted(rival)}, {quoted(leader)} has {listed(differences)}."] if differences else []
+
+
+def risk(found: Risk, leader: str, rival: str) -> str:
+    """What the leader allows, or else which model it does not promise."""
+    start = f"Note that {quoted(leader)} promises less than {quoted(rival)}"
+    if not found.harms:
+        return f"{start}: its histories need not satisfy {listed([repr(each) for each in found.models])}."
+    reason = next(iter(found.harms.values()))
+    first = listed([axis_title(name) for name, why in found.harms.items() if why == reason])
+    rest = [axis_title(name) for name, why in found.harms.items() if why != reason]
+    return f"{start}: it allows {first}, because {reason}." + (f" It also allows {listed(rest)}." if rest else "")
+
+
+def quoted(setting: str) -> str:
+    """A setting with several parameters has commas of its own."""
+    return f'"{setting}"' if "," in setting else setting

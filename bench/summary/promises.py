@@ -1,0 +1,83 @@
+"""In what a setting promises less than another. A short trial need not show the harm that this allows."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+from ..checkers.transactions import levels
+from ..checkers.weak import lattice
+from ..errors import UsageError
+from ..results.decision import Risk
+from ..stats.judgement import LINEARIZABLE
+from ..trial import claims
+from ..trial.mutation import load_family
+from .cells import Group
+
+STALE = "stale_reads"
+WEAKER = (lattice.WEAKER, levels.WEAKER)
+
+
+@dataclass(frozen=True)
+class _Promises:
+    """What one setting promises, whatever happens.
+
+    Attributes:
+        models: the consistency models that it names.
+        allows: the measured harms that it allows, each with the reason.
+        excludes: the measured harms that it is known not to allow.
+    """
+
+    models: tuple[str, ...]
+    allows: dict[str, str]
+    excludes: frozenset[str]
+
+    def lacks(self, other: _Promises) -> tuple[str, ...]:
+        """The models that only the other promises. Of two unrelated ones, neither is known to be the stronger."""
+        own, theirs = self._implied(), other._implied()
+        return tuple(model for model in other.models if model not in own) if own < theirs else ()
+
+    def _implied(self) -> set[str]:
+        weaker = (each for table in WEAKER for model in self.models for each in table.get(model, ()))
+        return {*self.models, *weaker}
+
+
+def risk_of(leader: Group, rivals: Iterable[Group], equal: Iterable[Group] = ()) -> Risk | None:
+    """In what the leader promises less than a rival, or else one of the ``equal`` settings less than the leader."""
+    return _weaker(leader, rivals) or next(filter(None, (_weaker(each, [leader]) for each in equal)), None)
+
+
+def _weaker(setting: Group, rivals: Iterable[Group]) -> Risk | None:
+    """What a setting allows and the first rival with a stronger promise does not; None if there is no such rival."""
+    if (own := _promises(setting)) is None:
+        return None
+    for rival in rivals:
+        if (theirs := _promises(rival)) is None:
+            continue
+        harms = {name: reason for name, reason in own.allows.items() if name in theirs.excludes}
+        if (models := own.lacks(theirs)) or harms:
+            return Risk(setting=dict(setting.point), rival=dict(rival.point), harms=harms, models=models)
+    return None
+
+
+def _promises(group: Group) -> _Promises | None:
+    if not group.trials or not group.trials[0].protocol:
+        return None
+    trial = group.trials[0].spec
+    try:
+        family = load_family(trial.protocol)
+        promised, reads = claims.promised(trial, family), claims.reads(trial, family)
+        declared = claims.allowed(trial, family)
+    except UsageError:  # a stored run may have a protocol or a parameter that is not installed
+        return None
+    models = tuple(dict.fromkeys(lattice.LINEARIZABLE if each in LINEARIZABLE else each for each in promised))
+    measured = frozenset(name for each in group.trials for name in each.harm)
+    if lattice.LINEARIZABLE in models:
+        return _Promises(models, {}, measured)
+    allows = {name: reason for name, reason in declared.items() if name in measured}
+    excludes = measured - allows.keys() if family.allows is not None else frozenset()
+    # Overlapping quorums reach every acknowledged write, even if timestamps may order concurrent ones wrongly.
+    if family.reads is not None and reads == "current":
+        allows.pop(STALE, None)
+        excludes |= {STALE}
+    return _Promises(models, allows, excludes)

@@ -1,0 +1,54 @@
+"""A stored run is shown by its decision, whatever the words of its answer."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import msgspec
+import pytest
+
+from bench.report.conclusions import concluded
+from bench.report.latex import tabular
+from bench.report.render import Kept
+from bench.report.table_files import as_csv
+from bench.results.decision import Value
+
+from ..summary.made import by_nodes, cell
+
+UNDECIDED = by_nodes(cell(0.5, n=2), cell(0.1, n=2), resume="bench sweep raft")
+
+
+def stored(answer: str) -> Kept:
+    kept = Kept(answer, (), (), None, concluded(UNDECIDED, None)[0].ruling)
+    return msgspec.json.decode(msgspec.json.encode(kept), type=Kept)
+
+
+def test_other_words_keep_the_mark_and_the_command() -> None:
+    top = stored("Too early to say.").opening(UNDECIDED)
+    assert (top.lead, top.scores.recommended, top.scores.mark) == ("Too early to say.", (1,), "leads so far")
+    assert top.command.endswith("--decide")
+
+
+def test_a_run_without_a_decision_or_with_more_trials_is_judged_when_it_is_opened() -> None:
+    top = Kept("Undecided, in the words of an earlier release.", (), ()).opening(UNDECIDED)
+    assert top.lead.startswith("Undecided between nodes 1 and 2") and top.scores.recommended == (1,) and top.command
+    assert stored("Too early to say.").opening(by_nodes(cell(0.5), cell(0.1))).lead.startswith("Choose nodes 2")
+
+
+@pytest.mark.parametrize("kept", [Kept("Take the first.", (), ()), Kept("Undecided, say I.", (), (), None, None)])
+def test_a_scripts_own_answer_stays_and_marks_nothing(kept: Kept) -> None:
+    top = kept.opening(UNDECIDED)
+    assert (top.lead, top.scores.recommended, top.command) == (kept.answer, (), "")
+
+
+def test_a_decision_has_its_reasons_and_its_differences() -> None:
+    (found,) = concluded(by_nodes(cell(2.0), cell(1.0)), None)[0].ruling.decisions
+    assert (found.form, found.leader, found.ruled_out) == ("decided", {"nodes": 2}, (({"nodes": 1}, "unavailable_s"),))
+    assert [(each.ratio, each.leader) for each in found.differences] == [(0.5, Value(1.0, 0.99, 1.01))]
+
+
+def test_the_files_of_an_undecided_table_recommend_nothing() -> None:
+    table = stored("Too early to say.").opening(UNDECIDED).tables()["scores"]
+    assert as_csv(table).splitlines()[0].endswith(",leads so far")
+    assert "Bold: leads so far." in tabular(table)
+    assert "Bold" not in tabular(replace(table, mark="recommended"))

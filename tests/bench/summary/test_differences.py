@@ -1,0 +1,121 @@
+"""An answer uses what the trials know, and says what the table shows."""
+
+from __future__ import annotations
+
+import math
+
+import numpy as np
+import pytest
+from msgspec.structs import replace
+from scipy import stats
+
+from bench.faults.spec import FaultRecord
+from bench.metrics.catalog import CATCH_UP
+from bench.report.conclusions import answer
+from bench.stats.significance import paired_p_value
+from bench.stats.spread import ALIKE, shared_spread
+from bench.summary import summarize
+from bench.trial import ClientOutage, Harm, Result
+
+from .made import CLOSED, OPEN, by_nodes, cell, swept, told, with_outages
+
+
+def cut_off(outage: float, waited: float = 3.0) -> list[Result]:
+    fault = FaultRecord(kind="partition", targets=("n1",), start=10**9, end=4 * 10**9, links=(("c1", "n2"),))
+    return cell(outage, faults=(fault,), write_outage=ClientOutage(length_s=waited, at_s=1.0, client="c1"))
+
+
+def test_a_large_gain_outweighs_a_noisy_outage_unless_the_user_gave_the_order() -> None:
+    def reads(throughput: float, *outages: float) -> list[Result]:
+        return with_outages(*outages * 4, spec=CLOSED, throughput_ops_s=throughput)
+
+    # The logarithms differ by 0 +- 0.036, and t is 3.8 at 0.36%, so the outage is at most 14.5% longer.
+    index, lease = reads(90, 0.2, 0.22), reads(165, 0.22, 0.2)
+    assert told(index, lease) == (
+        "Choose nodes 2: it has 1.8 times the throughput (165/s against 90/s), and its outage is at most 15% longer."
+    )
+    for said in (told(index, lease, want="outage, then throughput"), told(index, reads(165, 0.3, 0.14))):
+        assert said.startswith("Undecided") and "1.8 times the throughput (165/s against 90/s)" in said
+    assert told(index, reads(100, 0.22, 0.2)).startswith("Undecided"), "a gain of 11% is not enough"
+    assert told(index, reads(165, 0.22, 0.242)).startswith("Choose nodes 1"), "its outage is shown to be 10% longer"
+
+
+def test_the_choice_matters_if_the_table_shows_a_difference() -> None:
+    def sharing(*shares: float) -> list[Result]:
+        return [cell(n=1, metrics={"busiest_node_share": each})[0] for each in shares]
+
+    even, shown = sharing(0.23, 0.23, 0.23), ("busiest_node_share",)
+    clear, unclear = (told(even, sharing(*own), shown=shown) for own in [(0.4, 0.4, 0.4), (0.2, 0.4, 0.7)])
+    behind = told(cell(metrics={CATCH_UP: 0.512}), cell(metrics={CATCH_UP: math.inf}))
+    assert "lower share of the busiest node (23% against 40%)" in clear
+    assert "leave open whether nodes 1 and nodes 2 differ in the share of the busiest node (23% against 40%)" in unclear
+    assert "(512 ms against not caught up)" in behind
+    assert all(said.startswith("Equal") and "does not matter" not in said for said in (clear, unclear, behind))
+    assert "does not matter" in told(even, even, shown=shown)
+
+
+def test_quorums_that_need_not_overlap_are_named_with_their_risk() -> None:
+    def said(**p99s: float) -> str:
+        cells = []
+        for level, p99 in p99s.items():
+            spec = replace(OPEN, protocol="leaderless", params={"read_level": level, "write_level": "ONE"})
+            cells.append(({"read_level": level}, cell(p99=p99, spec=spec, harm={"stale_reads": Harm(0, 100)})))
+        return answer(swept(cells))
+
+    risk = "read level ONE promises less than read level ALL: it allows stale reads, because quorums need not overlap"
+    assert risk in said(ONE=0.01, ALL=0.03)
+    assert risk in said(ONE=0.0101, ALL=0.01) and "does not matter" not in said(ONE=0.0101, ALL=0.01)
+    assert "promises" not in said(ONE=0.03, ALL=0.01) + said(ONE=0.01, TWO=0.03)
+
+
+def test_a_setting_that_is_faster_with_every_seed_is_chosen() -> None:
+    outages = [0.2 + at / 50 for at in range(20)]
+    later = [each + 0.04 for each in outages]
+    assert told(with_outages(*outages), with_outages(*later)).startswith("Choose nodes 1")
+    assert told(with_outages(*outages), with_outages(*reversed(later))).startswith("Undecided")
+
+
+def test_nothing_in_three_trials_beats_something_in_three() -> None:
+    cells = ([cell(n=1, figures={"mistakes": each})[0] for each in own] for own in [(0.4, 1.2, 2.5), (0.0, 0.0, 0.0)])
+    assert told(*cells, want="mistakes").startswith("Choose nodes 2")
+
+
+def test_the_paired_test_and_the_shared_spread_agree_with_scipy() -> None:
+    for seed in range(20):
+        rng = np.random.default_rng(seed)
+        a, b = rng.lognormal(0, 0.1, 4), rng.lognormal(1, 0.2, 4)
+        assert paired_p_value(a, b) == pytest.approx(stats.ttest_rel(np.log(a), np.log(b)).pvalue)
+        spread = shared_spread([a, b])
+        assert (spread is not None) == (stats.bartlett(np.log(a), np.log(b)).pvalue > ALIKE)
+        if spread is not None:
+            assert spread.p_value(a, b) == pytest.approx(stats.ttest_ind(np.log(a), np.log(b)).pvalue)
+
+
+@pytest.mark.parametrize("want", ["", "outage"])
+def test_a_client_that_was_cut_off_in_every_setting_ranks_nothing(want: str) -> None:
+    said = told(cut_off(2.1), cut_off(0.6), want=want)
+    assert said.startswith("Choose nodes 2: it has the shortest outage (600 ms)") and "the fault cut off" in said
+    assert told(cut_off(2.1, waited=0.1), cut_off(0.6), want=want).startswith("Choose nodes 1")
+
+
+def test_the_answer_names_the_outage_that_a_goal_means() -> None:
+    assert told(cut_off(0.6), cell(), want="outage <= 1s").endswith('"outage" is the column "longest outage".')
+    assert "column" not in told(cell(0.6), cell(), want="outage <= 1s")
+
+
+def test_among_equal_settings_the_faster_one_leads() -> None:
+    slower, faster = cell(0, 0.0103, unavailable_resolution_s=0.02), cell(0, 0.01, unavailable_resolution_s=0.03)
+    summary = summarize(by_nodes(slower, faster))
+    assert (summary.form, summary.winner.point) == ("equal", {"nodes": 2})
+
+
+def test_the_answer_says_why_a_slower_setting_is_not_ruled_out() -> None:
+    assert told(cell(0.2), cell(0.4), with_outages(0.15, 0.9, 3)).endswith(
+        "The trials rule out nodes 2, because its outage is longer (400 ms). "
+        "With nodes 3 it seems longer still, but those trials vary too much to show that."
+    )
+
+
+def test_the_effect_of_a_condition_is_stated_beside_equal_settings() -> None:
+    cells = [({"nodes": n, "loss": loss}, cell(p99=p99)) for loss, p99 in [(0, 0.03), (0.05, 0.2)] for n in (3, 5)]
+    assert answer(swept(cells)).endswith("With nodes 3, from loss 0 to 0.05, p99 rises from 30.0 ms to 200 ms.")

@@ -1,0 +1,86 @@
+"""The same trials and goal get the same judgement from a sweep, a study, a threshold and a script's helper."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+
+from bench.report.conclusions import ranking
+from bench.results.result import SweepResult
+from bench.summary import summarize
+from bench.sweep import Threshold
+from bench.sweep.findings import contenders, leaders
+from bench.trial import Harm
+from bench.tune import Study, Whole, advice, goals, metrics
+from bench.tune.confirming import Again, Contest
+from bench.tune.log import Measurement
+
+from .made import CLOSED, OPEN, by_nodes, cell
+from .test_differences import cut_off
+
+SEEDS = pytest.mark.parametrize("seeds", [30, pytest.param(600, marks=pytest.mark.long)])
+
+
+def as_study(result: SweepResult) -> Contest:
+    study = Study(
+        name="t", question="?", parameters={"nodes": Whole(1, 9)}, objectives=[metrics.objective("p50_s")], command="x"
+    )
+    rows = []
+    for group in summarize(result).groups:
+        found = (Measurement(key="", point=group.point, seed=each.seed, result=each) for each in group.trials)
+        rows.append(Again(group.name, None, dict(group.point), tuple(found)))
+    return Contest(rows, goals.wished(study, result.description.want, None))
+
+
+@SEEDS
+def test_all_judge_a_bound_alike(seeds: int) -> None:
+    seen = set()
+    for seed in range(seeds):
+        rng = np.random.default_rng(seed)
+        spec, column = [OPEN, CLOSED][rng.integers(2)], str(rng.choice(["p99_s", "unavailable_s"]))
+        limit = float(rng.choice([0.015, 0.1, 0.5]))
+        # A study counts the trials that miss a bound, which is the median's verdict for an odd number of them.
+        drawn = rng.choice([0, 0.05, 0.3, 1], size=(rng.choice([1, 3, 5]), 2)).tolist()
+        trials = [each for outage, p99 in drawn for each in cell(outage, p99 + 0.01, spec=spec, n=1)]
+        result = by_nodes(trials, want=f"{column} <= {limit}s")
+        seen.add(met := summarize(result).goal_met)
+        assert met == (not Threshold(column, at_most=limit).broken_by(result)), seed
+        assert met == bool(as_study(result).feasible), seed
+    assert seen == {True, False}
+
+
+@SEEDS
+def test_all_name_the_same_winner(seeds: int) -> None:
+    forms = set()
+    for seed in range(seeds):
+        rng = np.random.default_rng(seed)
+        levels = rng.choice([0.1, 0.103, 0.15, 0.3], size=(rng.integers(2, 5), 1))
+        drawn = levels * rng.lognormal(0, rng.choice([0.002, 0.2]), (len(levels), rng.choice([3, 6])))
+        result = by_nodes(*([cell(p99=p99, n=1)[0] for p99 in own] for own in drawn.tolist()), want="p99")
+        sweep, study = summarize(result).decisions[0].stored(), as_study(result).judgement
+        assert (sweep.form, sweep.leader, sweep.remaining) == (study.form, study.leader, study.remaining), seed
+        helper = contenders(result.complete(), "cell", "p99_s")
+        assert {at + 1 for at in helper.values} == {point["nodes"] for point in sweep.remaining}, seed
+        forms.add(sweep.form)
+    assert forms == {"decided", "equal", "undecided"}
+
+
+def test_the_released_helper_keeps_its_margin_of_two_percent() -> None:
+    rows = by_nodes(cell(p99=0.1), cell(p99=0.103)).complete()
+    assert leaders(rows, "cell", "p99_s").winner == 0
+    assert contenders(rows, "cell", "p99_s").winner is None
+
+
+def test_a_ranking_says_that_its_best_cell_is_ruled_out() -> None:
+    stale, fresh = ({"stale_reads": Harm(count, 100)} for count in (3, 0))
+    found = ranking(by_nodes(cell(0.1, harm=stale), cell(0.2, harm=fresh)))
+    assert found.best == "nodes 1"
+    assert found.sentence().endswith("But the sweep rules out nodes 1, because it had stale reads (3%).")
+
+
+def test_a_study_does_not_rank_by_a_client_that_was_cut_off() -> None:
+    contest = as_study(by_nodes(cut_off(2.1), cut_off(0.6), want="outage"))
+    assert (contest.standing.form, contest.winner) == ("decided", 1)
+    found = contest.finalists()
+    said = " ".join(advice.beside_its_rival(contest, found, found[1]))
+    assert "a 71% shorter outage of all requests (600 ms against 2.10 s)" in said
