@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shlex
 
-from ..bundle import local
 from ..results.result import Options
 
 
@@ -15,7 +14,7 @@ def command_of(command: str, options: Options) -> str:
         command: that of a sweep without a script.
         options: resolved.
     """
-    if (not command and not options.script) or any(map(local.has, shlex.split(command))):
+    if not command and not options.script:
         return ""
     words = shlex.split(command) or ["bench", "sweep", options.script, *options.overrides]
     for flag, values in (("--fault", options.faults), ("--show", options.show), ("--note", options.notes)):

@@ -12,7 +12,6 @@ from pathlib import Path
 
 import msgspec
 
-from ..bundle import local
 from ..bundle.loading import unchanging
 from ..errors import EXIT_HARNESS, EXIT_THRESHOLD, EXIT_UNKNOWN, EXIT_VALID, EXIT_VIOLATION, worst_exit
 from ..execution.runner import stop_on_sigterm
@@ -270,7 +269,7 @@ def tune(study: Study, options: TuneOptions | None = None, script: str = "") -> 
 
 def _resume(study: Study, options: TuneOptions, script: str) -> str:
     """The command without ``--out``, whose folder holds all other options; empty if only a program can start it."""
-    if (not study.command and not script) or any(map(local.has, shlex.split(study.command))):
+    if not study.command and not script:
         return ""
     words = shlex.split(study.command) or [options.script or script]
     given = {"--jobs": options.jobs, "--address": options.address, "--wait": options.wait_s}

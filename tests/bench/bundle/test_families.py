@@ -131,5 +131,3 @@ def test_the_command_that_resumes_a_sweep_of_a_family_names_its_file(project: Pa
     family = importlib.import_module("mine").family
     options = {"runtime": "sim", "seeds": 1, "jobs": 1, "rate": 100, "duration": 0.3}
     assert bench.run_sweep(family, {"nodes": [3]}, out="a", **options).description.resume.split()[2].endswith("mine.py")
-    unsaved = replace(load("abd"), name="unsaved")
-    assert bench.run_sweep(unsaved, {"nodes": [3]}, out="b", **options).description.resume == ""
