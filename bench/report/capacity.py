@@ -7,7 +7,7 @@ from collections import Counter
 from collections.abc import Iterable
 
 from ..results.result import SweepResult
-from ..stats.bottleneck import SHARED_CORES
+from ..stats.bottleneck import BUSY, SHARED_CORES, UNKNOWN
 from ..trial import Result
 from ..trial.capacity import HEADROOM
 from ..units import plural
@@ -26,6 +26,10 @@ SHARED = (
     "capacity may be higher with more cores or hosts."
 )
 NODE = re.compile(r"\b[a-z_]+\d+\b")
+UNIDENTIFIED = (
+    f'A limit is "{UNKNOWN}" if no CPU, disk, link, lock, stated service time or load generator was measured as '
+    f"saturated ({BUSY:.0%} busy). A timeout, or a bound of the protocol on what is in flight, may be the cause."
+)
 
 
 def limit_text(trials: Iterable[Result]) -> str:
@@ -53,6 +57,8 @@ def method(result: SweepResult) -> list[str]:
         said.append(f"The load came from {f'{live[0]} to ' * (len(live) > 1)}{plural(live[-1], 'generator')}.")
     if any(each.capacity and each.capacity.limit == SHARED_CORES for each in searches):
         said.append(SHARED)
+    if any(each.capacity and each.capacity.limit == UNKNOWN for each in searches):
+        said.append(UNIDENTIFIED)
     bounds = (each.capacity for each in searches if each.capacity and each.capacity.reason)
     for limit, reason in dict.fromkeys((each.limit, each.reason) for each in bounds):
         said.append(f"A capacity that is limited by the {limit} is only a lower bound: {reason}.")

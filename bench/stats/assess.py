@@ -24,6 +24,7 @@ from ..metrics.latency import latencies
 from ..metrics.requests import from_the_load, requests_of
 from ..metrics.throughput import backlog_growth, throughput
 from ..metrics.timeline import time_series, timeline
+from ..metrics.utilization import utilization
 from ..metrics.waits import client_outages, key_outage
 from ..network.replay import Replays
 from ..runtime import opinions
@@ -204,6 +205,7 @@ def assess(
         warnings=(*record.warnings, in_flight(trial, family).warning) if record.shed else record.warnings,
         faults=faults,
         costs=record.costs,
+        utilization=utilization(record, warmup, end),
         projection=project(record.costs),
         bias=record.bias,
         clock=_clock_report(record),

@@ -4,34 +4,32 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
+from ..metrics.utilization import LINK, LOCK, WORK, running
 from ..trial import MachineBias, Result
-from ..trial.durations import durations
 from ..trial.harness import GENERATOR_BUSY
 from ..trial.in_flight import in_flight
 from ..trial.mutation import load_family
 from ..trial.programs import is_program
-from ..trial.timing import work_s
+from ..trial.timing import ROUND_TRIPS
+from ..units import nanoseconds
 from .bias import GENERATOR_CPU, SATURATED, TIMER_S, cpu_on
 
 GENERATOR, SHARED_CORES, ROUND_TRIP, UNKNOWN = "load generator", "shared cores", "round trip", "not identified"
 IN_FLIGHT, SERVICE_TIME = "requests in flight", "service time of the busiest node"
+LOCK_HELD = "contention for a lock"
 OF_THE_LOAD = (GENERATOR, IN_FLIGHT)
 """Limits that say nothing about the system, which may sustain any higher rate."""
 BUSY = 0.85
-"""The share of the time from which a core or a disk counts as saturated."""
-COLLAPSING = 0.5
-"""The mean utilization from which a stated service time explains an overload that no CPU does. Clients that retry can
-swamp such a node so late in a trial that its mean stays far below saturation."""
+"""The share of the time from which a resource counts as saturated."""
 ONE_CORE = 1.15
 """A server that used more cores than this has more than one busy thread."""
 
 
 def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) -> str:
-    """The name of what limits a system.
+    """The name of the resource that was measured as saturated, or ``not identified``.
 
-    The load is tested first, because a system that was not given its load has not shown its limit. A disk with group
-    commit is always busy, and a round trip is never measured as busy, so each is named only if nothing before it
-    explains the overload.
+    The load is tested first, because a system that was not given its load has not shown its limit. Any other limit
+    makes locks be held for longer, and a disk with group commit is always busy, so these two come late.
 
     Args:
         failed: the trial at the lowest rate that was not sustained.
@@ -45,9 +43,11 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
         return GENERATOR
     if (trial.workload.rate or 0.0) * (held.served_s.p50 or 0.0) >= BUSY * in_flight(trial, family).most:
         return IN_FLIGHT
-    utilization = failed.metrics.get("busiest_node_utilization", 0.0)
-    if utilization >= BUSY:
+    saturated = {kind: each.name for kind, each in failed.utilization.items() if each.share >= BUSY}
+    if WORK in saturated:
         return SERVICE_TIME
+    if LINK in saturated:
+        return f"bandwidth of {saturated[LINK]}"
     cpu, machines = _process_cpu(failed), machines_of(failed, cores)
     node = _saturated({name: used / _usable_cores(failed, name, machines) for name, used in cpu.items()})
     full = _full(failed, machines)
@@ -56,24 +56,24 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
         return f"CPU of {node}" if _sharing(failed) == 1 else f"shared process of {node}"
     if full:
         return SHARED_CORES
-    stated_s = work_s(durations(trial, family, trial.params)) if utilization else 0.0
-    if utilization >= COLLAPSING and stated_s > _sync_s(failed):
-        return SERVICE_TIME
+    if LOCK in saturated:
+        return LOCK_HELD
     if _waited_for_a_core(failed):
         return SHARED_CORES
     if failed.void_cause == "generator":
         return GENERATOR
-    if stated_s > max(round_trip_s, _sync_s(failed)):
-        return SERVICE_TIME
-    if round_trip_s > _sync_s(failed):
-        return ROUND_TRIP
-    if node := _saturated(_disks(failed)):
+    if node := _saturated(_disks(failed, round_trip_s)):
         return f"disk of {node}"
     # A server with several threads may have one that all requests pass.
     if (node := _saturated(cpu)) and cpu[node] <= ONE_CORE:
         return f"CPU of {node}"
-    # Requests wait in the clients if each of them has only one under way.
-    return ROUND_TRIP if (failed.queue_s.p50 or 0.0) > (failed.service_s.p50 or float("inf")) else UNKNOWN
+    return ROUND_TRIP if _clients_waited_for_the_network(failed, round_trip_s) else UNKNOWN
+
+
+def _clients_waited_for_the_network(trial: Result, round_trip_s: float) -> bool:
+    """Whether requests queued for clients that send one at a time, and were answered in a few round trips once sent."""
+    queue_s, service_s = trial.queue_s.p50, trial.service_s.p50
+    return queue_s is not None and service_s is not None and service_s < min(queue_s, ROUND_TRIPS * round_trip_s)
 
 
 def generator_saturated(trial: Result) -> bool:
@@ -105,11 +105,13 @@ def _sharing(trial: Result) -> int:
 
 
 def _process_cpu(trial: Result) -> dict[str, float]:
-    """The cores that each process of servers used, by the name of its first node."""
+    """The cores that each process of servers used while it ran, by the name of its first node."""
     cpu: dict[str, float] = {}
     names, sharing = sorted(trial.costs, key=lambda name: (len(name), name)), _sharing(trial)
     for first in range(0, len(names), sharing):
-        cpu[names[first]] = sum(trial.costs[name].load_cpu or 0.0 for name in names[first : first + sharing])
+        nodes = names[first : first + sharing]
+        used = sum(trial.costs[name].load_cpu or 0.0 for name in nodes)
+        cpu[nodes[0]] = used / max(_running(trial, name) for name in nodes)
     return cpu
 
 
@@ -133,16 +135,17 @@ def _waited_for_a_core(trial: Result) -> bool:
     )
 
 
-def _sync_s(trial: Result) -> float:
-    """The median time of a sync on the slowest disk."""
-    if trial.runtime == "sim":
-        return trial.spec.service.fsync / 1e9
-    return max((cost.fsync_p50_s for cost in trial.costs.values()), default=0.0)
+def _running(trial: Result, node: str) -> float:
+    return running(node, trial.faults, 0, nanoseconds(trial.duration_s))
 
 
-def _disks(trial: Result) -> dict[str, float]:
-    """The share of the load's time for which each node's disk synced."""
+def _disks(trial: Result, round_trip_s: float) -> dict[str, float]:
+    """The share of each node's running time for which its disk synced.
+
+    A disk whose syncs are shorter than a round trip is left out: requests wait for the network more than for it.
+    """
     return {
-        name: cost.fsyncs * (cost.fsync_p50_s or _sync_s(trial)) / trial.duration_s
+        name: cost.load_disk / _running(trial, name)
         for name, cost in trial.costs.items()
+        if cost.load_disk and cost.load_disk * trial.duration_s >= round_trip_s * cost.fsyncs
     }

@@ -37,12 +37,13 @@ from .figures import (
     SlowOperation,
     Timeline,
 )
-from .harness import Bias, ClockReport, Cpus, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
+from .harness import Bias, Busiest, ClockReport, Cpus, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
 from .void import VoidCause, stored_cause
 
 __all__ = [
     "SCHEMA_VERSION",
     "Bias",
+    "Busiest",
     "ClientOutage",
     "ClockReport",
     "Connecting",
@@ -327,6 +328,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         overloaded: the system fell ever further behind the offered load, so its latency depends on the trial's length.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
         unavailable_parts_s: the parts of the outage ``unavailable_s``, which need not be the first; None without one.
+        utilization: the busiest ``link`` with a bandwidth, server with stated ``work``, and ``lock``, if there is any.
         recoveries: what each fault did, in their order.
         fault_phases: throughput and latency before, during and after them; None unless all of them were scheduled.
         steady_s: from the start of the load, before the first fault, until response times were steady (MSER-5); None
@@ -404,6 +406,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     overloaded: bool = False
     recovery_s: Recovery
     unavailable_parts_s: Recovery | None = None
+    utilization: dict[str, Busiest] = {}
     recoveries: tuple[FaultRecovery, ...] = ()
     fault_phases: FaultPhases | None = None
     steady_s: float | None = None

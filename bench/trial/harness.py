@@ -122,7 +122,8 @@ class Floor(msgspec.Struct, frozen=True, kw_only=True):
 class NodeCost(msgspec.Struct, frozen=True, kw_only=True):
     """What one node spent over the run, and (ray) its cost per acknowledged operation during the load.
 
-    ``load_cpu`` is the share of one core it used during the load. None: not measured, or no operation succeeded.
+    ``load_cpu`` is the share of one core it used during the load, and ``load_disk`` the share of that time for which
+    its disk synced. None: not measured, or no operation succeeded.
     """
 
     cpu_s: float = 0.0
@@ -137,6 +138,19 @@ class NodeCost(msgspec.Struct, frozen=True, kw_only=True):
     bytes_per_operation: float | None = None
     fsyncs_per_operation: float | None = None
     fsync_max_s: float = 0.0
+    load_disk: float | None = None
+
+
+class Busiest(msgspec.Struct, frozen=True, kw_only=True):
+    """The busiest resource of one kind.
+
+    Attributes:
+        name: a node, a lock, or a directed link such as ``n1>n2``.
+        share: of the load's time for which it was busy. It is above 1 for a link that was given more than it carries.
+    """
+
+    name: str
+    share: float
 
 
 class MachineBias(msgspec.Struct, frozen=True, kw_only=True):

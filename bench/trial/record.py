@@ -94,6 +94,7 @@ class RunRecord:
         cut_short: (programs) why the run ended before its history could be judged; empty if it did not.
         warnings: see :attr:`bench.trial.Result.warnings`.
         failures: for each reason that clients gave, the ns at which operations ended as ``fail`` or ``info``.
+        links_busy: for each link with a bandwidth, as ``n1>n2``, the ns that it needs to send what the load gave it.
         recorded: (ray) returns the recorded messages that are nearest to some moments. Once the run is judged,
             ``recording`` takes its place; see :mod:`.messages`.
     """
@@ -137,6 +138,7 @@ class RunRecord:
     recorded: Callable[[Sequence[int]], Recording] | None = None
     recording: Recording | None = None
     positions: list[tuple[int, str, int]] = field(default_factory=list)
+    links_busy: dict[str, int] = field(default_factory=dict)
 
 
 QUIET = 500_000_000

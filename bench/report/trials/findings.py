@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence
 
 from ...faults.spec import FaultRecord
+from ...metrics.utilization import LINK
 from ...results.grid import listed
 from ...stats.bias import SATURATED, doubts
 from ...trial import Result, SlowOperation
@@ -113,6 +114,8 @@ def _resources(trial: Result) -> Iterator[str]:
     for node, cost in trial.costs.items():
         if cost.load_cpu is not None and cost.load_cpu > SATURATED:
             yield f"{node} used {cost.load_cpu:.0%} of a core."
+    if (link := trial.utilization.get(LINK)) is not None and link.share > SATURATED:
+        yield f"The traffic on the link {link.name} was {link.share:.0%} of its bandwidth."
     sync_s, slowest = max(((cost.fsync_p99_s, node) for node, cost in trial.costs.items()), default=(0.0, ""))
     if trial.latency_s.p99 and sync_s > trial.latency_s.p99 / 2:
         yield f"The p99 of a sync on {slowest} was {seconds_text(sync_s)}."

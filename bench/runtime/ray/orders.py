@@ -170,12 +170,13 @@ class MarkNote(msgspec.Struct, frozen=True, array_like=True):
 
 
 class LoadCost(msgspec.Struct, frozen=True):
-    """Costs of one node during the load, over all its lives: CPU time in ns, messages and bytes sent, syncs."""
+    """Costs of one node during the load, over all its lives: CPU time, messages and bytes sent, syncs; times in ns."""
 
     cpu: int
     messages: int
     bytes: int
     fsyncs: int
+    sync_time: int = 0
 
 
 class ProgramReport(msgspec.Struct, frozen=True):
@@ -235,6 +236,7 @@ class HostReport(msgspec.Struct, frozen=True):
         generates: whether it has the clients and their load.
         machine: measurements of its machine during the load.
         messages: what each of its incarnations has recorded; ``recording``: what that cost the last one in the load.
+        links_busy: as in a run's record, of the links that end here; empty if the process missed the load's start.
     """
 
     host: str
@@ -249,6 +251,7 @@ class HostReport(msgspec.Struct, frozen=True):
     machine: MachineReport | None = None
     messages: tuple[bytes, ...] = ()
     recording: int = 0
+    links_busy: dict[str, int] = {}
 
 
 class LoadReport(msgspec.Struct, frozen=True):

@@ -134,6 +134,7 @@ class Effects(Lives):
         if sigma:
             takes = trunc(takes * exp(machine.rng.get().gauss(0.0, sigma)))
         done = leave + takes + machine.slow_disk
+        machine.disk_busy += done - leave
         heappush(self._heap, (done, next(self._sequence), SYNCED, machine, engine, engine.unsynced_turn))
 
     _arrive: Callable[[Machine, int, Any, Any], None]

@@ -27,6 +27,7 @@ class Link:
         replay: of the measured trace that says the delay, by the time of sending.
         watched: its messages are traced or go through the codec.
         sent: messages handed to the link.
+        busy: ns that it takes to send them at its bandwidth.
         shared: by all servers that have none of their own to this target.
     """
 
@@ -36,6 +37,7 @@ class Link:
         "_rng",
         "bandwidth",
         "between_servers",
+        "busy",
         "by_message",
         "constant",
         "cuts",
@@ -81,7 +83,7 @@ class Link:
         self.fifo = network.fifo
         self.bandwidth = network.bandwidth
         self.last_arrival = 0
-        self.free_at = 0
+        self.free_at = self.busy = 0
         self.sent = 0
         self.shared = False
         self.between_servers = between_servers
@@ -123,7 +125,9 @@ class Link:
             return ()
         if self.bandwidth:
             # The link sends one message after the other; the delay comes on top of the queue.
-            leave = self.free_at = max(leave, self.free_at) + int(size * 1e9 / self.bandwidth)
+            takes = int(size * 1e9 / self.bandwidth)
+            self.busy += takes
+            leave = self.free_at = max(leave, self.free_at) + takes
         first = self.arrive(leave)
         if self.duplication and self.random() < self.duplication:
             return first, self.arrive(leave)

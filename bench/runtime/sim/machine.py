@@ -27,6 +27,7 @@ class Machine:
     engine: the present life, or None while the machine is down.
     busy_until: virtual time at which its CPU is free again; ``NEVER`` while it is paused.
     worked: ns of CPU time that it has spent.
+    disk_busy: ns that its syncs have taken.
     inbox: what arrived while it was busy; all of it is the next batch.
     scheduled: whether a WORK event for it is in the heap.
     sent: messages over links that it shares with others.
@@ -44,6 +45,7 @@ class Machine:
         "crashes",
         "deadlines",
         "disk",
+        "disk_busy",
         "down_for_good",
         "engine",
         "inbox",
@@ -82,7 +84,7 @@ class Machine:
         self.clock = Clock()
         self.rng = _LazyRandom(seed)
         self.busy_until = 0
-        self.worked = 0
+        self.worked = self.disk_busy = 0
         self.inbox: deque[tuple[int, Any, Any]] = deque()
         self.scheduled = False
         self.paused = 0

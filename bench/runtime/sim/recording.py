@@ -40,6 +40,29 @@ def spent_so_far(world: World) -> Spent:
     return Spent(*messages_so_far(world), Counter(sent), Counter(fsyncs))
 
 
+@dataclass(frozen=True)
+class Busy:
+    """The ns of work of each server's CPU and disk, and of each link that has a bandwidth."""
+
+    cpu: Counter[str]
+    disk: Counter[str]
+    links: Counter[str]
+
+    def since(self, before: Busy) -> Busy:
+        """What was added after an earlier reading."""
+        return Busy(self.cpu - before.cpu, self.disk - before.disk, self.links - before.links)
+
+
+def busy_so_far(world: World) -> Busy:
+    """The work since the servers booted."""
+    senders = world.machines.values() if world.network.bandwidth else ()
+    return Busy(
+        Counter({each.name: each.worked for each in world.servers}),
+        Counter({each.name: each.disk_busy for each in world.servers}),
+        Counter({f"{each.name}>{target}": link.busy for each in senders for target, link in each.links.items()}),
+    )
+
+
 def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, took: float) -> RunRecord:
     """The record of a trial that is over.
 
@@ -67,6 +90,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
     verdicts += [_shifted_verdict(finding, start) for finding in world.findings]
     marks = [Mark(mark.at - start, mark.node, mark.name, mark.fields) for mark in world.marks]
     spent, before = spent_so_far(world), run.preloading
+    busy = run.busy if load_end else None
     return RunRecord(
         history=run.load.history(),
         marks=marks,
@@ -100,10 +124,12 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
             machine.name: NodeCost(
                 messages_sent=spent.sent[machine.name] - before.sent[machine.name],
                 fsyncs=spent.fsyncs[machine.name] - before.fsyncs[machine.name],
-                load_cpu=min(1.0, run.worked.get(machine.name, 0) / load_end) if run.worked and load_end else None,
+                load_cpu=min(1.0, busy.cpu[machine.name] / load_end) if busy else None,
+                load_disk=min(1.0, busy.disk[machine.name] / load_end) if busy else None,
             )
             for machine in world.servers
         },
+        links_busy=dict(busy.links) if busy else {},
         figures=figures,
         discarded=next((each.discarded() for each in world.invariants if hasattr(each, "discarded")), None),
         warnings=tuple(run.checking.warnings.values()),

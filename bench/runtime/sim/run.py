@@ -42,7 +42,7 @@ from .checked import CheckedEngine, Checking
 from .converging import converge, never_catches_up
 from .faults import Injector
 from .machine import Machine
-from .recording import Spent, messages_so_far, record_of, spent_so_far
+from .recording import Busy, Spent, busy_so_far, messages_so_far, record_of, spent_so_far
 from .world import World
 
 
@@ -64,7 +64,7 @@ class Simulation:
         self.server_config = server_config
         self.models = family.models(server_config, client_config, trial.nodes, kind_of(trial.workload, family).name)
         self.timing = timing_of(trial, family)
-        self.worked: dict[str, int] = {}  # each server's ns of CPU time during the load
+        self.busy: Busy | None = None  # during the load
         self.started = 0
         most = in_flight(trial, family).most
         self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, faults=trial.faults)
@@ -142,9 +142,9 @@ class Simulation:
             for fault in admitted(drawn, self.family.excludes):
                 self.injector.schedule(_shifted(fault, start))
         world.weighing = self.family.weighs
-        before = {machine.name: machine.worked for machine in world.servers}
+        before = busy_so_far(world)
         world.run(start + trial.duration)
-        self.worked = {machine.name: machine.worked - before.get(machine.name, 0) for machine in world.servers}
+        self.busy = busy_so_far(world).since(before)
         if world.weighing:
             self.figures["load.bytes"] = float(world.weighed)
             world.weighing, world.weighed = False, 0

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import importlib
 import time
+from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import ExitStack, closing
 from functools import partial
@@ -228,7 +229,7 @@ class SystemRun:
             self._wait(self.injector.prepare())
             if self.machines is not None:
                 self.machines.begin_load()
-            before = self.group.cpu_s()
+            before, links_before = self.group.cpu_s(), self._links_busy()
             early = max([0, *(self.injector.notice(fault) - fault.at for fault in self.faults)])
             self.started = monotonic_ns() + LEAD + early
             if self.links is not None:
@@ -242,7 +243,7 @@ class SystemRun:
             self.say(f"load, {trial.duration / 1e9:g} s")
             self.rest(trial.duration + LEAD + early)
             self._wait(self.observer.end_calm())
-            after = self.group.cpu_s()
+            after, links_busy = self.group.cpu_s(), self._links_busy() - links_before
             if self.machines is not None:
                 generators = [f"g{part.number + 1}" for part in self._parts]
                 self.hosts = self._wait(asyncio.to_thread(self.machines.end_load, generators))
@@ -250,7 +251,10 @@ class SystemRun:
             dead = liveness(self, trial, self.family, self.settings)
             self.audited = self._wait(self.group.audit())
             loads = [self.generator.report(), *self._wait(self._of_others("report"))]
-            return record_of(self, loads, dead, {name: after[name] - before[name] for name in before if name in after})
+            cpu_s = {name: after[name] - before[name] for name in before if name in after}
+            record = record_of(self, loads, dead, cpu_s)
+            record.links_busy = dict(links_busy)
+            return record
         finally:
             for other in self._others:
                 other.close()
@@ -258,6 +262,9 @@ class SystemRun:
                 saver.close()
             for connection in connections:
                 self._wait(connection.close())
+
+    def _links_busy(self) -> Counter[str]:
+        return Counter() if self.links is None else self.links.busy()
 
     def write_keys(self, limit: int) -> int:
         """See :class:`bench.runtime.preloading.Loader`."""

@@ -12,7 +12,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections import defaultdict, deque
+from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Collection, Mapping
 from functools import partial
 from random import Random
@@ -172,6 +172,10 @@ class Links:
             link = self._links[pair] = Injector(latency, self._network, rng, self._replays.of(latency))
             link.settle(self._troubles.get(pair))
         return self._links[pair]
+
+    def busy(self) -> Counter[str]:
+        """The ns that each link takes to send all bytes so far at the network's bandwidth."""
+        return Counter({">".join(pair): link.busy for pair, link in self._links.items()})
 
     def impose(self, cut: Collection[Pair], troubles: Mapping[Pair, LinkTrouble] = HEALTHY) -> None:
         """Cut these links and no others, and make these, and no others, slower or lossy."""

@@ -20,6 +20,7 @@ class Work(Reads):
         """Boot with an empty queue. It is a dictionary, so that a retry of a queued message adds no work."""
         super().start(ctx, durable)
         self.jobs: dict[tuple[str, Job], None] = {}
+        self.job_s = 0.0  # the service time of the first job
         self.kinds: dict[type, tuple[Any, float]] = {
             Query: (self.query, self.config.query_work_s),
             Change: (self.change, self.config.update_work_s),
@@ -46,7 +47,8 @@ class Work(Reads):
             units = sum(each.sequence > self.history.last for each in message.updates)
         elif isinstance(message, Change):
             units = (source, message.number) not in self.history.seen
-        ctx.set_timer("work", round(units * self.kinds[type(message)][1] * SECOND))
+        self.job_s = units * self.kinds[type(message)][1]
+        ctx.set_timer("work", round(self.job_s * SECOND))
 
     @on_timer("work")
     def worked(self, ctx: Context, key: Any) -> None:
@@ -54,5 +56,6 @@ class Work(Reads):
         source, message = job = next(iter(self.jobs))
         del self.jobs[job]
         self.kinds[type(message)][0](ctx, source, message)
+        ctx.mark("worked", seconds=self.job_s)
         if self.jobs:
             self._begin(ctx)

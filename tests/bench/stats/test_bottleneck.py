@@ -10,12 +10,13 @@ import pytest
 from msgspec.structs import replace
 
 import bench
+from bench.faults import FaultRecord
 from bench.stats.bias import doubts
-from bench.stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, SERVICE_TIME, SHARED_CORES, UNKNOWN, bottleneck
+from bench.stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, SHARED_CORES, UNKNOWN, bottleneck
 from bench.stats.machine import hindrance
 from bench.sweep.generators import more_generators
 from bench.trial import Bias, Latency, MachineBias, NodeCost, Result, Trial, Workload
-from bench.trial.harness import Cpus
+from bench.trial.harness import Busiest, Cpus
 from bench.trial.record import RunRecord
 
 from ..sweep.fake import result
@@ -99,10 +100,23 @@ def test_the_limit_on_requests_in_flight_is_named_only_where_the_rate_needs_more
 
 
 @pytest.mark.parametrize("round_trip_s", [0.0, 0.002, 0.1])
-def test_a_collapse_late_in_a_probe_is_charged_to_the_service_time(round_trip_s: float) -> None:
+def test_nothing_is_named_that_was_not_saturated(round_trip_s: float) -> None:
     ring = bench.make_trial("ring", nodes=1, rate=34, param="work_s=20ms")
-    failed = result(ring, metrics={"busiest_node_utilization": 0.74})
-    assert bottleneck(failed, failed, round_trip_s, 2) == SERVICE_TIME
+    failed = result(ring, utilization={kind: Busiest(name="n1", share=0.6) for kind in ("work", "link", "lock")})
+    assert bottleneck(failed, failed, round_trip_s, 2) == UNKNOWN
+
+
+@pytest.mark.parametrize(("service_s", "named"), [(0.021, "round trip"), (0.15, UNKNOWN)])
+def test_the_round_trip_is_named_only_if_it_kept_all_clients_busy(service_s: float, named: str) -> None:
+    trial = replace(measured({"n1": 0.1, "g1": 0.1}), queue_s=Latency(p50=1.0), service_s=Latency(p50=service_s))
+    assert bottleneck(trial, trial, 0.01, 64) == named
+
+
+def test_a_cpu_is_saturated_if_it_is_busy_whenever_its_node_runs() -> None:
+    trial = replace(measured({"n1": 0.5, "g1": 0.1}), duration_s=1.0)
+    pause = FaultRecord(kind="pause", targets=("n1",), start=0, end=300_000_000)
+    assert limit(replace(trial, faults=(pause, pause)), 64) == UNKNOWN
+    assert limit(replace(trial, faults=(pause, replace(pause, start=800_000_000, end=None))), 64) == "CPU of n1"
 
 
 def test_more_cpus_or_machines_never_give_a_worse_diagnosis() -> None:

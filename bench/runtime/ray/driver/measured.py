@@ -53,6 +53,7 @@ def _cost(node: NodeReport, operations: int, length: int) -> NodeCost:
         fsync_p99_s=quantile(node.sync_times, 0.99),
         fsync_max_s=node.longest_sync / 1e9,
         load_cpu=None if spent is None else spent.cpu / length,
+        load_disk=None if spent is None else min(1.0, spent.sync_time / length),
     )
     if spent is None or not operations:
         return cost

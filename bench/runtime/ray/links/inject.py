@@ -27,6 +27,7 @@ class Injector:
 
     Attributes:
         plain: whether messages pass at once and untouched: the fast path.
+        busy: ns that it takes to send all messages so far at the network's bandwidth.
         dropped: number of messages lost here.
         held: bytes of the messages under way, approximately.
         once: whether no message is duplicated here, whatever the network and the faults say.
@@ -46,6 +47,7 @@ class Injector:
         "_replay",
         "_rng",
         "_usual_loss",
+        "busy",
         "dropped",
         "held",
         "once",
@@ -63,6 +65,7 @@ class Injector:
         self._fifo = network.fifo
         self._last = 0
         self._free_at = 0
+        self.busy = 0
         self.dropped = 0
         self.held = 0
         self.once = False
@@ -88,7 +91,9 @@ class Injector:
             self.dropped += 1
             return ()
         if self._network.bandwidth:
-            sent = self._free_at = max(sent, self._free_at) + int(size * 1e9 / self._network.bandwidth)
+            takes = int(size * 1e9 / self._network.bandwidth)
+            self.busy += takes
+            sent = self._free_at = max(sent, self._free_at) + takes
         first = self._arrive(sent)
         if self._duplication and not self.once and self._rng.random() < self._duplication:
             return first, self._arrive(sent)

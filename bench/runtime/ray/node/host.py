@@ -10,6 +10,7 @@ import gc
 import os
 import shutil
 import sys
+from collections import Counter
 from collections.abc import Sequence
 from contextlib import suppress
 from pathlib import Path
@@ -300,11 +301,12 @@ class Host:
         end = monotonic_ns() + length
         for node in stage.nodes.values():
             node.load_begins(end)
-        self._alarm.at(end, self._load_ends, stage, self._sensor)
+        self._alarm.at(end, self._load_ends, stage, self._sensor, stage.wires.busy())
 
-    def _load_ends(self, stage: Stage, sensor: Sensor) -> None:
+    def _load_ends(self, stage: Stage, sensor: Sensor, links_before: Counter[str]) -> None:
         if self._stage is stage:
             sensor.end()
+            stage.wires.load_busy = dict(stage.wires.busy() - links_before)
             self._watch_load(stage)
 
     def _watch_load(self, stage: Stage) -> None:
@@ -369,6 +371,7 @@ class Host:
                 stale=stage.wires.stale,
                 generates=stage.generator is not None,
                 machine=(self._sensor or Sensor()).report(self._machine, self._ip, Path(stage.plan.folder)),
+                links_busy=stage.wires.load_busy,
                 recording=stage.wires.tap.cost,
                 messages=stage.wires.tap.recorded(),
             )

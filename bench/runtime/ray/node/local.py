@@ -39,11 +39,11 @@ MESSAGE, TIMER, REQUEST, ADMIN, DISCONNECT, FENCED, SYNCED, SEALED = range(8)
 """Kinds of events that arrive at a node."""
 
 LIVES, TURNS, TO_SERVERS, TO_CLIENTS, FRAMES, BYTES, FSYNCS, DROPPED, CPU, RECOVERED, TORN, CORRUPT = range(12)
-OVERFLOWED = 12
+OVERFLOWED, SYNC_TIME = 12, 13
 """Positions in the file of counters. It is mapped into memory, so counts outlive SIGKILL at no extra cost."""
-LOAD_END, LOAD_BEGUN, LOAD_OVER = 13, 14, 15
+LOAD_END, LOAD_BEGUN, LOAD_OVER = 14, 15, 16
 """When the load ends (ns), and whether the counters at its beginning and its end have been kept, in the next places."""
-_KEPT = 16
+_KEPT = 17
 _COUNTERS = 64
 _FLAGS = os.O_CREAT | os.O_CLOEXEC
 _SYNC_SAMPLE = 2000
@@ -301,10 +301,11 @@ class LocalNode:
         if not count[LOAD_BEGUN]:
             return None
         last = 2 * _KEPT if count[LOAD_OVER] else 0
-        cpu, servers, clients, size, syncs = (
-            count[last + place] - count[_KEPT + place] for place in (CPU, TO_SERVERS, TO_CLIENTS, BYTES, FSYNCS)
+        cpu, servers, clients, size, syncs, sync_time = (
+            count[last + place] - count[_KEPT + place]
+            for place in (CPU, TO_SERVERS, TO_CLIENTS, BYTES, FSYNCS, SYNC_TIME)
         )
-        return LoadCost(cpu, servers + clients, size, syncs)
+        return LoadCost(cpu, servers + clients, size, syncs, sync_time)
 
     def save_notes(self) -> None:
         """Write the marks made so far to a file, which outlives this process."""

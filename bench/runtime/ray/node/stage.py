@@ -34,7 +34,20 @@ from ..orders import Conditions, Event, NodeTrouble, Plan
 from .clients import ClientEngine, Clients
 from .generator import Generator
 from .inbox import Arrival, Inbox
-from .local import ADMIN, DISCONNECT, DROPPED, FENCED, FSYNCS, MESSAGE, REQUEST, SEALED, SYNCED, TIMER, LocalNode
+from .local import (
+    ADMIN,
+    DISCONNECT,
+    DROPPED,
+    FENCED,
+    FSYNCS,
+    MESSAGE,
+    REQUEST,
+    SEALED,
+    SYNC_TIME,
+    SYNCED,
+    TIMER,
+    LocalNode,
+)
 from .records import SyncFailed
 from .traced import TracedEngine
 from .trust import Trust
@@ -374,6 +387,7 @@ class Stage:
         try:
             turn = node.wal.sync_now()
             node.counters[FSYNCS] += 1
+            node.counters[SYNC_TIME] += node.wal.last_sync
             engine.synced(turn)
             if engine.at_end:
                 engine.batch_end()
@@ -397,6 +411,8 @@ class Stage:
         if node.engine is not engine:
             return  # that life is over, and so is its sync
         node.counters[FSYNCS] += 1
+        if node.wal is not None:
+            node.counters[SYNC_TIME] += node.wal.last_sync
         if error is not None:
             self._failed(node, error)
         else:

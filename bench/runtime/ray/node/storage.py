@@ -40,6 +40,7 @@ class Wal:
         extra: ns that every sync takes longer (a slow disk); the wait comes before the write.
         fsyncs, bytes_written: so far in this life.
         sync_times: ns each sync took.
+        last_sync: ns that the latest one took.
     """
 
     def __init__(self, folder: Path, life: int, done: Callable[[int, BaseException | None], None]) -> None:
@@ -54,6 +55,7 @@ class Wal:
         self.life = life
         self.durable_turn = 0
         self.extra = 0
+        self.last_sync = 0
         self.fsyncs = 0
         self.bytes_written = 0
         self.sync_times: array[int] = array("q")
@@ -151,6 +153,7 @@ class Wal:
     def _stored(self, turn: int, size: int, took: int) -> None:
         self.durable_turn = turn
         self.fsyncs += 1
+        self.last_sync = took
         self.bytes_written += size
         self._recent += (took - self._recent) // _LEARN
         if len(self.sync_times) < MOST_TIMES:

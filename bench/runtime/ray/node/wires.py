@@ -6,6 +6,7 @@ that is stopped before a partition begins and continues after it has ended gets 
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable
 from operator import itemgetter
 from random import Random
@@ -125,6 +126,7 @@ class Wires:
         }
         self._injectors: dict[tuple[int, int], Injector] = {}
         self._replays = Replays(plan.trial.network, plan.trial.seed)
+        self.load_busy: dict[str, int] = {}  # what the load added to busy(), once it has ended
         self._inject = False
         self._bandwidth = plan.trial.network.bandwidth
         self._peers = Peers(0, ())
@@ -144,6 +146,12 @@ class Wires:
         for inbound in list(self.inbound.values()):
             inbound.close()
         self.door.close()
+
+    def busy(self) -> Counter[str]:
+        """:attr:`..links.inject.Injector.busy` of each link that ends here."""
+        names = self._names
+        links = self._injectors.items() if self._bandwidth else ()
+        return Counter({f"{names[source]}>{names[target]}": link.busy for (source, target), link in links})
 
     def _add_injector(self, here: int, there: int) -> Injector:
         trial, source, target = self._plan.trial, self._names[here], self._names[there]
