@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
@@ -231,6 +232,11 @@ def _timeline(
         return defaults.time_plot(courses.stored_courses(cells), y, lines)
     shown = Plot(TIME, tuple(cells), by=lines).fitted()  # a history may need a replay, so only these are read
     found = courses.courses_from_histories(result, shown.groups, parts, step_s)
+    for metric in (each for each in y if each.name in LATENCY_COLUMNS and LATENCY_COLUMNS[each.name].kind):
+        if all(math.isnan(value) for course in found.values() for value in course.values[metric.name]):
+            raise UsageError(
+                f"these trials served no {LATENCY_COLUMNS[metric.name].kind}, so they have no {metric.title}"
+            )
     return replace(defaults.time_plot(found, y, lines), omitted=shown.omitted)
 
 

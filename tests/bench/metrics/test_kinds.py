@@ -135,6 +135,8 @@ def test_plots_take_them(quorums: SweepResult) -> None:
     assert np.nanmax(np.asarray(figure.axes[0].lines[0].get_ydata(), float)) == pytest.approx(20, abs=1)
     with pytest.raises(UsageError, match="--where operation="):
         bench.plot(quorums, y="read_p99", by="operation")
+    with pytest.raises(UsageError, match="served no cas"):
+        bench.plot(quorums, kind="time", y="cas_p99")
 
 
 def test_a_trial_that_was_stored_without_them_did_not_measure_them(quorums: SweepResult) -> None:
