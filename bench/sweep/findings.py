@@ -77,8 +77,7 @@ def contenders(
     sign, samples = -1 if highest else 1, {}
     costs = sign * known[metric].astype(float)
     groups = costs.groupby(known[by], sort=False, observed=True)
-    for value, cost in groups.agg(how).to_dict().items():
-        own = groups.get_group(value)
+    for (value, cost), (_, own) in zip(groups.agg(how).to_dict().items(), groups, strict=True):
         by_seed: dict[Any, float] = (own.groupby(known["seed"]).agg(how) if "seed" in known else own).to_dict()
         ranges = {seed: (sign * each, sign * each) for seed, each in by_seed.items()}
         samples[value] = Sample(ranges, highest, estimate=(sign * cost, sign * cost))

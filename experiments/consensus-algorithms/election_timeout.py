@@ -22,6 +22,7 @@ from bench.report.model import seconds_text, world
 from bench.results import answer
 from bench.results.grid import listed, show, spaced
 from bench.stats.contest import best_of
+from bench.stats.decision import Standard
 from bench.stats.intervals import Interval, interval, share
 from bench.stats.sample import Sample
 from bench.sweep import Conclusion, Counts, Panel, Sweep, SweepResult, observed
@@ -162,7 +163,9 @@ def choose(nodes: int, rtt_s: float, trials: dict[Timeout, pd.DataFrame]) -> Cho
     ranked = sorted(candidates or cells, key=lambda t: tail[t].estimate)
     best = ranked[0]
     ranges = {t: {at: (each, each) for at, each in enumerate(outages[t])} for t in ranked}
-    tied = best_of({t: Sample(ranges[t], estimate=(tail[t].estimate, tail[t].estimate), q=TAIL) for t in ranked})
+    samples = {t: Sample(ranges[t], estimate=(tail[t].estimate, tail[t].estimate), q=TAIL) for t in ranked}
+    # No race repeats this test of the tail, but the sweep makes it for several sizes and round trips.
+    tied = best_of(samples, Standard(alpha=0.01, repeated=False))
     clear = len(tied) == 1 and tail[best].known and bool(candidates)
     source: answer.Source = "measured" if (cells[best]["runtime"] == "ray").all() else "simulated"
     needless = {t: answer.counted((rows["leader_changes"] > 1).sum(), len(rows), source) for t, rows in cells.items()}

@@ -38,7 +38,7 @@ def test_only_hash_mod_n_moves_nearly_everything() -> None:
 
 def test_placements_that_differ_by_chance_are_recommended_together() -> None:
     result = small.run(
-        "partitioning/placement", "keys=50000", "nodes=4", "strategy=rendezvous,jump,ring, 1 token", seeds=3
+        "partitioning/placement", "keys=50000", "nodes=4", "strategy=rendezvous,jump,ring, 1 token", seeds=8
     )
     table = small.concluded("partitioning/placement", result).table
     assert table is not None and [row.setting for row in table.rows if row.recommended] == ["rendezvous", "jump"]
