@@ -132,11 +132,12 @@ def test_overlapping_faults_are_on_time_near_and_far(distant: Hosts, tmp_path: P
 @pytest.mark.external
 @pytest.mark.skipif(not (shutil.which("etcd") and importlib.util.find_spec("aetcd")), reason="etcd is not installed")
 def test_faults_of_etcd_are_on_time(distant: Hosts, tmp_path: Path) -> None:
-    faults = ["pause servers at 1s for 200ms", "pause leader at 2500ms for 20ms", "crash servers at 4s for 300ms"]
+    faults = ["pause servers at 1s for 200ms", "pause leader at 2500ms for 20ms", "pause n1 at 3500ms for 1s"]
+    faults += ["crash servers at 4s for 300ms"]  # also the paused one
     hosts, trial = apart(distant, 100), make_trial("etcd", runtime="ray", clients=2, duration=5, fault=faults)
     ((result, record),) = trials.run(hosts, tmp_path, [trial], on=[hosts.head, *hosts.workers])
     assert result.verdict == "valid" and len(set(result.member_hosts.values())) == 3
-    assert [len(fault.targets) for fault in record.faults] == [3, 1, 3]
+    assert [len(fault.targets) for fault in record.faults] == [3, 1, 1, 3]
     crash = record.faults.pop()  # It ends only when the members serve again.
     assert abs(crash.start - 4000 * MS) < TOLERANCE
-    assert_on_time(make_trial("etcd", runtime="ray", fault=faults[:2]), record, [200, 20])
+    assert_on_time(make_trial("etcd", runtime="ray", fault=faults[:3]), record, [200, 20, 1000])

@@ -332,7 +332,10 @@ class Injector:
         for node in nodes:
             self._held[node].remove(number)
         await self._mend(nodes, due)
-        self._end(self.records[number])
+        record = self.records[number]
+        self._end(record)
+        if due:  # this runs early, and no signal dates a pause whose target was killed or stays paused
+            record["end"] = max(record["end"], due - self._run.started)
 
     async def _mend(self, nodes: Collection[str], due: int) -> None:
         """Continue stopped nodes and restart killed ones, all together: one alone may be unable to serve."""

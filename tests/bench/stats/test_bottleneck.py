@@ -11,11 +11,13 @@ from msgspec.structs import replace
 
 import bench
 from bench.faults import FaultRecord
+from bench.report.capacity import limit_text
 from bench.stats.bias import doubts
 from bench.stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, SHARED_CORES, UNKNOWN, bottleneck
 from bench.stats.machine import hindrance
 from bench.sweep.generators import more_generators
 from bench.trial import Bias, Latency, MachineBias, NodeCost, Result, Trial, Workload
+from bench.trial.capacity import Capacity
 from bench.trial.harness import Busiest, Cpus
 from bench.trial.record import RunRecord
 
@@ -148,3 +150,8 @@ def test_more_cpus_or_machines_never_give_a_worse_diagnosis() -> None:
         assert {each.subject for each in doubts(after)} <= {each.subject for each in doubts(before)}
         assert more_generators(after, 0, given=False).number >= more_generators(before, 0, given=False).number
     assert {(GENERATOR, GENERATOR), (SHARED_CORES, SHARED_CORES), (SHARED_CORES, UNKNOWN)} <= seen
+
+
+def test_searches_that_filled_different_links_name_them_all() -> None:
+    found = [Capacity(rate=1, failed=2, limit=f"bandwidth of {link}") for link in ("n2>n1", "n1>n3", "n3>n1")]
+    assert limit_text(result(TRIAL, capacity=each) for each in found) == "bandwidth of n1>n3 or n2>n1 or n3>n1"
