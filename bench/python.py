@@ -57,6 +57,20 @@ class Run:
         """What its clients did, one row per operation; see :func:`history_frame`."""
         return history_frame(self.operations)
 
+    def stages(self) -> pd.DataFrame:
+        """One row per :class:`~bench.trial.Stage`, with its rates and latencies; times in seconds."""
+        import pandas as pd
+
+        from .trial import Stage
+
+        fields = [name for name in Stage.__struct_fields__ if name != "latency_s"]
+        latencies = ("mean", "p50", "p90", "p99", "max")
+        rows = [
+            [*(getattr(each, name) for name in fields), *(getattr(each.latency_s, name, None) for name in latencies)]
+            for each in self.result.stages
+        ]
+        return pd.DataFrame(rows, columns=[*fields, *(f"{name}_s" for name in latencies)])
+
     def row(self) -> dict[str, Any]:
         """Its metrics, as :func:`load` has them in a row; times in seconds."""
         from .results.latencies import columns_by_kind

@@ -28,7 +28,7 @@ includes all nodes of a process, kills or stops the process. With --restart ray,
 killed processes: Ray starts them again at once, which takes a second or two. The supervisor keeps up to six spare
 processes, and one more for each node beyond ten, so it restarts a killed node on schedule.
 
-A --fault may also change the rate of an open loop, as in "surge by 4x at 2s for 3s" or "ramp to 5000 at 1s for 10s".
+A --fault may also change the rate of an open loop, as in "surge by 4x at 2s for 3s" or "ramp from 0 at 0s for 2s".
 With 'every', a fault repeats: "crash leader at 1s for 500ms every 2s".
 
 A mutant without --seed is tried with one seed after the other (for some seconds) until a violation shows, under the

@@ -17,20 +17,22 @@ from ..faults.spec import LOAD_CHANGES
 from ..metrics.catalog import METRICS, OVERALL_LATENCIES
 from ..metrics.fault_end import after_fault_text
 from ..metrics.longest_outage import outages_text
+from ..metrics.sustained import lacked_clients
 from ..metrics.terms import KEPT_CONNECTING
 from ..report import sharing
 from ..report.logs import LOGS
 from ..report.protocol_metrics import beyond_clock_bound, matters
 from ..report.schedule import remarks
-from ..results.fault_phases import by_name
+from ..report.stages import ramp_text, stage_table
+from ..results.table import GAP
 from ..run import real_system
 from ..runtime.leadership import ELECTED
-from ..stats.bias import doubts, lacked_clients
+from ..stats.bias import doubts
 from ..trial import ClockReport, Latency, Result, Trial
 from ..trial.messages import STORED as MESSAGES
 from ..trial.mutation import brought, load_family
 from ..trial.programs import UNSENT, is_program, subject
-from ..trial.promises import caveat
+from ..trial.promises import LIVENESS, caveat
 from ..trial.remedies import notes, round_trips
 from ..units import NS_PER, format_duration, plural
 from ..workload.maelstrom import IDLE, LIN_KV, PREFIX
@@ -42,6 +44,7 @@ _WORD_STYLE = {"invalid": "bold red", "unknown": "yellow", "valid": "green"}
 WIDTH = 14
 FAULTS_SHOWN = 6
 REASONS_SHOWN = 3
+STAGES_SHOWN, STAGES_WIDTH = 12, 104
 MARKS = 8
 """Kinds of marks that are shown."""
 LEAST_LOSS = 0.005
@@ -168,28 +171,33 @@ def _idle_partitions(result: Result) -> Iterable[tuple[str, str]]:
         yield "", f"{len(idle)} of {len(partitions)} partitions cut no message, such as '{idle[0].detail}'"
 
 
+def _stages(result: Result) -> Iterable[tuple[str, str]]:
+    """The table of the stages, and what a ramp showed."""
+    table = stage_table(result)
+    more, table.rows = len(table.rows) - STAGES_SHOWN, table.rows[:STAGES_SHOWN]
+    for place, line in enumerate(table.text(STAGES_WIDTH).splitlines() if table.rows else []):
+        yield "" if place else "stages", line.removeprefix(GAP)
+    if more > 0:
+        yield "", f"and {plural(more, 'more stage')}, which --json lists"
+    if table.note:
+        yield "", table.note
+    if ramp := ramp_text(result):
+        yield "ramp", ramp
+
+
 def _fault_phases(result: Result) -> Iterable[tuple[str, str]]:
-    """Throughput and latency before, during and after the scheduled faults."""
+    """What the scheduled faults cost together, and when service was as before them."""
     if (phases := result.fault_phases) is None:
         return
-    for name, phase in (by_name(phases) | {"between": phases.between}).items():
-        if phase is None or not phase.length_s:
-            continue
-        parts = [] if phase.throughput_ops_s is None else [f"{number(phase.throughput_ops_s)} ops/s"]
-        if name == "during" and (phases.throughput_loss or 0.0) >= LEAST_LOSS:
-            parts[0] += f" ({phases.throughput_loss:.0%} {'less' if result.spec.workload.closed else 'lost'})"
-        if phase.latency_s is None:
-            parts.append(f"too few operations for percentiles ({phase.operations})")
-        else:
-            percentiles = {"p50": phase.latency_s.p50, "p99": phase.latency_s.p99}
-            parts += [f"{each} {'unanswered' if s is None else duration(s)}" for each, s in percentiles.items()]
-        yield f"  {name}", "  ".join(parts)
+    if phases.during.throughput_ops_s is not None and (loss := phases.throughput_loss or 0.0) >= LEAST_LOSS:
+        how = "less" if result.spec.workload.closed else "lost"
+        yield "during faults", f"{number(phases.during.throughput_ops_s)} ops/s ({loss:.0%} {how})"
     if _absorbed_the_load(result):
         return
     if phases.back_to_normal_censored:
-        yield "", "service was not as before when the load ended"
+        yield "recovery", "service was not as before when the load ended"
     elif phases.back_to_normal_s:
-        yield "", f"service was as before {duration(phases.back_to_normal_s)} after the first fault began"
+        yield "recovery", f"service was as before {duration(phases.back_to_normal_s)} after the first fault began"
 
 
 def _absorbed_the_load(result: Result) -> bool:
@@ -257,8 +265,9 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
         for note in sorted({fault.note for fault in result.faults if fault.note}):
             yield "", note
         yield from _idle_partitions(result)
-        yield from _fault_phases(result)
         yield from _liars(result)
+        yield from _stages(result)
+        yield from _fault_phases(result)
     yield from (("note", each) for each in remarks([result]))
     yield from matters(result)
     for place, line in enumerate(harm.lines(result.harm)):
@@ -391,8 +400,11 @@ def verdict_line(result: Result) -> Text:
         if not undecided:
             why = result.unproven or "too few operations were acknowledged to reveal a violation"
             return Text.assemble(word, f": {why}")
-        if undecided == "liveness" and result.overloaded:
+        only_liveness = all(name in LIVENESS for name, verdict in result.checks.items() if verdict == "unknown")
+        if only_liveness and result.overloaded:
             return Text.assemble(word, f": {_overloaded(result)}")
+        if only_liveness and result.spec.workload.closed and result.spec.network.bandwidth:
+            return Text.assemble(word, ": a link was overloaded, and had not drained in time; try fewer --clients")
         if undecided == "liveness" and result.spec.existing is not None:
             return Text.assemble(
                 word, ": the server had not recovered after the load; a longer --liveness waits for it"

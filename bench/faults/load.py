@@ -11,9 +11,12 @@ from collections.abc import Iterable, Sequence
 from itertools import pairwise
 from typing import NamedTuple
 
+from msgspec import UNSET
+from msgspec.structs import replace
+
 from ..errors import UsageError
 from .notation import format_fault, tag_of
-from .spec import AnyFault, FaultRecord, LoadChange, Ramp, Surge
+from .spec import OWN_RATE, AnyFault, FaultRecord, LoadChange, Ramp, Surge
 
 
 def injected(faults: Iterable[AnyFault]) -> tuple[AnyFault, ...]:
@@ -24,6 +27,17 @@ def injected(faults: Iterable[AnyFault]) -> tuple[AnyFault, ...]:
 def load_changes(faults: Iterable[AnyFault]) -> list[LoadChange]:
     """The surges and ramps, in order of time."""
     return sorted((fault for fault in faults if isinstance(fault, LoadChange)), key=lambda fault: fault.at)
+
+
+def ramps_in_full(faults: Iterable[AnyFault], rate: float) -> dict[Ramp, Ramp]:
+    """Each ramp of a load with this rate, and the same ramp with both of its own rates as numbers."""
+    found, reached = {}, {0: rate}
+    for ramp in (each for each in load_changes(faults) if isinstance(each, Ramp)):
+        first = reached.get(ramp.at, rate) if ramp.initial is UNSET else ramp.initial
+        found[ramp] = replace(ramp, initial=first, rate=rate if ramp.rate == OWN_RATE else ramp.rate)
+        if ramp.length:
+            reached[ramp.at + ramp.length] = found[ramp].rate
+    return found
 
 
 def with_load_changes(fired: list[FaultRecord], scheduled: Iterable[AnyFault], load_end: int) -> list[FaultRecord]:
@@ -82,7 +96,8 @@ class Rates:
     def __init__(self, rate: float, faults: Iterable[AnyFault]) -> None:
         changes = [each for each in load_changes(faults) if each.length]
         times = sorted({0, *(at for each in changes for at in (each.at, each.at + each.length))})
-        ramp_ends = {each.at + each.length: each.rate for each in changes if isinstance(each, Ramp)}
+        ramps = ramps_in_full(changes, rate)
+        self._rate = rate
         self._pieces: list[_Piece] = []
         self.peak = float(rate)
         steady, begun = 0.0, 0
@@ -92,13 +107,18 @@ class Rates:
                 active.append(changes[begun])
                 begun += 1
             active = [each for each in active if each.at + each.length > start]
-            first, last = (_rate_at(at, rate, active, ramp_ends) / rate for at in (start, end))
+            first, last = (_rate_at(at, rate, active, ramps) / rate for at in (start, end))
             self._pieces.append(_Piece(start, steady, first, (last - first) / (end - start)))
             steady += (first + last) / 2 * (end - start)
             self.peak = max(self.peak, first * rate, last * rate)
         self._pieces.append(_Piece(times[-1], steady, 1.0, 0.0))
         self._starts = [piece.start for piece in self._pieces]
         self._steadies = [piece.steady for piece in self._pieces]
+
+    def at(self, time: float) -> float:
+        """The requests per second at that time."""
+        piece = self._pieces[bisect_right(self._starts, time) - 1]
+        return self._rate * (piece.factor + piece.slope * (time - piece.start))
 
     def steady(self, at: float) -> float:
         """The time that the trial's own rate needs to offer as many requests as have been offered at ``at``."""
@@ -116,10 +136,10 @@ class Rates:
         return start + 2 * left / (factor + math.sqrt(max(0.0, factor * factor + 2 * slope * left)))
 
 
-def _rate_at(at: int, rate: float, active: Sequence[LoadChange], ramp_ends: dict[int, float]) -> float:
+def _rate_at(at: int, rate: float, active: Sequence[LoadChange], ramps: dict[Ramp, Ramp]) -> float:
     for ramp in active:
         if isinstance(ramp, Ramp):
-            first = ramp_ends.get(ramp.at, rate)
-            rate = first + (ramp.rate - first) * (at - ramp.at) / ramp.length
+            first, last = ramps[ramp].initial or 0.0, ramps[ramp].rate
+            rate = first + (last - first) * (at - ramp.at) / ramp.length
     rate *= math.prod(each.factor for each in active if isinstance(each, Surge))
     return math.inf if math.isnan(rate) else rate  # an overflow times 0, which the limit on rates must still refuse

@@ -8,12 +8,15 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
+
+from msgspec import UNSET
 
 from ..errors import UsageError, unknown_name
 from .daemons import DAEMONS
 from .spec import (
+    OWN_RATE,
     SIM_ONLY,
     Action,
     AnyFault,
@@ -253,9 +256,11 @@ FORMS: dict[str, Form] = {
     "ramp": Form(
         Ramp,
         "The rate of an open loop moves evenly to this many operations per second, and then returns. A ramp that "
-        "begins just when another ends continues from that one's rate.",
+        "begins just when another ends continues from that one's rate. Without 'to' it ends at --rate, so 'ramp from 0 "
+        "at 0s for 5s' ramps up from nothing and holds.",
         (),
-        {"to": ("rate", RATE), **_LENGTH},
+        {"from": ("initial", replace(RATE, example="0")), "to": ("rate", RATE), **_LENGTH},
+        optional={"initial": UNSET, "rate": OWN_RATE},
     ),
     "zone-loss": Form(
         ZoneLoss, "All servers of the zone are killed, and restart after the given time.", ("zone",), _DOWN
@@ -359,6 +364,8 @@ def parse_repeated(text: str) -> tuple[AnyFault, int | None, int | None]:
     for keyword, (name, _) in form.keywords.items():
         if name not in values and name not in form.optional:
             raise UsageError(f"fault {text!r} lacks {keyword!r}: write '{usage(kind)}'")
+    if kind == "ramp" and not values.keys() & form.optional.keys():
+        raise UsageError(f"fault {text!r} lacks 'to' or 'from': write '{usage(kind)}'")
     every, until = values.pop("every", None), values.pop("until", None)
     fault: AnyFault = form.make(**{**form.optional, **form.fixed, **values})
     _check_repeat(text, fault, every, until)

@@ -291,10 +291,16 @@ class Surge(LoadChange, frozen=True, tag="surge"):
 class Ramp(LoadChange, frozen=True, tag="ramp"):
     """The rate moves evenly to ``rate`` operations per second.
 
-    It starts from the trial's rate, or from that of a ramp that ends just when this one begins.
+    It starts from ``initial``. Without that, it starts from the trial's rate, or from that of a ramp that ends just
+    when this one begins.
     """
 
     rate: float
+    initial: float | msgspec.UnsetType = msgspec.UNSET
+
+
+OWN_RATE = -1.0
+"""As the ``rate`` of a :class:`Ramp`, it stands for the trial's own rate."""
 
 
 class Membership(_Fault, frozen=True, tag="membership"):
@@ -349,6 +355,8 @@ StoredFault = AnyFault | Idle | Action | Depose | Surge | Ramp
 SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend, Idle, Depose)
 LOAD_CHANGES = ("surge", "ramp")
 """The kinds of faults that change the rate, and break nothing."""
+SLOWING = ("slow-link", "slow-node", "slow-disk", *LOAD_CHANGES)
+"""The kinds of faults that delay requests, but stop none."""
 MOST_LINKS = 1000
 """Of a partition, above which its record does not list them."""
 

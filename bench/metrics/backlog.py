@@ -1,141 +1,144 @@
-"""Whether a system falls ever further behind an open loop. Times are ns from the start of the load."""
+"""How far a system fell behind an open loop. Times are ns from the start of the load.
+
+Two things grow in an overloaded queue, and both do so gradually: the backlog that is never worked off again, and the
+wait of each new request. A stall or a slow link raises them in one jump. Lost requests pile up, but delay no others.
+"""
 
 from __future__ import annotations
 
-import math
-from collections.abc import Iterator, Sequence
-from itertools import pairwise
+from collections.abc import Iterator
+from typing import NamedTuple
 
 import numpy as np
 
-from ..faults.spec import LOAD_CHANGES, FaultRecord
-from ..history import OK, History
-from ..trial import Trial
-from ..trial.record import RunRecord
+from ..history import NEVER, OK, History
+from .periods import Times
 
-PARTS = 4
-"""The backlog must grow from each part of the period to the next, which a single stall does not explain."""
-LEAST_GROWTH = 10
-"""Requests. With fewer, chance decides."""
-SLOWER = 1.5
-"""The last part's response must be this multiple of the first part's."""
-QUANTILES = ((0.5, 0.75), (0.9, 1.0))
-"""Of the responses that are compared, and of those without a backlog. If one of several servers is overloaded, the
-others keep the median low."""
-SHORTEST_WINDOW = 2_000_000_000
-"""A collapse may begin late, so windows of this length, twice this length and so on are examined too."""
-WINDOW_LENGTHS = 4
+STEPS = 8
+"""A rise is measured in so many steps. A jump may fall on the border between two of them."""
+RUNS = (1, 4, 16, 64, 256)
+"""Waits are the longest of so many successive requests, because only one of many servers may be overloaded."""
+FEWEST_WAITS, FEWEST_RUNS = 5, 10
+"""A rise needs so many single requests, or so many longer runs. Fewer may be in order by chance."""
+SCATTER = 4
+"""A rise of the waits must be so many times as large as their mean fall from one request to the next."""
+LEVELS = (0.0, 0.1, 0.25, 0.5)
+"""Growth is looked for from when the backlog last was at these shares of its final size, because it may begin late."""
 
 
-def overloaded(trial: Trial, record: RunRecord) -> bool:
-    """Whether the backlog of an open loop grows before the first fault, or after the last one, or a surge left one.
+class Growth(NamedTuple):
+    """What grew from some time on.
 
-    Random faults are there to find bugs, and a backlog that they leave behind may be one, such as a storm of retries.
+    Attributes:
+        start, peak: when the first request and the one with the longest wait were due.
+        until: when that one was answered.
+        backlog: by how many requests the backlog grew that was not worked off again.
+        gradual: the same, as far as one jump does not explain it.
+        wait: by how many ns the wait grew, as far as one jump does not explain it.
+        queued: the requests that arrive in that time. By Little's law, the wait explains no more of the backlog.
     """
-    if trial.workload.rate is None:
-        return False
-    end = record.load_end or trial.duration
-    changes = [at for fault in record.faults for at in (fault.start, fault.end) if at is not None and at < end]
-    if record.shed and not changes and _serves_at_the_end(record.history, end):
-        return True  # its backlog stopped growing only because it had reached the limit on requests in flight
-    periods = [(0, min(changes, default=end))]
-    if changes and trial.nemesis is None:
-        periods.append((max(changes), end))
-    if any(backlog_grows(record.history, *period) for period in periods):
-        return True
-    return never_drained(record.history, record.faults, end)
+
+    start: int
+    peak: int
+    until: int
+    backlog: float
+    gradual: float
+    wait: float
+    queued: float
 
 
-def _serves_at_the_end(history: History, end: int) -> bool:
-    """Whether the last part of the load had an answer. A system that has stopped is not overloaded, but stuck."""
-    answered = history.completed[history.outcome == OK]
-    return bool(((answered >= end - end // PARTS) & (answered <= end)).any())
+class Backlog:
+    """The open requests up to some time, without those that are merely on their way.
 
-
-def never_drained(history: History, faults: Sequence[FaultRecord], end: int) -> bool:
-    """Whether a surge or a ramp built a backlog that was still there when the load ended.
-
-    The backlog is the number of open requests that have already taken longer than normal, so a higher rate alone is
-    none. If another fault was in force after it began, it may be that fault's, and does not count.
+    Attributes:
+        due: when each request was due, in order.
+        quickest: the lowest latency. A request is on its way for that long.
+        highest: the largest backlog.
+        last_answer: when the last request was served.
     """
-    changes = [(each.start, each.end or end) for each in faults if each.kind in LOAD_CHANGES]
-    if not changes or len(history) < PARTS * PARTS:
-        return False
-    took = (history.completed - history.intended)[np.argsort(history.intended, kind="stable")]
-    calm = max(PARTS * PARTS, int(np.count_nonzero(history.intended < min(each.start for each in faults))))
-    normal = round(SLOWER * min(end, int(np.quantile(took[:calm], 0.9, method="lower"))))
-    slow = history.completed - history.intended > normal
-    since, until = np.sort(history.intended[slow] + normal), np.sort(history.completed[slow])
-    times = np.sort(np.concatenate((since[since < end], until[until < end], [0, end])))
-    backlog = np.searchsorted(since, times, "right") - np.searchsorted(until, times, "right")
-    last_clear = int(np.flatnonzero(backlog <= LEAST_GROWTH).max(initial=0))
-    began = int(times[last_clear])
-    if any(each.kind not in LOAD_CHANGES and (each.end is None or each.end >= began - normal) for each in faults):
-        return False
-    return any(
-        start <= began <= stop + normal
-        and backlog[last_clear:].max() > max(LEAST_GROWTH, 2 * math.sqrt(_arrivals(history, began, stop)))
-        for start, stop in changes
-    )
+
+    def __init__(self, history: History, end: int) -> None:
+        rows = np.flatnonzero(history.intended < end)
+        rows = rows[np.argsort(history.intended[rows], kind="stable")]
+        self.due: Times = history.intended[rows]
+        ended = history.completed[rows]
+        # Later answers say nothing, because the load and the faults had ended.
+        served = (history.outcome[rows] == OK) & (ended <= end)
+        self._served_due, self._waits = self.due[served], (ended - self.due)[served]
+        self.quickest = int(self._waits.min(initial=end))
+        self.last_answer = int(ended[served].max(initial=0))
+        self._overdue = self.due + self.quickest
+        self._ended = np.sort(np.maximum(ended, self._overdue))
+        self._times = np.concatenate(([0], self._ended[self._ended < end], [end]))
+        sizes = self.at(self._times)
+        self.highest = int(sizes.max())
+        self._standing = _lowest_from_here_on(sizes)
+
+    def at(self, times: Times | int) -> Times:
+        """Its size at these times."""
+        return np.asarray(np.searchsorted(self._overdue, times, "right") - np.searchsorted(self._ended, times, "right"))
+
+    def standing(self, times: Times | int) -> Times:
+        """The part of it at these times that was never worked off."""
+        return np.asarray(np.minimum(self.at(times), self._standing[np.searchsorted(self._times, times)]))
+
+    def last_at(self, size: float) -> int:
+        """When the last request was due that left a backlog of no more than this size behind."""
+        last = max(0, int(np.searchsorted(self._standing, size, "right")) - 1)
+        return max(0, int(self._times[last]) - self.quickest)
+
+    def arrivals(self, start: int, end: int = NEVER) -> int:
+        """The number of requests that were due in this period."""
+        return int(np.searchsorted(self.due, end) - np.searchsorted(self.due, start))
+
+    def growths(self, start: int, end: int, answered_by: int) -> Iterator[Growth]:
+        """Each way in which the backlog and the waits both grew within this period."""
+        first, last = self.standing(np.array([start, end])).tolist()
+        if last <= first:
+            return
+        answers = self._served_due + self._waits
+        rows = (self._served_due >= start) & (self._served_due < end) & (answers <= answered_by)
+        due, waits, answers = self._served_due[rows], self._waits[rows], answers[rows]
+        for since in sorted({max(start, self.last_at(first + share * (last - first))) for share in LEVELS}):
+            sizes = self.standing(np.linspace(since, end, STEPS + 1).astype(np.int64))
+            begun = max(0, int(np.searchsorted(due, since)) - 1)  # the request before shows the wait without a backlog
+            for run in RUNS:
+                wait, count = _rise_of_waits(waits[begun:], run)
+                if wait <= 0 or (peak := int(due[begun + count - 1])) <= since:
+                    continue
+                until = int(answers[begun : begun + count].max())
+                in_order = np.count_nonzero(answers[begun + count :] < until) <= count
+                # Waits also rise steeply at the edge of an outage, but later requests overtake those.
+                if in_order or wait <= (peak - since) / 2:
+                    queued = wait * self.arrivals(since, peak + 1) / (peak - since)
+                    yield Growth(since, peak, until, float(sizes[-1] - sizes[0]), _gradual(sizes), wait, queued)
 
 
-def _arrivals(history: History, start: int, end: int) -> int:
-    return int(np.count_nonzero((history.intended >= start) & (history.intended < end)))
+def _rise_of_waits(waits: Times, run: int) -> tuple[float, int]:
+    """By how much the waits rose gradually up to their peak, and over how many requests.
 
-
-def backlog_grows(history: History, start: int, end: int) -> bool:
-    """Whether ever more requests waited, for ever longer, and the system did not catch up within the period.
-
-    Both must grow. Requests that were lost also pile up until they time out, but do not slow down the others.
+    What follows the peak is left out: a full queue or a timeout keeps them from rising further.
     """
-    served = np.flatnonzero((history.outcome == OK) & (history.completed >= start) & (history.completed <= end))
-    if len(served) < PARTS * PARTS:
-        return False
-    served = served[np.argsort(history.completed[served])]
-    answered = history.completed[served]
-    response = answered - history.intended[served]
-    due, ended = np.sort(history.intended), np.sort(history.completed)
-    waiting = np.searchsorted(due, answered, "right") - np.searchsorted(ended, answered, "right")
-
-    def grows(since: int, until: int) -> bool:
-        places = np.searchsorted(answered, np.linspace(since, until, PARTS + 1))
-        parts = [slice(*pair) for pair in pairwise(places)]
-        if not np.diff(places).all():
-            return False
-        # The lowest backlog of a part is what the system did not work off, even if it answers in bursts.
-        lowest = [int(waiting[part].min()) for part in parts]
-        arrivals = int(np.diff(np.searchsorted(due, [since, until]))[0])
-        remained = int(waiting[parts[-1].start :].min()) - lowest[0]
-        return (
-            all(before < after for before, after in pairwise(lowest))
-            and remained > max(LEAST_GROWTH, 2 * math.sqrt(arrivals))
-            and any(
-                np.quantile(response[parts[-1]], q)
-                > SLOWER * max(float(np.quantile(response[parts[0]], q)), _unloaded(history, since, slower))
-                for q, slower in QUANTILES
-            )
-        )
-
-    return any(grows(*window) for window in _windows(int(answered[0]), int(answered[-1]) + 1))
+    fewest = FEWEST_WAITS if run == 1 else FEWEST_RUNS
+    if len(waits) < fewest * run:
+        return 0.0, 0
+    longest = waits[: len(waits) // run * run].reshape(-1, run).max(axis=1)
+    changes = np.diff(longest)
+    near_the_peak = longest >= longest.max() - np.ptp(longest) / 50
+    longest = longest[: near_the_peak.argmax() + 1]
+    if len(longest) < fewest:
+        return 0.0, 0
+    rise = _gradual(_lowest_from_here_on(longest)[np.linspace(0, len(longest) - 1, STEPS + 1).round().astype(int)])
+    scatter = -changes[changes < 0].mean() if (changes < 0).any() else 0.0
+    return (rise if rise > SCATTER * scatter else 0.0), len(longest) * run
 
 
-def _unloaded(history: History, since: int, q: float) -> float:
-    """The response of the slower ones among requests that found no backlog.
-
-    Where some requests are slow by themselves, the quick ones are answered first and the others accumulate for a while.
-    A trial's first requests are such a sample unless a fault held them up, so those of the window count if quicker.
-    """
-    served = np.flatnonzero(history.outcome == OK)
-    served = served[np.argsort(history.intended[served])]
-    response = history.completed[served] - history.intended[served]
-    firsts = 0, int(np.searchsorted(history.intended[served], since))
-    samples = [response[first : first + PARTS * PARTS] for first in firsts]
-    return min(float(np.quantile(sample, q)) for sample in samples if len(sample))
+def _lowest_from_here_on(values: Times) -> Times:
+    """Under repeated faults these are the lows of the cycles, so that like points are compared."""
+    return np.minimum.accumulate(values[::-1])[::-1]
 
 
-def _windows(start: int, end: int) -> Iterator[tuple[int, int]]:
-    """The whole period, then overlapping windows of up to half its length."""
-    yield start, end
-    doublings = ((end - start) // (2 * SHORTEST_WINDOW)).bit_length()
-    for length in [SHORTEST_WINDOW << each for each in range(doublings)][-WINDOW_LENGTHS:]:
-        yield from ((until - length, until) for until in range(end, start + length, -length // 2))
+def _gradual(values: Times) -> float:
+    """The rise of some values, of which their largest jump may make up at most half."""
+    total, jump = values[-1] - values[0], (values[2:] - values[:-2]).max()
+    return float(min(total, 2 * (total - jump)))

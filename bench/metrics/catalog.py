@@ -11,6 +11,7 @@ THROUGHPUT, UNSERVED = "throughput_ops_s", "latency_censored"
 OUTAGE, LONGEST_OUTAGE = "unavailable_s", "longest_outage_s"
 LOSS, BACK_TO_NORMAL = "throughput_loss", "back_to_normal_s"
 UNTIL_FAULT_END, CATCH_UP, CATCH_UP_CENSORED = "outage_until_fault_end", "catch_up_s", "catch_up_censored"
+FELL_BEHIND = "fell_behind_ops_s"
 PHASES = {
     "before": "before the first scheduled fault",
     "during": "while a scheduled fault was in force",
@@ -185,6 +186,11 @@ _COSTS = (
 )  # fmt: skip
 
 _OPTIONAL = (
+    Metric(
+        FELL_BEHIND, "rate at which it fell behind", RATE,
+        "With a rising ramp: the offered rate from which the backlog kept growing. It is missing if no backlog grew.",
+        more_is_better=True,
+    ),
     Metric(
         UNTIL_FAULT_END, "outage until a fault ended", NUMBER,
         "With a fault: 1 if the longest outage lasted until a fault ended, else 0. That fault must cover a tenth of "

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..faults.spec import FaultRecord
+from ..faults.spec import LOAD_CHANGES, FaultRecord
 from ..trial import Result
 from ..units import seconds
 from .catalog import UNTIL_FAULT_END
@@ -24,9 +24,10 @@ def until_fault_end(result: Result, gap: Unavailability | None) -> dict[str, flo
         if part is not None and part.length_s == length_s != result.unavailable_s:
             start_s, end_s = part.at_s, part.at_s + part.length_s
     least_s = max(LEAST_SHARE * length_s, result.unavailable_resolution_s or 0.0)
+    failures = [each for each in result.faults if each.kind not in LOAD_CHANGES]
     periods = [
         (seconds(each.start), result.duration_s if each.end is None else min(seconds(each.end), result.duration_s))
-        for each in result.faults
+        for each in failures or result.faults
         if each.kind != "idle"
         and each.end != each.start
         # A failover does nothing for a client that is cut off, so it excuses only the outage of all requests.

@@ -8,12 +8,13 @@ from itertools import pairwise
 import numpy as np
 from numpy.typing import NDArray
 
-from ..faults.spec import FaultRecord
 from ..history import NEVER, OK, History
 from ..trial import FaultPhases, Phase
 from ..units import seconds
 from .latency import quantiles
-from .requests import FEWEST, Period, Requests, Rows
+from .periods import Period, merged, touched
+from .requests import FEWEST, Requests, Rows
+from .series import period_of
 from .throughput import answers, throughput, within_window
 
 TOLERANCE = 1.5
@@ -26,12 +27,12 @@ def fault_phases(requests: Requests) -> FaultPhases | None:
     A request counts towards the throughput of the phase in which it was due. So does its latency, unless a fault began
     while it was open: then it belongs to the faults, whose cost would otherwise show up before them.
     """
-    lengths = [(each.start, _end(each, requests.end)) for each in requests.faults]
-    periods = _merged(lengths)
+    lengths = [period_of(each, requests.end) for each in requests.disturbances]
+    periods = merged(lengths)
     if not periods:
         return None
     history, first, last = requests.history, periods[0][0], periods[-1][1]
-    hit = np.logical_or.reduce([(history.intended < end) & (history.completed >= start) for start, end in periods])
+    hit = touched(periods, history.intended, history.completed)
 
     def calm_phase(spans: Sequence[Period], rate_before: float = 0.0) -> Phase:
         return _phase(requests, spans, requests.due_in(spans) & ~hit, rate_before)
@@ -39,15 +40,15 @@ def fault_phases(requests: Requests) -> FaultPhases | None:
     before = calm_phase([(requests.start, first)])
     rate = before.throughput_ops_s or 0.0
     gaps = [(end, start) for (_, end), (start, _) in pairwise(periods)]
-    waited = _waited_for_their_end(requests, lengths)
+    waited = requests.waited(lengths)
     during = _phase(requests, periods, requests.due & hit, rate, waited)
     loss = None
     if during.throughput_ops_s is not None and requests.loops:
         loss = 1 - during.throughput_ops_s / rate if rate else None
     elif during.throughput_ops_s is not None and (served := served_share(requests, lengths)) is not None:
         loss = 1 - served
-    calm = requests.timed & (history.completed < first)
-    back, censored = _back_to_normal(history, calm, requests.timed & ~calm, (first, last), requests.end)
+    later = requests.timed & (history.completed >= first)
+    back, censored = _back_to_normal(history, _calm(requests, first), later, (first, last), requests.end)
     return FaultPhases(
         before=before,
         during=during,
@@ -67,28 +68,18 @@ def served_share(requests: Requests, periods: Sequence[Period]) -> float | None:
     due = requests.due_in(periods)
     if not due.any():
         return None
-    served = due & requests.served & ~_waited_for_their_end(requests, periods)
+    served = due & requests.served & ~requests.waited(periods)
     return int(np.count_nonzero(served)) / (int(np.count_nonzero(due)) + requests.shed)
 
 
-def _merged(periods: Sequence[Period]) -> list[Period]:
-    """The same times as periods that are in order and do not overlap."""
-    found: list[Period] = []
-    for start, end in sorted(periods):
-        if found and start <= found[-1][1]:
-            found[-1] = found[-1][0], max(end, found[-1][1])
-        else:
-            found.append((start, end))
-    return found
-
-
-def _end(fault: FaultRecord, load_end: int) -> int:
-    return load_end if fault.end is None else min(fault.end, load_end)
-
-
-def _waited_for_their_end(requests: Requests, periods: Sequence[Period]) -> Rows:
-    rows: Rows = np.logical_or.reduce([requests.due_in([each]) & requests.waited(each[1]) for each in periods])
-    return rows
+def _calm(requests: Requests, first: int) -> Rows:
+    """The requests that show normal service before the first fault. A surge that is over by then is not normal."""
+    over = [each.start for each in requests.faults if each.end is not None and each.end <= first]
+    for until in [*over[:1], first]:
+        calm = requests.connected_among(requests.due & (requests.history.completed < until))
+        if np.count_nonzero(calm & requests.served) >= FEWEST:
+            break
+    return calm
 
 
 def _phase(
@@ -102,7 +93,7 @@ def _phase(
     length_s = seconds(sum(end - start for start, end in spans))
     asked = answers(requests, spans) if requests.loops else int(np.count_nonzero(requests.due_in(spans)))
     has_rate = max(asked, rate_before * length_s) >= FEWEST
-    rows = rows & ~requests.connecting
+    rows = requests.connected_among(rows)
     count = int(np.count_nonzero(rows)) + (0 if waited is None else requests.shed)
     took = requests.took[rows & requests.served]
     return Phase(

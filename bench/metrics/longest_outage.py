@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from ..faults.spec import LOAD_CHANGES
+from ..faults.spec import SLOWING
 from ..trial import ClientOutage, Result
 from ..units import seconds
 from .outage import USUAL_MEDIANS
@@ -15,8 +15,6 @@ from .waits import LEAST_LATE_OUTAGE
 
 TOLERANCE = 1.1
 """Up to this multiple of ``unavailable_s``, a client's outage is taken for the same one."""
-SLOWING = ("slow-link", "slow-node", "slow-disk", *LOAD_CHANGES)
-"""Kinds of faults that delay requests, but stop none."""
 
 
 def had_fault(result: Result) -> bool:

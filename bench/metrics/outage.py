@@ -12,11 +12,13 @@ from dataclasses import dataclass, replace
 import numpy as np
 from numpy.typing import NDArray
 
-from ..faults.spec import FaultRecord
+from ..faults.spec import LOAD_CHANGES, FaultRecord
 from ..history import NEVER, OK, History
 from ..units import nanoseconds, seconds
-from .requests import FEWEST, Requests
-from .waits import idle_periods, lengths_outside, unasked_periods, watched_from
+from .periods import lengths_outside
+from .requests import FEWEST, Requests, Rows
+from .series import period_of
+from .waits import idle_periods, unasked_periods, watched_from
 
 IntArray = NDArray[np.int64]
 
@@ -56,6 +58,7 @@ class Unavailability:
         censored: the outage had not ended with the window: nothing was acknowledged for longer than the threshold
             before its end (or ever), nor within the threshold after it. ``unavailable`` is then only the part that was
             seen.
+        surge: how many times the trial's own rate was offered during the gap, if that was more.
     """
 
     longest: float
@@ -64,6 +67,7 @@ class Unavailability:
     unavailable: float
     rate: float
     censored: bool
+    surge: float = 1.0
 
 
 def _gaps(times: IntArray, start: int, end: int) -> tuple[IntArray, IntArray]:
@@ -109,6 +113,8 @@ def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailabilit
     connect. The window begins with the first fault if that came during the warm-up. If that fault came before any
     answer, a usual response is the median of the load, and the first gap begins that long after the load does.
 
+    Under a surge or a ramp, the rate follows the requests that were due, so each gap has a threshold of its own.
+
     With ``bursts``, those of a replayed trace, no fault says when the calm ended, and the 99th percentile may be the
     outage itself: a usual response is then at most :data:`USUAL_MEDIANS` times the median.
 
@@ -122,53 +128,97 @@ def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailabilit
     if warmup < requests.start:  # the gap that a fault opens begins with the last answer before it
         warmup = int(_answers(history, 0, warmup).max(initial=0)) or warmup
     if requests.connecting.any():
-        warmup = max(warmup, int(history.completed[requests.served].min()))
+        warmup = max(warmup, _connected_at(requests))
     times = _answers(history, warmup, load_end)
-    first_fault = min((fault.start for fault in faults), default=None)
-    usual = _usual_response(requests, load_end if first_fault is None else first_fault, bursts)
-    # When the clients ask again, the first answer is one response away.
-    unasked = [*idle_periods(history, faults), *unasked_periods(history, faults)]
+    usual = _usual_response(requests, requests.disturbances[0].start if faults else load_end, bursts)
+    stopped = [*idle_periods(history, faults)]
     if not usual:
         usual = _median_response(requests)
-        unasked.append((0, 0))  # The same holds when they first ask.
-    idle = [(start, min(end, load_end) + nanoseconds(usual)) for start, end in unasked]
-    window = seconds(int(lengths_outside(idle, np.array([warmup]), np.array([load_end]))[0]))
+        stopped.append((0, 0))
+    # When the clients ask again, or for the first time, the first answer is one response away.
+    response = nanoseconds(usual)
+    quickest = int(requests.took[requests.served].min(initial=response))
+    idle = [(start, min(end, load_end) + response) for start, end in stopped]
+    unasked = idle + [(start, min(end, load_end) + quickest) for start, end in unasked_periods(history, faults)]
+    window = seconds(int(lengths_outside(unasked, np.array([warmup]), np.array([load_end]))[0]))
     if len(times) == 0:
         return Unavailability(
             longest=window, starts=warmup, threshold=None, unavailable=window, rate=0.0, censored=window > 0
         )
     gaps, starts = _gaps(times, warmup, load_end)
-    gaps = lengths_outside(idle, starts, starts + gaps)
-    at = int(np.argmax(gaps))
-    longest = seconds(int(gaps[at]))
-    rate = completion_rate(_answers(history, 0, load_end), warmup, load_end, first_fault)
+    ends = starts + gaps
+    offered = _offered(requests, np.append(starts, load_end) - quickest)
+    gaps = np.where(offered < 1, lengths_outside(unasked, starts, ends), lengths_outside(idle, starts, ends))
+    rate = _own_rate(requests, warmup)
     if rate <= 0:
-        last = at == len(gaps) - 1
+        at = int(np.argmax(gaps))
+        longest, last = seconds(int(gaps[at])), at == len(gaps) - 1
         return Unavailability(
             longest=longest, starts=int(starts[at]), threshold=None, unavailable=longest, rate=0.0, censored=last
         )
-    threshold = max(maximal_gap_quantile(len(gaps), rate), usual)
+    chance, surge = maximal_gap_quantile(len(gaps), rate), np.maximum(offered, 1)
+    thresholds = np.maximum(chance / surge, usual)
+    outages = gaps / 1e9 > thresholds + TIE_S
+    at = int(np.argmax(np.where(outages, gaps, 0) if outages.any() else gaps))
+    longest = seconds(int(gaps[at]))
     later = history.completed[(history.outcome == OK) & (history.completed > load_end)]
     tail = seconds(int(gaps[-1]))
     # What lasted past the end of the load is known whole once something was answered after it: a hiccup of some
     # milliseconds there does not make an earlier outage any longer. But the harness's repair is no recovery.
-    recovered = len(later) and not requests.repaired.any()
+    recovered = len(later) and not requests.repaired.any() and later.min() < requests.repair
     whole = tail + seconds(int(later.min()) - load_end) if recovered else math.inf
     return Unavailability(
         longest=longest,
         starts=int(starts[at]),
-        threshold=threshold,
-        unavailable=longest - 1 / rate if longest > threshold + TIE_S else 0.0,
+        threshold=float(thresholds[at]) if outages[at] else max(_resolution(requests, chance, rate), usual),
+        unavailable=longest - 1 / (rate * float(surge[at])) if outages[at] else 0.0,
         rate=rate,
-        censored=tail > threshold and whole > longest and whole - tail > threshold,
+        censored=bool(outages[-1] and whole > longest and whole - tail > thresholds[-1]),
+        surge=float(surge[at]),
     )
 
 
-def if_a_client_waited(gap: Unavailability, history: History) -> Unavailability:
-    """The same, but without an outage unless a request failed within the gap, or waited for a tenth of it."""
+def _connected_at(requests: Requests) -> int:
+    """When the first answer came, less the time for which requests had been asked in vain before it."""
+    history, served = requests.history, requests.served
+    in_vain = history.intended[served].min() - history.intended.min()
+    return int(history.completed[served].min() - in_vain)
+
+
+def _offered(requests: Requests, edges: IntArray) -> NDArray[np.float64]:
+    """The rate between successive times, as a multiple of the trial's own."""
+    if requests.rates is None:
+        return np.ones(len(edges) - 1)
+    return np.round(np.diff(requests.steady(edges)) / np.maximum(1, np.diff(edges)), 4)
+
+
+def _own_rate(requests: Requests, warmup: int) -> float:
+    """The :func:`completion_rate` that the trial would have without its surges and ramps."""
+    first_fault = requests.faults[0].start if requests.faults else None  # steady time is real time up to here
+    start, end = requests.steady(np.array([warmup, requests.end])).tolist()
+    return completion_rate(requests.steady(_answers(requests.history, 0, requests.end)), start, end, first_fault)
+
+
+def _resolution(requests: Requests, chance: float, rate: float) -> float:
+    """The longest outage that could have been missed at the rate during the failures, or without any, of the window."""
+    periods = [period_of(each, requests.end) for each in requests.failures] or [(requests.start, requests.end)]
+    lowest = min(float(_offered(requests, np.array([start, end + nanoseconds(chance)]))[0]) for start, end in periods)
+    if lowest >= 1:
+        return chance / lowest
+    return min(seconds(requests.end), chance + (1 / max(lowest, 1e-9) - 1) / rate)  # nobody may have asked meanwhile
+
+
+def if_a_client_waited(gap: Unavailability, history: History, *, at_a_rate: bool = False) -> Unavailability:
+    """The same, but without an outage unless a request failed within the gap, or waited for a tenth of it.
+
+    Of a load ``at_a_rate``, the quickest request shows how long one is on its way, which is no waiting.
+    """
     ends = gap.starts + round(gap.longest * 1e9)
     within = (history.intended < ends) & (history.completed > gap.starts)
-    waited = history.completed - history.intended > (ends - gap.starts) / 10
+    took, served = history.completed - history.intended, (history.outcome == OK) & ~within
+    if at_a_rate and served.any():
+        took = np.minimum(history.completed, ends) - history.intended - took[served].min()
+    waited = took > (ends - gap.starts) / 10
     if (within & (waited | (history.outcome != OK))).any():
         return gap
     return replace(gap, unavailable=0.0, censored=False)
@@ -197,7 +247,7 @@ def followed_to_its_end(
     later = acknowledged[acknowledged > load_end]
     if not gap.censored or gap.threshold is None or not len(later):
         return gap
-    faults = tuple(faults)
+    faults = tuple(each for each in faults if each.kind not in LOAD_CHANGES)
     began, ended = int(acknowledged[acknowledged <= load_end].max()), int(later.min())
     if (
         any(fault.start <= ended and (fault.end is None or fault.end >= load_end) for fault in faults)
@@ -207,7 +257,7 @@ def followed_to_its_end(
         return gap
     (length,) = lengths_outside(idle_periods(history, faults), np.array([began]), np.array([ended]))
     whole = seconds(int(length))  # the longest gap of the trial, or it would not have been censored
-    return replace(gap, longest=whole, starts=began, unavailable=whole - 1 / gap.rate, censored=False)
+    return replace(gap, longest=whole, starts=began, unavailable=whole - 1 / (gap.rate * gap.surge), censored=False)
 
 
 def _longest_idle(history: History, start: int, end: int) -> int:
@@ -234,7 +284,7 @@ def _usual_response(requests: Requests, calm_until: int, bursts: bool) -> float:
     took = (history.completed[rows] - history.invoked[rows]).astype(np.int64)
     if not len(took):
         return 0.0
-    usual = float(np.quantile(took, 0.99))
+    usual = min(float(np.quantile(took, 0.99)), _without_queueing(requests, rows, 1.0))
     return seconds(min(usual, USUAL_MEDIANS * float(np.median(took))) if bursts else usual)
 
 
@@ -246,7 +296,24 @@ def _median_response(requests: Requests) -> float:
     history = requests.history
     rows = requests.served & (history.completed <= requests.end)
     rows &= history.invoked >= history.completed[rows].min(initial=requests.end)
-    return seconds(float(np.median(history.completed[rows] - history.invoked[rows]))) if rows.any() else 0.0
+    if not rows.any():
+        return 0.0
+    median = float(np.median(history.completed[rows] - history.invoked[rows]))
+    return seconds(min(median, _without_queueing(requests, rows, 0.9)))
+
+
+def _without_queueing(requests: Requests, rows: Rows, quantile: float) -> float:
+    """A generous bound in ns on the response of some requests of an open loop, had they found no queue.
+
+    The time in a queue lengthens a response, but not the gaps between the answers, and so it must hide no outage.
+    """
+    if requests.loops or np.count_nonzero(rows) < 2:
+        return math.inf
+    took = requests.history.completed - requests.history.invoked
+    answered, quickest = requests.history.completed[rows], took[requests.served].min()
+    order = np.argsort(answered)
+    waited_in_a_gap = np.minimum(np.diff(answered[order]), took[rows][order][1:] - quickest)
+    return float(quickest + 3 * np.quantile(waited_in_a_gap, quantile))
 
 
 def silent_periods(history: History, warmup: int, load_end: int, rate: float) -> list[tuple[int, int]]:

@@ -10,23 +10,26 @@ The numbers describe the system, and not how the harness began or ended the tria
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
+from functools import cached_property
 
 import numpy as np
 from numpy.typing import NDArray
 
+from ..faults.load import Rates, load_changes
 from ..faults.spec import LOAD_CHANGES, FaultRecord
 from ..history import FAIL, INFO, NEVER, OK, History
 from ..trial import Connecting, Operations, Result, Trial
 from ..trial.record import RunRecord
 from ..units import nanoseconds, seconds
 from ..workload.preload import without_preload
-from .backlog import overloaded
 from .detection import lives
+from .overload import overloaded
+from .periods import Period, Times, within
 
 Rows = NDArray[np.bool_]
-Period = tuple[int, int]
 
 FEWEST = 20
 """Fewer requests than this give no rate and no percentiles."""
@@ -50,6 +53,7 @@ class Requests:
         late: requests that were still waiting when the load ended (:meth:`waited`), and were answered later.
         repair: when the harness first undid a fault or started a server after the load; ``NEVER`` if it did not.
         repaired: those of ``late`` whose answer came after that.
+        rates: the offered rate over time; None unless a surge or a ramp changes it.
     """
 
     history: History
@@ -64,6 +68,7 @@ class Requests:
     late: Rows
     repair: int
     repaired: Rows
+    rates: Rates | None = None
 
     @classmethod
     def of(
@@ -78,12 +83,13 @@ class Requests:
         shed: int = 0,
         overloaded: bool = False,
         cold: bool = False,
+        rates: Rates | None = None,
     ) -> Requests:
         """Classify a history.
 
         Args:
             history: as the clients recorded it.
-            start, end, loops, shed, overloaded: as the attributes.
+            start, end, loops, shed, overloaded, rates: as the attributes.
             faults: all that fired.
             boots: the times at which servers were started.
             cold: the load began while the servers booted, so that their start is what the trial measures.
@@ -94,16 +100,32 @@ class Requests:
         found = cls(history, start, end, during, loops, shed, overloaded, nothing, False, nothing, repair, nothing)
         if not cold:
             found = found._with_connecting()
-        late = found.waited(end)
+        late = found.waited([(0, end)])
         repaired = late & (history.completed >= repair)
-        return replace(found, history=_unanswered(history, repaired), late=late, repaired=repaired)
+        return replace(found, history=_unanswered(history, repaired), late=late, repaired=repaired, rates=rates)
+
+    @cached_property
+    def failures(self) -> tuple[FaultRecord, ...]:
+        """The faults that break something, rather than changing the load."""
+        return tuple(each for each in self.faults if each.kind not in LOAD_CHANGES)
+
+    @property
+    def disturbances(self) -> tuple[FaultRecord, ...]:
+        """The faults that have the phases: the failures, or without any, the changes of the load after the warm-up."""
+        return self.failures or tuple(each for each in self.faults if (each.end or 0) > self.start) or self.faults
+
+    def steady(self, times: Times) -> Times:
+        """The times by which the trial's own rate would have offered as many requests as were due by these."""
+        if self.rates is None:
+            return times
+        return np.asarray(np.vectorize(self.rates.steady, otypes=[np.int64])(np.maximum(times, 0)))
 
     @property
     def due(self) -> Rows:
         """The requests of the measured window. Those of the liveness phase come after it."""
         return self.due_in([(self.start, self.end)])
 
-    @property
+    @cached_property
     def served(self) -> Rows:
         """The requests that were acknowledged, also outside the window."""
         return np.asarray(self.history.outcome == OK)
@@ -113,38 +135,60 @@ class Requests:
         """The requests that latencies cover."""
         return self.due & ~self.connecting
 
-    @property
+    @cached_property
     def took(self) -> NDArray[np.int64]:
         """The latency of each request: from when it was due until it ended."""
         return np.asarray(self.history.completed - self.history.intended, np.int64)
 
     def due_in(self, periods: Iterable[Period]) -> Rows:
         """The requests of the measured window that were due in one of these periods."""
-        due, rows = self.history.intended, np.zeros(len(self.history), np.bool_)
-        for start, end in periods:
-            rows |= (due >= max(start, self.start)) & (due < min(end, self.end))
-        return rows
+        due = self.history.intended
+        return within(periods, due) & (due >= self.start) & (due < self.end)
 
-    def waited(self, until: int) -> Rows:
-        """The requests that were waiting at the end of a fault or of the load, rather than merely on their way.
+    def connected_among(self, rows: Rows) -> Rows:
+        """These requests without the connecting ones, unless too few would remain where all of them are enough."""
+        connected = rows & ~self.connecting
+        enough, remaining = (np.count_nonzero(each & self.served) for each in (rows, connected))
+        return rows if remaining < FEWEST <= enough else connected
 
-        They were answered afterwards, and more slowly than any request in normal service. That is the time before the
-        first fault, or the first half of a load without faults.
+    @cached_property
+    def normal_latency(self) -> int:
+        """The highest latency before the first fault, or in the first half of a load without faults.
+
+        If a fault came before any answer, normal is up to twice the latency of the quickest tenth of the requests.
+        """
+        history, served = self.history, self.served & (self.history.intended < self.end)
+        connected = served & ~self.connecting
+        samples = [connected & (history.completed < each[0].start) for each in (self.faults, self.failures) if each]
+        if not self.faults:
+            samples += [connected & (history.intended < self.end // 2), served]
+        elif served.any():
+            samples.append(served & (history.completed < self.faults[0].start))
+            samples.append(served & (self.took <= 2 * np.quantile(self.took[served], 0.1)))
+        return next((int(self.took[each].max()) for each in samples if each.any()), 0)
+
+    def waited(self, periods: Iterable[Period]) -> Rows:
+        """The requests that were due in a period and were waiting at its end, rather than merely on their way.
+
+        They were answered afterwards, and more slowly than :attr:`normal_latency`.
 
         But none of them waited unless the oldest was already overdue. The others may have been slow by chance, or
         because a server that restarted took CPU time. A link that is steadily slow keeps nobody waiting either, so the
         oldest must also exceed what requests took in the first three quarters of the present faults.
         """
-        history, took, served = self.history, self.took, self.served & ~self.connecting
-        normal = served & (history.completed < self.faults[0].start if self.faults else history.intended < until // 2)
-        if not normal.any():
-            normal = self.served & (self.due_in([(until, self.end)]) if self.faults else history.intended < until)
-        changes = [at for each in self.faults for at in (each.start, each.end) if at is not None and at < until]
-        since = max(changes, default=0)
-        lately = served & (history.intended >= since) & (history.completed <= until - (until - since) // 4)
-        open_then = (history.intended < until) & (history.completed >= until)
-        overdue = open_then & (until - history.intended > took[normal | lately].max(initial=0))
-        return np.asarray(open_then & self.served & (took > took[normal].max(initial=0)) & overdue.any())
+        order = np.argsort(self.history.intended, kind="stable")
+        due, ended, took = self.history.intended[order], self.history.completed[order], self.took[order]
+        all_ended, connected = np.maximum.accumulate(ended), (self.served & ~self.connecting)[order]
+        changes = sorted({0, *(at for each in self.faults for at in (each.start, each.end) if at is not None)})
+        found = np.zeros(len(order), np.bool_)
+        for start, until in periods:
+            since = changes[max(0, bisect_left(changes, until) - 1)]
+            present, own = (slice(*np.searchsorted(due, [at, until])) for at in (since, start))
+            lately = connected[present] & (ended[present] <= until - (until - since) // 4)
+            oldest = np.searchsorted(all_ended, until)
+            if oldest < len(due) and until - due[oldest] > took[present][lately].max(initial=self.normal_latency):
+                found[order[own]] |= ended[own] >= until
+        return np.asarray(found & self.served & (self.took > self.normal_latency))
 
     def operations(self) -> Operations:
         """The requests of the window by how they ended."""
@@ -160,7 +204,7 @@ class Requests:
     def _with_connecting(self) -> Requests:
         """Find each client's first served request, and those that were due before its answer.
 
-        A request that ended after the first fault began stays in the latencies, and so does an unserved one.
+        A request that ended after the first failure began stays in the latencies, and so does an unserved one.
         """
         history, took, served = self.history, self.took, self.served & (self.history.intended < self.end)
         if not served.any():
@@ -170,8 +214,8 @@ class Requests:
         connected = np.zeros(int(history.client.max()) + 1, np.int64)
         connected[clients] = history.completed[rows[firsts]]
         connecting = served & (history.intended < connected[history.client])
-        if self.faults:
-            connecting &= history.completed < self.faults[0].start
+        if self.failures:
+            connecting &= history.completed < self.failures[0].start
         if np.count_nonzero(self.due & served & ~connecting) < FEWEST:
             return replace(self, kept_connecting=bool((connecting & self.due).any()))
         longest = max(LONGEST_CONNECT, CONNECT_MEDIANS * float(np.median(took[served & ~connecting])))
@@ -197,6 +241,7 @@ def requests_of(trial: Trial, record: RunRecord) -> Requests:
         shed=record.shed,
         overloaded=overloaded(trial, record),
         cold=trial.early,
+        rates=Rates(load.rate, trial.faults) if load.rate and load_changes(trial.faults) else None,
     )
 
 

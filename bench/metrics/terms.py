@@ -12,8 +12,10 @@ TERMS = {
     "latency": "The time from when a request was due to its answer. An unserved request is slower than every served "
     "one. The latency of a request that was open when a fault began counts as `during` the fault.",
     "connecting": "A client's first request, and those that were due before its answer. They count as served, but are "
-    "no part of latencies or outages. There are three exceptions: requests that ended after the first fault began, "
-    "clients that took more than both 1 s and ten median requests, and trials with fewer than 20 other requests.",
+    "no part of latencies or outages. There are three exceptions: requests that ended after the first failure began, "
+    "clients that took more than both 1 s and ten median requests, and trials or phases with fewer than 20 other "
+    "requests.",
+    "failure": "A fault other than a surge or a ramp. If a trial has any, its phases and its recovery are theirs.",
     "normal latency": "The highest latency before the first fault. Without faults, it is the highest in the first half "
     "of the load.",
     "waiting": "A request that is open when a fault or the load ends is waiting if its latency exceeds the normal one. "
@@ -23,6 +25,7 @@ TERMS = {
     "unserved.",
 }
 OTHER_COLUMNS = {
+    "overloaded": "Whether the system fell ever further behind an open loop.",
     "too_few_operations": "The phases with fewer than 20 operations, which have no latency.",
     "capacity_limit": "What gave out at the lowest rate that did not hold.",
     "capacity_at_least": "Whether the capacity is only a lower bound, because the load generator gave out first.",
@@ -34,12 +37,21 @@ OTHER_COLUMNS = {
     "out with a warning.",
 }
 KEPT_CONNECTING = "the latencies include connecting, because too few requests came after it; use a longer --duration"
+OTHER_OVERLOAD = (
+    "Some of these trials were measured by release 0.4.0, which judged overload, capacity and outages by other rules. "
+    "Record them again if those metrics matter."
+)
 
 
 def versions_differ(results: Iterable[Result]) -> list[str]:
     """A warning if some of these trials were measured by older rules than others; else nothing."""
-    if len({each.metrics_version for each in results if each.protocol and each.error is None}) < 2:
+    trials = [each for each in results if each.protocol and each.error is None]
+    versions = {each.metrics_version for each in trials}
+    if len(versions) < 2:
         return []
+    if 1 not in versions:
+        concerned = any(each.faults or each.overloaded or each.capacity for each in trials)
+        return [OTHER_OVERLOAD] * concerned
     return [
         "Some of these trials were measured by release 0.3.0 or earlier, which counted connecting as latency and open "
         "requests as lost. Their numbers are not comparable with the others, so record them again."

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 import numpy as np
-from numpy.typing import NDArray
 
 from ..units import seconds
-from .requests import Period, Requests, Rows
+from .periods import Period, lengths_outside, within
+from .requests import Requests, Rows
 
 
 def throughput(requests: Requests, periods: Sequence[Period] | None = None, lost: Rows | None = None) -> float:
@@ -39,7 +39,7 @@ def within_window(requests: Requests, periods: Sequence[Period]) -> list[Period]
 def answers(requests: Requests, periods: Sequence[Period]) -> int:
     """The acknowledgements that came within these periods."""
     times = requests.history.completed[requests.served]
-    return sum(int(np.count_nonzero((times >= start) & (times < end))) for start, end in periods)
+    return int(np.count_nonzero(within(periods, times)))
 
 
 def backlog_growth(requests: Requests) -> int:
@@ -64,15 +64,6 @@ def _of_closed_loop(requests: Requests, periods: Sequence[Period]) -> float:
     connected = int(history.completed[requests.connecting].max(initial=start))
     periods = [(min(connected, (start + end) // 2), end), *later]
     working = np.minimum(took[rows], int(np.median(took[rows])))
-    done = float((_overlap(history.completed[rows], working, periods) / working).sum())
+    outside = lengths_outside(periods, history.completed[rows] - working, history.completed[rows])
+    done = float(((working - outside) / working).sum())
     return done / seconds(sum(end - start for start, end in periods))
-
-
-def _overlap(
-    ends: NDArray[np.signedinteger], lengths: NDArray[np.int64], periods: Sequence[Period]
-) -> NDArray[np.int64]:
-    """For spans of these lengths and ends, the time that lies within the periods."""
-    inside = np.zeros(len(ends), np.int64)
-    for start, end in periods:
-        inside += np.maximum(0, np.minimum(ends, end) - np.maximum(ends - lengths, start))
-    return inside

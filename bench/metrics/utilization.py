@@ -15,6 +15,8 @@ from ..trial.record import RunRecord
 from ..units import seconds
 
 LINK, WORK, LOCK = "link", "work", "lock"
+BUSY = 0.85
+"""The share of the time from which a resource counts as saturated."""
 STOPPING = ("crash", "pause", "power-loss", "suspend", "zone-loss")
 """Kinds of faults whose targets do no work from their start to their end."""
 LAST_PART = 10

@@ -18,10 +18,8 @@ from ..trial import ClientOutage
 from ..trial.record import KILLS, writes_again
 from ..units import seconds
 from ..workload.loads import writes_of
+from .periods import Periods, Times, lengths_outside
 from .requests import Requests
-
-Times = NDArray[np.int64]
-Periods = Sequence[tuple[int, int]]
 
 STOPS = (*KILLS, "pause", "suspend")
 """Kinds of faults under which a client is itself the reason that it gets no answer."""
@@ -61,22 +59,6 @@ def unasked_periods(history: History, faults: Iterable[FaultRecord]) -> Periods:
         within = slice(np.searchsorted(until, start, "right"), np.searchsorted(since, end))
         periods += zip(np.maximum(since[within], start).tolist(), np.minimum(until[within], end).tolist(), strict=True)
     return periods
-
-
-def lengths_outside(periods: Periods, starts: Times, ends: Times) -> Times:
-    """The length of each span without the part that lies in these periods, which may overlap."""
-    if not periods:
-        return ends - starts
-    since, until = np.array(sorted(periods), np.int64).T
-    until = np.maximum.accumulate(until)
-    since[1:] = np.maximum(since[1:], until[:-1])
-    before = np.append(0, np.cumsum(until - since))
-
-    def covered(times: Times) -> Times:
-        begun = np.searchsorted(since, times, "right")
-        return np.asarray(before[begun] - np.where(begun > 0, np.maximum(0, until[begun - 1] - times), 0), np.int64)
-
-    return np.asarray(ends - starts - np.maximum(0, covered(ends) - covered(starts)), np.int64)
 
 
 class Waits(NamedTuple):
@@ -136,8 +118,8 @@ class Waits(NamedTuple):
 
 
 def watched_from(requests: Requests) -> int:
-    """The time from which outages count. The warm-up is left out only up to the first fault."""
-    return min([requests.start, *(fault.start for fault in requests.faults)])
+    """The time from which outages count. The warm-up is left out only up to the first failure."""
+    return min([requests.start, *(fault.start for fault in requests.failures)])
 
 
 def client_outages(requests: Requests) -> tuple[ClientOutage | None, ClientOutage | None]:
@@ -209,6 +191,7 @@ def writes_back(history: History, faults: Sequence[FaultRecord], load_end: int) 
 
     None without a fault, or if they never were.
     """
+    faults = [each for each in faults if each.kind not in LOAD_CHANGES] or faults
     at_once = writes_again(history, (fault.start for fault in faults))
     if at_once is None:
         return None

@@ -2,16 +2,23 @@
 
 from __future__ import annotations
 
+import math
 import re
 from collections import Counter
 from collections.abc import Iterable
 
+from ..metrics.sustained import why_not_sustained
+from ..metrics.utilization import BUSY
 from ..results.result import SweepResult
-from ..stats.bottleneck import BUSY, SHARED_CORES, UNKNOWN
+from ..stats.bottleneck import SHARED_CORES, UNKNOWN
+from ..summary.cells import groups_of
 from ..trial import Result
 from ..trial.capacity import HEADROOM
 from ..units import plural
+from .stages import rate_text
 
+COARSEST = {"constant": 0.1, "poisson": 0.045}
+"""The resolution that a probe needs. The number of random arrivals varies by about as much again."""
 PROBES = "Each probe is a trial at one rate. The rate holds if the system keeps up and meets any bounds of --want."
 MARGIN = (
     f"The capacity is about {1 - HEADROOM:.0%} below the highest rate that held, because a short trial can hide a "
@@ -44,6 +51,33 @@ def limit_text(trials: Iterable[Result]) -> str:
     nodes = sorted({node for each in alike for node in NODE.findall(each)[:1]})
     text = NODE.sub(" or ".join(nodes), alike[0], count=1)
     return f"{text}, with {generators} generators" if generators > 1 else text
+
+
+def doubts(result: SweepResult) -> list[str]:
+    """Sentences on the searches in which no rate held, and on those whose probes were too short."""
+    if result.description.searches is None:
+        return []
+    said = []
+    for group in groups_of(result):
+        trials = [each for each in group.trials if each.verdict != "invalid" and each.error is None]
+        if failed := [each for each in trials if not each.capacity]:
+            some = f" in {len(failed)} of {len(group.trials)} searches" * (len(failed) < len(group.trials))
+            said.append(f"No rate held for {group.name}{some}: {_why_none(failed[0])}.")
+    at_capacity = [row.result for row in result.rows if row.result.capacity]
+    found = [(each.sustained.resolution, each) for each in at_capacity if each.sustained]
+    resolution, probe = max(found, key=lambda each: each[0], default=(0.0, None))
+    if probe is not None and resolution > (needed := COARSEST[probe.spec.workload.arrival]):
+        # Chance shrinks with the root of the number of requests.
+        longer_s = math.ceil(probe.duration_s * min(10, (resolution / needed) ** 2))
+        said.append(f"The probes are too short to tell the capacity within 10%: try --duration {longer_s}.")
+    return said
+
+
+def _why_none(probe: Result) -> str:
+    if probe.spec.workload.rate is None:
+        return "a closed loop was not served at all"
+    why = why_not_sustained(probe) or "it missed a bound of --want"
+    return f"even at {rate_text(probe.spec.workload.rate)}, {why}"
 
 
 def method(result: SweepResult) -> list[str]:

@@ -170,9 +170,11 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
     trials = len(result.rows)
     if ruling is not None and ruling.trials != trials:  # the sweep has been resumed since
         answer, ruling = "", None
-    method, result = capacity.method(result), result.judged
+    method, doubts, result = capacity.method(result), capacity.doubts(result), result.judged
     described, trial, groups = result.description, single_trial.only(result), conditions.benchmarked(result)
     violations, lines = [*advice.violated(result), *advice.hindered(result)], answer.strip().splitlines()
+    if doubts and not any(row.result.capacity for row in result.rows):  # that no rate held is then the answer
+        violations, doubts = [*violations, *doubts], []
     note, scores = "", None
     measures: Sequence[Measure] = ()
     deciding: Sequence[Measure] = ()
@@ -209,7 +211,7 @@ def opening(result: SweepResult, answer: str, table: Comparison | None, ruling: 
         scores=marked(scores()) if scores else None,
         all_scores=(lambda: marked(scores(whole=True))) if scores else None,
         facts=(*method, *conditions.facts(result, groups), *raced),
-        cautions=tuple(conditions.cautions(result, groups, measures)),
-        doubts=tuple(conditions.doubts(result, groups, deciding or measures)),
+        doubts=(*doubts, *conditions.doubts(result, groups, deciding or measures)),
+        cautions=(*doubts, *conditions.cautions(result, groups, measures)),
     )
     return replace(found, rest=()) if found.rest == (single_trial.CLEAN,) else found  # the headline has said that

@@ -33,6 +33,7 @@ from .long_parts import LongParts
 from .panels import general_panels
 from .panels import panels as first_panels
 from .room import fitted
+from .stages import stage_table
 from .templates import environment as environment
 
 
@@ -249,6 +250,7 @@ def page(result: SweepResult, kept: Kept, *, write: bool = True, again: violatio
         badges=model.totals(result) + [(f"▲ {disturbed:,} disturbed", "amber")] * bool(disturbed),
         plot=plot,
         figures=[each for each in figures if each is not plot],
+        stages=stage_table(trial) if trial is not None and trial.stages else None,
         keys=single_trial.key_figures(trial) if trial is not None and trial.error is None else None,
         recovered=single_trial.recovery_table(trial) if trial is not None else None,
         fired=single_trial.fault_table(trial) if trial is not None else None,

@@ -7,7 +7,9 @@ from collections import Counter, defaultdict
 from collections.abc import Iterable, Sequence
 
 from ..errors import UsageError
-from ..faults.notation import format_fault
+from ..faults.load import Rates
+from ..faults.notation import exact_duration, format_fault
+from ..faults.spec import Ramp
 from ..faults.targets import NO_LEADER
 from ..metrics.longest_outage import had_fault
 from ..plugins import protocol_names
@@ -16,6 +18,7 @@ from ..trial.durations import durations
 from ..units import plural, seconds
 from .model import seconds_text
 from .setup import family_of
+from .stages import rate_text
 
 LATE = 50_000_000
 """A fault that begins so many ns late has moved by about the time in which protocols suspect a server."""
@@ -24,8 +27,9 @@ FAILOVER_TIMEOUT = re.compile(r"((election|view|failover|broker_session)_)?timeo
 
 
 def remarks(results: Sequence[Result]) -> list[str]:
-    """Which faults began late or not at all, or cut off clients, and whether the load was too short for a recovery."""
-    return [*_late_faults(results), *_clients_cut_off(results), *_idle_nemesis(results), *_too_short(results)]
+    """Which faults began late or not at all, or cut off clients, and whether the load was too short."""
+    kinds = (_late_faults, _clients_cut_off, _idle_nemesis, _too_short, _cut_ramps)
+    return [sentence for kind in kinds for sentence in kind(results)]
 
 
 def without_leader(results: Sequence[Result]) -> list[str]:
@@ -52,6 +56,17 @@ def _clients_cut_off(results: Sequence[Result]) -> Iterable[str]:
         yield f"{subject} also cut off {number} of {clients}. To cut off none, add 'clients connected' to the fault."
 
 
+def _cut_ramps(results: Iterable[Result]) -> Iterable[str]:
+    """One sentence is enough, because the remedy is the same for all trials."""
+    for trial in (each.spec for each in results):
+        for ramp in trial.faults:
+            if isinstance(ramp, Ramp) and trial.workload.rate and ramp.at < trial.duration < ramp.at + ramp.length:
+                reached = rate_text(Rates(trial.workload.rate, trial.faults).at(trial.duration))
+                remedy = f"use --duration {exact_duration(ramp.at + ramp.length)} for all of it"
+                yield f"The load ended when '{format_fault(ramp)}' had reached {reached}: {remedy}."
+                return
+
+
 def _idle_nemesis(results: Sequence[Result]) -> Iterable[str]:
     # A violation ends a simulated trial, perhaps before its first fault.
     drawn = [each for each in results if each.spec.nemesis is not None and each.verdict != "invalid"]
@@ -76,7 +91,7 @@ def _too_short(results: Iterable[Result]) -> Iterable[str]:
     """One sentence is enough, because the remedy is the same for all trials."""
     for result in results:
         starts = [seconds(each.start) for each in result.faults if seconds(each.start) < result.duration_s]
-        if not result.unavailable_censored or not starts or result.spec.nemesis is not None:
+        if not result.unavailable_censored or result.overloaded or not starts or result.spec.nemesis is not None:
             continue
         left_s, timeouts = result.duration_s - max(starts), _failover_timeouts(result)
         ended = f"The load ended {seconds_text(left_s)} after the last fault began"

@@ -15,6 +15,7 @@ from ..trial import Result, promises
 from ..trial.programs import is_program, subject
 from .model import Cell, Column, Table, figure_cell, latency_cell, number_text, outage_cell, seconds_text, world
 from .protocol_metrics import matters
+from .stages import ramp_text
 
 CLEAN = "No violation was found."
 MOST_FAULTS = 100
@@ -92,6 +93,8 @@ def answer(result: Result) -> str:
         outage += f" The longest outage of one client: {longer}."
     if waited := after_fault_text(result):
         outage = f"{outage.removesuffix('.')}, and {waited}."
+    if ramp := ramp_text(result):
+        outage += f" {ramp}"
     found = CLEAN if result.verdict == "valid" else "Whether it is correct could not be decided."
     if result.verdict == "valid" and promises.caveat(result.harm, result.harm_reason, result.checks):
         return f"{served}.{outage}"  # the headline has the verdict, which must not be repeated without its caveat

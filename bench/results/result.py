@@ -14,7 +14,7 @@ import msgspec
 from .. import display
 from ..errors import EXIT_HARNESS, EXIT_UNKNOWN, UsageError, unknown_name, worst_exit
 from ..metrics.catalog import LATENCY_COLUMNS, OPTIONAL, unserved_column
-from ..stats.bias import lacked_clients
+from ..metrics.sustained import overloaded
 from ..trial import Result
 from ..trial.capacity import CAPACITY, RATE
 from ..units import plural
@@ -165,8 +165,8 @@ class SweepResult:
         unmeasured = [
             name for name in (*fault_phases.METRICS, *yielding, *own) if name in frame and frame[name].isna().all()
         ]
-        # astype() would split the frame into its columns, and pandas would then warn whenever a script adds one.
-        frame[unmeasured] = math.nan
+        # Each assigned column is a block of its own until the copy, and pandas warns a script that adds to many blocks.
+        frame = frame.assign(**dict.fromkeys(unmeasured, math.nan)).copy()
         frame = add_axis_columns(frame, self.description.points, [row.point for row in self.rows], yielding)
         if replacing := [name for name in own if name in (*metrics(), *OPTIONAL)]:
             frame.attrs[_OWN] = replacing
@@ -286,7 +286,7 @@ def carried_value(result: Result, metric: str) -> float:
 
     NaN where a trial says nothing of the system, or its verdict is not known.
     """
-    if result.overloaded or lacked_clients(result) or result.void_cause == "shortfall":
+    if overloaded(result):
         return math.inf
     return math.nan if result.verdict == "unknown" else observed_value(result, metric)
 

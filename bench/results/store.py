@@ -23,6 +23,7 @@ from ..history.parquet import read_table
 from ..history.readers.text import json_text
 from ..metrics.catalog import CENSORED as CENSORED
 from ..metrics.longest_outage import longest_outage
+from ..metrics.sustained import overloaded
 from ..runtime.calibration import Calibration
 from ..stats import held_up
 from ..stats.assess import failed
@@ -230,6 +231,7 @@ def flat(result: Result) -> dict[str, Any]:
         "error": result.error,
         **harmed.columns(result),
         **fault_phases.columns(result),
+        "overloaded": overloaded(result),
     }
 
 
@@ -278,7 +280,7 @@ def _mean(values: tuple[float, ...]) -> float | None:
 
 _TEXT = ("protocol", "runtime", "trial", "void_reason", "verdict", "error", fault_phases.TOO_FEW)
 _WHOLE = ("seed", "ok", "fail", "info", "leader_changes", "events")
-_TRUTH = ("leader_hit", "harness_bound", *CENSORED.values())
+_TRUTH = ("leader_hit", "overloaded", "harness_bound", *CENSORED.values())
 
 
 @functools.cache

@@ -12,16 +12,18 @@ import numpy as np
 
 from protocols.family import Family
 
-from ..checkers.verdict import Verdict, Word, merge, not_applicable
+from ..checkers.verdict import Verdict, Word, inapplicable, merge, not_applicable
 from ..history import NEVER, OK, History
 from ..history.clocks import power_lost
-from ..metrics import detection, outage, recovery, tradeoffs, troubles
-from ..metrics.backlog import overloaded
+from ..metrics import detection, outage, recovery, sustained, tradeoffs, troubles
 from ..metrics.fault_end import until_fault_end
 from ..metrics.fault_phases import fault_phases
 from ..metrics.histograms import histograms
 from ..metrics.latency import latencies
+from ..metrics.overload import link_is_full, overloaded
+from ..metrics.ramps import fell_behind
 from ..metrics.requests import from_the_load, requests_of
+from ..metrics.stages import stages
 from ..metrics.throughput import backlog_growth, throughput
 from ..metrics.timeline import time_series, timeline
 from ..metrics.utilization import utilization
@@ -46,6 +48,7 @@ from ..trial.clockbound import skew_figures
 from ..trial.happened import happened_in
 from ..trial.in_flight import in_flight
 from ..trial.leader_region import leader_changes, misplaced_leader
+from ..trial.promises import LIVENESS
 from ..trial.record import RunRecord, events_of
 from ..trial.regions import client_regions
 from ..units import seconds
@@ -96,10 +99,10 @@ def assess(
     seen_until = requests.repair if requests.repaired.any() else NEVER
     marks = [mark for mark in record.marks if mark.at < seen_until]
     leaders = [(at, node) for at, node in record.leaders if at < seen_until]
-    metrics = tradeoffs.measure(trial, record, family, requests)
+    metrics = tradeoffs.measure(trial, record, family, requests) | fell_behind(trial, record, requests)
     pause = outage.unavailability(requests, bursts=bool(Replays(trial.network, trial.seed)))
     # Scripts pause on purpose, and random arrivals leave a pause that looks like an outage in one trial of twenty.
-    gap = None if pause is None else outage.if_a_client_waited(pause, history)
+    gap = None if pause is None else outage.if_a_client_waited(pause, history, at_a_rate=bool(trial.workload.rate))
     acknowledged = int(np.count_nonzero(history.outcome == OK))
     workload_operations = acknowledged - record.final_reads
     per_operation = (
@@ -165,6 +168,8 @@ def assess(
         overloaded=requests.overloaded,
         recovery_s=failovers[0][1] if failovers else Recovery(),
         unavailable_parts_s=recovery.parts_of(gap, failovers),
+        sustained=sustained.evidence(trial, record, requests, gap),
+        stages=stages(trial, requests),
         recoveries=recovery.recoveries(
             marks, faults, leaders, family.recovery, connected, warmup, end, record.lives, seen_until, trial.nodes
         ),
@@ -282,9 +287,15 @@ def all_verdicts(
 
 def _unless_overloaded(verdict: Verdict, trial: Trial, record: RunRecord) -> Verdict:
     """Change a liveness violation to ``unknown`` if the system was overloaded, since a backlog explains the delay."""
-    if verdict.name != "liveness" or verdict.verdict != "invalid" or not overloaded(trial, record):
+    if verdict.name not in LIVENESS or verdict.verdict != "invalid":
         return verdict
-    reason = "the system was overloaded, and had not worked off its backlog in time; lower --rate"
+    if trial.liveness <= 1:
+        return inapplicable(verdict.name, "the trial has no liveness phase")
+    swamped = trial.workload.closed and trial.nemesis is None and link_is_full(record)
+    if not swamped and not overloaded(trial, record):
+        return verdict
+    reason = "the system was overloaded, and had not worked off its backlog in time; lower "
+    reason += "--clients" if swamped else "--rate"
     return msgspec.structs.replace(verdict, verdict="unknown", reason=reason)
 
 

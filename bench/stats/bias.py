@@ -7,7 +7,6 @@ from typing import NamedTuple
 
 from ..trial import Bias, MachineBias, NodeCost, Projection, Result
 from ..trial.harness import GENERATOR_BUSY
-from ..trial.programs import UNSENT
 from ..units import plural, were
 
 GENERATOR_CPU = 0.7
@@ -23,8 +22,6 @@ RECORDING = 0.02
 """Share of a core that may go into recording messages."""
 SATURATED = 0.8
 """Share of the cores of one machine, used by the trial's own processes."""
-MOST_UNSENT = 0.1
-"""Share of the requests that may find no free client before the rate counts as not sustained."""
 ROUGH = 0.2
 """Share of a core: for a node less busy than this, fixed costs weigh so much that the projection is too low."""
 
@@ -52,11 +49,6 @@ def doubts(result: Result) -> list[Doubt]:
         found += _of_bias(result, result.bias)
         found += _of_machines(result, result.bias)
     return found
-
-
-def lacked_clients(result: Result) -> bool:
-    """Whether so many requests of a program found no free client that its load was lighter than the rate says."""
-    return result.figures.get(UNSENT, 0.0) > MOST_UNSENT
 
 
 def _of_bias(result: Result, bias: Bias) -> Iterator[Doubt]:

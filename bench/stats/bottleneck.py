@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ..metrics.utilization import LINK, LOCK, WORK, running
+from ..metrics.utilization import BUSY, LINK, LOCK, WORK, running
 from ..trial import MachineBias, Result
 from ..trial.harness import GENERATOR_BUSY
 from ..trial.in_flight import in_flight
@@ -19,8 +19,6 @@ IN_FLIGHT, SERVICE_TIME = "requests in flight", "service time of the busiest nod
 LOCK_HELD = "contention for a lock"
 OF_THE_LOAD = (GENERATOR, IN_FLIGHT)
 """Limits that say nothing about the system, which may sustain any higher rate."""
-BUSY = 0.85
-"""The share of the time from which a resource counts as saturated."""
 ONE_CORE = 1.15
 """A server that used more cores than this has more than one busy thread."""
 

@@ -15,6 +15,9 @@ from ..faults.spec import LOAD_CHANGES, PARTITIONS, Depose
 from ..history import FAIL, OK, History
 from ..history.history import CAS, READ, WRITE
 from ..metrics import outage, recovery, tradeoffs
+from ..metrics.overload import Overload
+from ..metrics.periods import Period
+from ..metrics.series import period_of
 from ..runtime import opinions
 from ..trial import (
     Operations,
@@ -114,11 +117,13 @@ def _asked(trial: Trial, record: RunRecord) -> int:
 
 
 def _limited_as_asked(trial: Trial, record: RunRecord, family: Family) -> bool:
-    """Whether a stated service time or a detector's refusals held the load back before any fault: that is a result."""
+    """Whether a stated service time or a detector's refusals held the load back, and not a fault: that is a result."""
     marked = measures(trial, family)
-    end = min([record.load_end or trial.duration, *(fault.start for fault in record.faults)])
+    load_end = record.load_end or trial.duration
+    end = min([load_end, *(fault.start for fault in record.faults)])
     if "work" in marked:
-        return tradeoffs.busiest_node(record.marks, trial.warmup, end).get("busiest_node_utilization", 0) >= SATURATED
+        busiest = [tradeoffs.busiest_node(record.marks, trial.warmup, until) for until in (end, load_end)]
+        return any(each.get("busiest_node_utilization", 0) >= SATURATED for each in busiest)
     return "refusals" in marked and any(mark.name == "unavailable" and mark.at <= end for mark in record.marks)
 
 
@@ -185,11 +190,12 @@ def shortfall(trial: Trial, record: RunRecord, gap: outage.Unavailability | None
     end = record.load_end or trial.duration
     if trial.workload.rate is None or record.offered <= 0 or gap is None or end <= trial.warmup:
         return None
-    disturbed = [(fault.start, end) for fault in record.faults]
+    disturbed = _under_faults(trial, record, gap)
+    suffered = any(stop >= end for _, stop in disturbed)
     for start, stop in outage.silent_periods(record.history, trial.warmup, end, gap.rate):
         # An overloaded system answers in bursts. The pauses between them are shorter than a response, and count.
         # A trial with faults may be there to find a violation, so a slow start must not cost it its verdict.
-        if record.faults or start == trial.warmup or stop >= end or seconds(stop - start) > (gap.threshold or 0.0):
+        if suffered or start == trial.warmup or stop >= end or seconds(stop - start) > (gap.threshold or 0.0):
             disturbed.append((start, stop))
     calm = _complement(disturbed, trial.warmup, end)
     changed = any(fault.kind in LOAD_CHANGES for fault in record.faults)
@@ -206,6 +212,18 @@ def shortfall(trial: Trial, record: RunRecord, gap: outage.Unavailability | None
         f"the load fell short: while no fault was active, {answered} operations were answered "
         f"where {asked:.0f} were asked for ({answered / asked:.0%})"
     )
+
+
+def _under_faults(trial: Trial, record: RunRecord, gap: outage.Unavailability) -> list[Period]:
+    """The time from each fault on, unless the system was overloaded whatever its failures did: then only their own."""
+    end = record.load_end or trial.duration
+    periods = [period_of(fault, end) for fault in record.faults if fault.start < end]
+    only_scheduled_failures = trial.nemesis is None and not any(each.kind in LOAD_CHANGES for each in record.faults)
+    if periods and only_scheduled_failures and Overload(trial, record).shown():
+        brief = sum(stop - start for start, stop in periods) < (1 - MINIMUM_SHARE) * end
+        if brief and (not gap.unavailable or Overload(trial, record, min(periods)[0]).queues()):
+            return periods
+    return [(fault.start, end) for fault in record.faults]
 
 
 def _complement(periods: Iterable[tuple[int, int]], start: int, end: int) -> list[tuple[int, int]]:

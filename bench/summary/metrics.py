@@ -19,11 +19,11 @@ from ..metrics.catalog import THROUGHPUT as THROUGHPUT
 from ..metrics.catalog import UNSERVED as UNSERVED
 from ..metrics.declaration import unit_of
 from ..metrics.longest_outage import is_outage, longest_outage
+from ..metrics.sustained import overloaded as overloaded
 from ..results.figure import figure_of
 from ..results.grid import axis_title
 from ..results.own import is_own, own_is_maximised
 from ..results.store import metrics
-from ..stats.bias import lacked_clients
 from ..stats.intervals import interval, quantile
 from ..stats.significance import below
 from ..trial import Result
@@ -57,11 +57,6 @@ def columns_named(names: Iterable[str], trials: Iterable[Result]) -> list[str]:
     """The columns for names that may lack their unit. A script's own metric comes before such a short name."""
     own, short = {name for each in trials for name in (*each.figures, *each.unmeasured)}, short_names()
     return [name if name in own else short.get(name, name) for name in names]
-
-
-def overloaded(trial: Result) -> bool:
-    """Whether the system did not sustain the offered load."""
-    return trial.overloaded or lacked_clients(trial) or trial.void_cause == "shortfall"
 
 
 def counts(trial: Result) -> bool:

@@ -10,7 +10,7 @@ from functools import cached_property
 from ..checkers import harm as harms
 from ..errors import UsageError
 from ..faults.spec import LOAD_CHANGES
-from ..metrics.catalog import CATCH_UP
+from ..metrics.catalog import CATCH_UP, FELL_BEHIND
 from ..metrics.longest_outage import had_fault
 from ..results.decision import Ruling
 from ..results.fault_phases import LOSS
@@ -151,6 +151,7 @@ def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Meas
         names += [name for name in PARTIAL_OUTAGES if any(_hides_outage(group, name) for group in groups)]
         surged = any(fault.kind in LOAD_CHANGES for each in trials for fault in each.faults)
         names += [f"during_{THROUGHPUT}", "during_p99_s"] * surged
+        names += [FELL_BEHIND] * any(FELL_BEHIND in each.metrics for each in trials)
         names += [LOSS, "during_p50_s"] * any(map(_loses_throughput, groups))
         names += [CATCH_UP] * any(CATCH_UP in each.metrics for each in trials)
         names += _workload_metrics(trials)

@@ -18,6 +18,7 @@ from ..results.store import Search
 from ..stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, bottleneck, generator_saturated
 from ..stats.knee import KneeSearch, rounded
 from ..summary.goals import Goal
+from ..summary.metrics import counts
 from ..trial import Result
 from ..trial.capacity import HEADROOM, MAX, RATE, Capacity
 from ..trial.durations import round_trip_s
@@ -27,9 +28,9 @@ from .generators import Generators, more_generators, with_added
 from .plan import CellJob
 from .probes import bounds_of, sustained
 
-RESOLUTION = 0.09
+RESOLUTION = 0.06
 """The bisection ends when a rate that failed is within this share of one that held."""
-FIRST_STEP, LATER_STEP = 1.17, 1.08
+FIRST_STEP, LATER_STEP = 1.115, 1.055
 """The first factor by which the rate changes: from a closed loop's throughput, and from what another seed found."""
 NEAR = 0.015
 """A rate that was already probed can be the capacity if it is within this share of the one that the headroom gives."""
@@ -38,6 +39,8 @@ CURVE, SLOWEST = (0.25, 0.6), 200
 lowest rate of such a probe, because a slower one takes long."""
 PROBES = (8, 4)
 """About so many trials make the first search of a cell, and each later one."""
+FEWEST_REQUESTS = 40
+"""Of the first probe."""
 SEARCHES = 3
 """Seeds per cell by default. Fewer cannot show that two cells differ."""
 
@@ -105,8 +108,9 @@ class _Search:
 
     def _run(self, start: float | None) -> Steps:
         step = FIRST_STEP if start is None else LATER_STEP
-        if start is None:
-            start = rounded((yield MAX).throughput_ops_s)
+        if start is None and (closed := (yield MAX)).throughput_ops_s:
+            # At a distance, a closed loop may be so slow that an open one with its rate would be void.
+            start = rounded(max(closed.throughput_ops_s, FEWEST_REQUESTS / max(1.0, closed.duration_s)))
         if not start:
             return self._ending(MAX)
         bisection = KneeSearch.starting_at(start, step, RESOLUTION)
@@ -115,9 +119,10 @@ class _Search:
                 bisection.held(wanted[0], self.holds((yield wanted[0])))
             knee = bisection.found()
             if knee.rate is None:
-                return self._ending(min(bisection.loads))
+                # The lowest rates may have had too few requests, which is not why the search found nothing.
+                return self._ending(min(bisection.loads, key=lambda each: (not counts(self.probes[each]), each)))
             # A rate that was tried on the way will do, if it leaves about the same headroom.
-            aim = rounded(HEADROOM * knee.rate)
+            aim = rounded(HEADROOM * self._kept_up(knee.rate))
             rate = next((each for each in bisection.loads if abs(each / aim - 1) <= NEAR), aim)
             if rate not in bisection.loads:
                 bisection.held(rate, self.holds((yield rate)))
@@ -126,6 +131,11 @@ class _Search:
                     yield lower
                 self.highest = knee.rate
                 return self._ending(rate, self._capacity(rate, knee.above))
+
+    def _kept_up(self, rate: float) -> float:
+        """A rate that held, without the excess that its probe was too short to show as overload."""
+        found = self.probes[rate].sustained
+        return rate if found is None else rate / (1 + min(found.excess, 2 * found.resolution))
 
     def _capacity(self, rate: float, above: float | None) -> Capacity:
         limit, reason = ("not reached", "") if above is None else self._limit(self.probes[above], self.probes[rate])

@@ -9,7 +9,8 @@ from typing import Any
 
 import msgspec
 
-from ..stats.bias import lacked_clients
+from ..faults.load import injected
+from ..metrics.sustained import MOST_UNSERVED, why_not_sustained
 from ..summary.goals import Goal
 from ..summary.metrics import THROUGHPUT, UNSERVED
 from ..trial import Result, Trial
@@ -32,11 +33,6 @@ CLOSED_OPERATIONS = 200
 """The closed loop lasts so many seconds, or so many stated service times."""
 WARM_UP = 0.2
 """The share of a probe that is not measured."""
-MOST_BACKLOG = 0.04
-"""The share of its requests by which the backlog of a probe without faults may grow. The headroom is larger."""
-MOST_UNSERVED = 0.01
-FEWEST_STEPS = 8
-"""Of a timeline, to show a trend."""
 
 
 def probing(build: Callable[..., Trial], runtime: str, *, timed: bool) -> Callable[..., Trial]:
@@ -65,7 +61,7 @@ def probing(build: Callable[..., Trial], runtime: str, *, timed: bool) -> Callab
 def _closed(trial: Trial) -> Trial:
     """The closed loop that gives the first rate. It may swamp the system, so it has no deadline to be live again."""
     workload = msgspec.structs.replace(trial.workload, rate=None, threads=1 if _work_s(trial) else THREADS)
-    return msgspec.structs.replace(trial, workload=workload, liveness=1)
+    return msgspec.structs.replace(trial, workload=workload, liveness=1, faults=injected(trial.faults))
 
 
 def _least_s(trial: Trial, runtime: str) -> float:
@@ -86,27 +82,11 @@ def bounds_of(goal: Goal) -> Goal:
 
 
 def sustained(probe: Result, goal: Goal) -> bool:
-    """Whether the system kept up with a probe. What a fault costs is no overload, unless the system never recovers."""
-    if probe.trial != "complete" or probe.overloaded or lacked_clients(probe) or probe.unavailable_censored:
-        return False
-    if probe.faults:
-        return True
-    unserved = probe.latency_s.censored
-    if unserved > MOST_UNSERVED and all(goal.columns[each.key] != UNSERVED for each in goal.bounds):
-        return False
-    return probe.backlog_growth <= MOST_BACKLOG * probe.operations.ok and tail_growth(probe) <= MOST_BACKLOG
+    """Whether the system sustained a probe."""
+    return not why_not(probe, goal)
 
 
-def tail_growth(probe: Result) -> float:
-    """By how many seconds per second the p99 grew; 0 if the probe is too short to tell.
-
-    If one of many servers gets 10% more than it can serve, its backlog is small beside all requests. But the wait in
-    its queue grows by 0.1 s per second, whatever its share. The median slope ignores a single stall.
-    """
-    from scipy.stats import theilslopes
-
-    steps = [] if probe.timeline is None else [*enumerate(probe.timeline.p99_s)]
-    known = [(at, p99) for at, p99 in steps if p99 is not None]
-    if probe.timeline is None or len(known) < FEWEST_STEPS:
-        return 0.0
-    return float(theilslopes([p99 for _, p99 in known], [at for at, _ in known]).slope) / probe.timeline.step_s
+def why_not(probe: Result, goal: Goal) -> str:
+    """Why the system did not sustain a probe; empty if it did. A bound on unserved requests replaces the default."""
+    bounded = any(goal.columns[each.key] == UNSERVED for each in goal.bounds)
+    return why_not_sustained(probe, most_unserved=1.0 if bounded else MOST_UNSERVED)

@@ -35,6 +35,8 @@ from .figures import (
     Phase,
     Recovery,
     SlowOperation,
+    Stage,
+    Sustained,
     Timeline,
 )
 from .harness import Bias, Busiest, ClockReport, Cpus, DelayError, Floor, HostClock, MachineBias, NodeCost, Projection
@@ -67,12 +69,14 @@ __all__ = [
     "Result",
     "ServiceTimes",
     "SlowOperation",
+    "Stage",
+    "Sustained",
     "Timeline",
     "Trial",
 ]
 
 SCHEMA_VERSION = 1
-METRICS_VERSION = 2
+METRICS_VERSION = 3
 """Raised when the same history would get other numbers; see :attr:`Result.metrics_version`."""
 LIVENESS = 10_000_000_000
 """The default of :attr:`Trial.liveness`, in ns."""
@@ -303,8 +307,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     """What came out. The JSON of ``--json`` is this, ``schema_version`` first.
 
     Attributes:
-        metrics_version: the rules by which its numbers were computed: 1 up to release 0.3.0, and 2 since. Numbers of
-            different versions are not comparable.
+        metrics_version: the rules by which its numbers were computed: 1 up to release 0.3.0, 2 in 0.4.0, and 3 since.
+            Numbers of different versions may not be comparable.
         throughput_ops_s: served requests per second that the system kept up over the measured window.
         backlog_growth: how many more of the served requests were open at the window's end than at its start.
         connecting: the clients' first requests, which the latencies leave out.
@@ -326,6 +330,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         key_outage: the same for the reads or the writes of any one key, whose name stands in ``client``. None without
             a fault.
         overloaded: the system fell ever further behind the offered load, so its latency depends on the trial's length.
+        sustained: what else shows whether it sustained an open loop; None for any other load.
+        stages: the rates and latencies between the changes of the load and of the faults; empty without a change.
         leader_hit: whether the first fault aimed at the leader hit it; None if none was aimed at it.
         unavailable_parts_s: the parts of the outage ``unavailable_s``, which need not be the first; None without one.
         utilization: the busiest ``link`` with a bandwidth, server with stated ``work``, and ``lock``, if there is any.
@@ -404,6 +410,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     read_outage: ClientOutage | None = None
     key_outage: ClientOutage | None = None
     overloaded: bool = False
+    sustained: Sustained | None = None
+    stages: tuple[Stage, ...] = ()
     recovery_s: Recovery
     unavailable_parts_s: Recovery | None = None
     utilization: dict[str, Busiest] = {}

@@ -150,8 +150,51 @@ class Phase(msgspec.Struct, frozen=True, kw_only=True):
         return self.throughput_ops_s is None or self.latency_s is None
 
 
+class Stage(msgspec.Struct, frozen=True, kw_only=True):
+    """A part of the measured window in which the same faults and changes of the load were in force.
+
+    Attributes:
+        name: what was in force, such as ``surge by 4x``, or else ``before`` or ``after the surge``.
+        start_s: when it first began.
+        length_s: the length of all its repeats together.
+        repeats: how often it occurred.
+        offered_ops_s: the requests per second that were due; None for a closed loop.
+        served_ops_s: the requests per second that were served. One that was slower than normal counts when its answer
+            came, so a stage in which a backlog drains serves more than is offered.
+        operations: the number of those that ``latency_s`` covers.
+        latency_s: of the requests that were due in it, or that its fault held up on their way; None for fewer than 20.
+    """
+
+    name: str
+    start_s: float
+    length_s: float
+    repeats: int
+    offered_ops_s: float | None
+    served_ops_s: float
+    operations: int
+    latency_s: Latency | None
+
+
+class Sustained(msgspec.Struct, frozen=True, kw_only=True):
+    """What shows, beside ``overloaded``, whether a system sustained an open loop.
+
+    Attributes:
+        unserved: the share of the requests that were shed, refused or timed out although no failure was in their way.
+        recovered: whether it served again after its faults. Of a repeated fault, the last whole cycle counts.
+        excess: the share by which the load exceeded what the system kept up, even if that may be chance.
+        resolution: the least excess that a trial of this length shows as overload.
+    """
+
+    unserved: float
+    recovered: bool
+    excess: float = 0.0
+    resolution: float = 0.0
+
+
 class FaultPhases(msgspec.Struct, frozen=True, kw_only=True):
     """How a trial served before, during and after its scheduled faults.
+
+    Surges and ramps count as faults only in a trial without any other.
 
     Attributes:
         before: up to the first fault.

@@ -12,11 +12,12 @@ from dataclasses import replace
 from typing import Any
 
 from ..errors import UsageError
+from ..metrics.sustained import MOST_UNSERVED, why_not_sustained
 from ..report.model import seconds_text
 from ..results.figure import LATENCIES
 from ..stats.knee import KneeSearch
+from ..summary.metrics import UNSERVED
 from ..summary.metrics import measure as measure_of
-from ..summary.metrics import overloaded
 from ..trial import Trial
 from ..units import plural, seconds
 from . import metrics
@@ -98,9 +99,10 @@ class Sustaining:
     def _held(self, found: Sequence[Measurement]) -> bool:
         """Whether every trial sustained its load within the bounds on latency. Other bounds depend on its length."""
         bounds = [each for each in self.study.constraints if each.figure in LATENCIES]
+        allowed = 1.0 if any(each.figure == UNSERVED for each in self.study.constraints) else MOST_UNSERVED
         return (
             all(each.counts and each.verdict != "invalid" for each in found)
-            and not any(map(overloaded, metrics.results(found)))
+            and not any(why_not_sustained(each, most_unserved=allowed) for each in metrics.results(found))
             and not any(any(metrics.breaches(found, each)) for each in bounds)
         )
 

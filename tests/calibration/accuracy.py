@@ -1,15 +1,20 @@
-"""Prints the manual's table of accuracy: ``python -m tests.calibration.accuracy``. It takes about three minutes."""
+"""Prints the manual's table of accuracy: ``python -m tests.calibration.accuracy``. It takes about six minutes."""
 
 from __future__ import annotations
 
+import contextlib
 import statistics
+import sys
+import tempfile
 from collections import defaultdict
 from typing import Any
 
+import bench
 from bench.metrics.catalog import METRICS
 from bench.run import open_session, real_system
 
-from .known import CASES, readings
+from .known import CASES, DELAY_S, LOAD_S, readings
+from .schedules import PATIENT
 from .systems import ACTORS, PROGRAM, REDIS, SIMULATED, System
 
 TRIALS = 3
@@ -19,6 +24,7 @@ ROWS = {
     "pause": ("p99_s", "unavailable_s", "throughput_loss"),
     "pause for good": ("latency_censored",),
 }
+CAPACITIES = {"constant delay": ([], 200), "repeated pauses": (["pause n1 at 100ms for 200ms every 500ms"], 120)}
 UNITS = {"s": (1e3, " ms"), "operations/s": (1, "/s"), "share": (100, "%")}
 
 
@@ -31,6 +37,16 @@ def errors(system: System, session: Any) -> dict[tuple[str, str], float]:
                 if metric in metrics:
                     found[case, metric].append(value - known.value)
     return {row: statistics.median(values) for row, values in found.items()}
+
+
+def capacity(runtime: str, faults: list[str]) -> float:
+    """The median that ``rate=max`` finds for a server with a service time of 5 ms."""
+    options = {"nodes": 1, "param": {"work_s": 0.005, **PATIENT}, "arrival": "constant", "latency": DELAY_S}
+    with tempfile.TemporaryDirectory() as folder, contextlib.redirect_stdout(sys.stderr):
+        found = bench.run_sweep(
+            "ring", {"rate": "max"}, runtime=runtime, jobs=1, duration=LOAD_S, fault=faults, out=folder, **options
+        )
+        return found.frame()["capacity_ops_s"].median()
 
 
 def main() -> None:
@@ -46,6 +62,9 @@ def main() -> None:
             right = CASES[case].known(0.0, 0.0)[metric].value
             cells = [f"{round(scale * each[case, metric], 1) + 0:+.1f}{unit}" for each in columns.values()]
             print(f"| {case} | {METRICS[metric].title} | {scale * right:.3g}{unit} | {' | '.join(cells)} |")
+    for case, (faults, right) in CAPACITIES.items():
+        cells = [f"{capacity(runtime, faults) - right:+.1f}/s" for runtime in ("sim", "ray")]
+        print(f"| {case} | capacity | {right}/s | {' | '.join(cells)} |{' |' * (len(columns) - 2)}")
 
 
 if __name__ == "__main__":

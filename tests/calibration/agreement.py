@@ -66,7 +66,8 @@ class Comparison:
         # Random arrivals may exceed the capacity for a good part of a trial although their stated rate does not.
         drawn = [model.offered([(at * end / 8, (at + 2) * end / 8)]) / (end / 4) for at in range(7)]
         if left <= 3 or (max(stated) < (1 - MARGIN) * capacity and max(drawn) < capacity):
-            return False
+            changed_in_the_last_cycle = any(until > end for _, until in schedule.changed)
+            return None if changed_in_the_last_cycle and model.backlog(model.duration) > 3 else False
         # Clients see the queue grow only through the requests that are answered before the load ends.
         seen = max((due for due, answer in model.requests if answer <= end), default=0)
         for since in (max(start, at) for at in edges if max(start, at) < seen):
@@ -151,8 +152,8 @@ class Comparison:
             yield from _between("recovery", found.back_to_normal_s, least, most, 5 * self.slack)
 
     def stages(self) -> Iterator[str]:
-        model, stages = self.model, getattr(self.result, "stages", ())
-        if not stages:
+        model, stages = self.model, self.result.stages
+        if not model.pauses and not self.schedule.change:
             return
         total = sum(each.offered_ops_s * each.length_s for each in stages)
         yield from _between("offered in all stages", total, len(model.due), len(model.due), 1e-3)

@@ -41,8 +41,7 @@ class Model:
         """The service time is a timer. It runs on during a pause, and the next one counts from when it expired."""
         answers, expired, done = [], -math.inf, -math.inf
         for due in self.due:
-            arrived = due + self.delay
-            begun = expired if arrived < expired else self.awake(arrived)
+            begun = max(expired, self.awake(due + self.delay))
             expired = max(done, begun + self.service)
             done = self.awake(expired)
             answers.append(done + self.delay)

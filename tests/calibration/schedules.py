@@ -12,7 +12,7 @@ from .model import Model, Period
 PATIENT = {"replicas": 1, "retry_s": "200s", "operation_timeout_s": "400s"}
 """Clients never ask twice, and never give up."""
 OFF_BEAT_S = 0.000137
-"""Added to the start of each pause, so that rounding never decides whether an answer came before it."""
+"""Added to the times of a schedule, so that rounding never decides which of two events came first."""
 
 
 @dataclass(frozen=True)
@@ -100,11 +100,12 @@ def _pauses(draw: st.DrawFn, duration: float, shapes: tuple[str, ...]) -> tuple[
     if shape == "repeated":
         every = draw(_shares(5, 30, duration))
         length = draw(st.just(0.005) | _shares(5, 60, every))
-        return (Pause(draw(_shares(2, 25, duration)) + OFF_BEAT_S, length, every),)
-    first = Pause(draw(_shares(15, 70, duration)) + OFF_BEAT_S, draw(st.just(0.005) | _shares(3, 35, duration)))
+        return (Pause(draw(_shares(2, 25, duration)) + OFF_BEAT_S, length + OFF_BEAT_S, every + 3 * OFF_BEAT_S),)
+    length = draw(st.just(0.005) | _shares(3, 35, duration))
+    first = Pause(draw(_shares(15, 70, duration)) + OFF_BEAT_S, length + OFF_BEAT_S)
     if shape == "single":
         return (first,)
-    return first, Pause(first.at + draw(_shares(10, 80, first.length)), draw(_shares(3, 25, duration)))
+    return first, Pause(first.at + draw(_shares(10, 80, first.length)), draw(_shares(3, 25, duration)) + OFF_BEAT_S)
 
 
 @st.composite
@@ -117,7 +118,7 @@ def schedules(
     utilization, change = draw(_shares(25, 95, 1) | _shares(25, 200, 1)), None
     if kind := draw(st.sampled_from(kinds)):
         factor = round(draw(_shares(10, 250, 1)) / utilization, 2)
-        change = Change(kind, draw(_shares(10, 70, duration)), draw(_shares(10, 90, duration)), factor)
+        change = Change(kind, draw(_shares(10, 70, duration)) - OFF_BEAT_S, draw(_shares(10, 90, duration)), factor)
     return Schedule(
         service=service,
         delay=draw(st.sampled_from([0.001, 0.01, 0.05, 0.15])),

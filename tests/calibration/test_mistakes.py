@@ -15,15 +15,16 @@ from tests.effort import LONG
 
 ROOT = Path(__file__).parents[2]
 BATTERY = ["tests/calibration/test_known_answers.py", "tests/calibration/test_pairs.py"]
+BATTERY += ["tests/calibration/test_combined.py", "tests/calibration/test_model.py"]
 MISTAKES = {
     "connecting is measured": ("metrics/requests.py", "return self.due & ~self.connecting", "return self.due"),
     "a fault's first victims are left out": (
         "metrics/requests.py",
-        "connecting &= history.completed < self.faults[0].start",
+        "connecting &= history.completed < self.failures[0].start",
         "pass",
     ),
     "the repair earns answers": ("metrics/requests.py", "history=_unanswered(history, repaired), ", ""),
-    "a slow link keeps requests waiting": ("metrics/requests.py", "took[normal | lately]", "took[normal]"),
+    "a slow link keeps requests waiting": ("metrics/requests.py", "took[present][lately]", "took[:0]"),
     "the warm-up is measured": ("metrics/requests.py", "        trial.warmup,\n", "        0,\n"),
     "open requests are lost": ("metrics/throughput.py", "if requests.overloaded:", "if True:"),
     "a drained backlog is throughput": ("metrics/throughput.py", " & ~requests.late", ""),
@@ -31,8 +32,11 @@ MISTAKES = {
     "p99 is p98": ("metrics/latency.py", '"p99": 990', '"p99": 980'),
     "the mean is the median": ("metrics/latency.py", "ordered.mean()", "np.median(ordered)"),
     "unserved requests are left out": ("metrics/latency.py", "quantiles(response, unserved)", "quantiles(response)"),
-    "an outage includes a mean gap": ("metrics/outage.py", "longest - 1 / rate if", "longest if"),
+    "an outage includes a mean gap": ("metrics/outage.py", " - 1 / (rate * float(surge[at]))", ""),
     "a held request counts before the fault": ("metrics/fault_phases.py", "due_in(spans) & ~hit", "due_in(spans)"),
+    "a surge is a failure": ("metrics/fault_phases.py", "in requests.disturbances", "in requests.faults"),
+    "one rate judges every gap": ("metrics/outage.py", "chance / surge", "chance + 0 * surge"),
+    "a stall is overload": ("metrics/backlog.py", "min(total, 2 * (total - jump))", "total"),
     "buckets are rounded down": ("metrics/histograms.py", "np.ceil(np.log", "np.floor(np.log"),
     "a link is slowed once per end": ("faults/targets.py", "list(dict.fromkeys(pairs))", "list(pairs)"),
 }

@@ -6,11 +6,11 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import Any
 
+from ...metrics.sustained import lacked_clients
 from ...metrics.terms import KEPT_CONNECTING, versions_differ
 from ...results.grid import describe, listed
 from ...results.hosts import DRIVER, hosts_of
 from ...results.result import SweepResult
-from ...stats import bias
 from ...summary import Group, Measure
 from ...summary.cells import groups_of
 from ...summary.metrics import overloaded, stalled
@@ -71,7 +71,7 @@ def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Meas
     kinds: dict[str, list[str]] = {}
     for group, each in trials:
         kind = "Failed, and left out" if each.error else "Overloaded" if overloaded(each) else "Void, and left out"
-        behind = "requests found no free client" if bias.lacked_clients(each) else "the backlog kept growing"
+        behind = "requests found no free client" if lacked_clients(each) else "the backlog kept growing"
         reason = (each.error or each.void_reason or behind).partition("\n")[0].rstrip(".")
         kinds.setdefault(kind, []).append(f"{group.name}, {reason}")
     if stalls := sum(stalled(each) for group in groups for each in group.counted):

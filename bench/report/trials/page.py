@@ -14,6 +14,7 @@ from .. import flagged, logs, single_trial, warnings
 from ..live import count_text, share_text
 from ..model import seconds_text
 from ..numbers import estimate_text
+from ..stages import stage_table
 from .cells import CellTrials, Listed
 from .chart import Chart, chart_of
 from .findings import fault_text, findings, moment_text
@@ -56,6 +57,7 @@ class TrialPage:
     lacks: list[str]
     metrics: Table | None
     chart: Chart | None
+    stages: Table | None
     events: Table | None
     slowest: Table | None
     failures: Table | None
@@ -80,6 +82,7 @@ def page_of(cell: CellTrials, listed: Listed, limits: Limits = IN_REPORT) -> Tri
         lacks=evidence.lacks(trial),
         metrics=_metrics(trial, cell) if trial.error is None else None,
         chart=chart_of(trial),
+        stages=_limited(stage_table(trial), limits.rows),
         events=_limited(_events(trial), limits.rows),
         slowest=_limited(_slowest(trial), limits.rows),
         failures=_limited(_failures(trial), limits.rows),

@@ -58,6 +58,7 @@ EXAMPLES = {
     ),
     "surge by 0.5x at 1s for 2s": spec.Surge(at=SECOND, factor=0.5, length=2 * SECOND),
     "ramp to 5000 at 1s for 2s": spec.Ramp(at=SECOND, rate=5000.0, length=2 * SECOND),
+    "ramp from 0 at 0s for 2s": spec.Ramp(at=0, initial=0.0, rate=spec.OWN_RATE, length=2 * SECOND),
     "action switchover at 1s": spec.Action(at=SECOND, action="switchover", target="leader"),
     "slow-node n2 by 5x at 1s for 2s": spec.SlowNode(at=SECOND, target="n2", factor=5.0, length=2 * SECOND),
     "slow-disk leader by 20ms at 1s for 2s": spec.SlowDisk(
@@ -159,6 +160,7 @@ FIELDS = {
     "shape": st.sampled_from(notation.SHAPES),
     "factor": st.floats(1, 1e9),
     "rate": st.floats(0, 1e9),
+    "initial": st.floats(0, 1e9),
     "loss": st.floats(0, 1),
     "restart": st.floats(0, 1),
     "duplication": st.floats(0, 1),

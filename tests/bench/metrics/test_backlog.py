@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bench.history import OK, History, HistoryBuilder
-from bench.metrics.backlog import backlog_grows, overloaded
+from bench.metrics.overload import overloaded
 from bench.trial import Trial
 from bench.trial.record import RunRecord
 from bench.workload.spec import Workload
@@ -23,10 +23,15 @@ def queue(*, paused_until: int, slow_from: int) -> History:
     return builder.build()
 
 
+def grows(history: History) -> bool:
+    trial = Trial(protocol="raft", duration=20 * SECOND, workload=Workload(rate=100))
+    return overloaded(trial, RunRecord(history=history))
+
+
 def test_a_pause_at_the_start_does_not_hide_a_later_overload() -> None:
     paused = 3 * SECOND
-    assert backlog_grows(queue(paused_until=paused, slow_from=12 * SECOND), paused, 20 * SECOND)
-    assert not backlog_grows(queue(paused_until=paused, slow_from=20 * SECOND), paused, 20 * SECOND)
+    assert grows(queue(paused_until=paused, slow_from=12 * SECOND))
+    assert not grows(queue(paused_until=paused, slow_from=20 * SECOND))
 
 
 def test_one_overloaded_server_among_fast_ones_is_overload() -> None:
@@ -37,7 +42,7 @@ def test_one_overloaded_server_among_fast_ones_is_overload() -> None:
         free = max(free, due) + 60 * MS if hot else free
         read = {"process": number, "client": 0, "function": 0, "key": 0, "argument": 0, "expected": 0, "result": 0}
         builder.add(**read, intended=due, invoked=due, completed=free if hot else due + 2 * MS, outcome=OK)
-    assert backlog_grows(builder.build(), 0, 20 * SECOND)
+    assert grows(builder.build())
 
 
 def test_a_backlog_that_only_the_limit_on_requests_in_flight_stops_is_overload() -> None:

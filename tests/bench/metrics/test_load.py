@@ -239,3 +239,9 @@ def test_the_timeline_of_a_long_trial_is_fine_enough_for_its_outage() -> None:
     served = history([{"intended": at, "invoked": at, "completed": at} for at in times])
     assert 0 not in timeline(served, 60 * S).ok
     assert 0 in timeline(served, 60 * S, outage_s=0.23).ok
+
+
+def test_requests_that_failed_at_the_start_are_an_outage_and_not_connecting() -> None:
+    failed = [each | {"outcome": FAIL} for each in steady(10 * MS, 1500 * MS, 10 * MS)]
+    found = outage.unavailability(Requests.of(history(failed + steady(1500 * MS, 3 * S, 10 * MS)), 0, 3 * S))
+    assert found.unavailable == pytest.approx(1.5, abs=0.03)

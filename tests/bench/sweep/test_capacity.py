@@ -22,9 +22,7 @@ from bench.summary import capacities, measure, summarize
 from bench.summary.goals import Goal
 from bench.sweep.capacity import Searching
 from bench.sweep.probes import sustained
-from bench.trial import Result, Timeline, Trial
-
-from . import fake
+from bench.trial import Result
 
 SLOW: dict[str, Any] = {"runtime": "sim", "jobs": 1, "duration": "1s", "arrival": "constant", "param": "work_s=5ms"}
 
@@ -177,12 +175,13 @@ def test_what_contradicts_a_search_is_refused(grid: dict[str, Any], options: dic
 
 
 def test_one_overloaded_server_among_many_fails_a_probe() -> None:
-    def probe(*p99_s: float) -> Result:
-        timeline = Timeline(step_s=0.1, ok=(), unserved=(), p99_s=p99_s)
-        return fake.result(Trial(protocol="ring"), faults=(), timeline=timeline)
+    def probe(rate: float) -> Result:
+        ring = {"nodes": 12, "param": ["replicas=1", "work_s=10ms", "retry_s=5s"], "keys": 1000, "invariants": False}
+        return run_trial(bench.make_trial("ring", rate=rate, duration=5, arrival="constant", **ring))[0]
 
-    assert not sustained(probe(*(0.02 + 0.01 * step for step in range(15))), Goal())
-    assert sustained(probe(*[0.02] * 12, 0.3, 0.2, 0.02), Goal()), "a stall is no trend"
+    light = probe(400)
+    capacity = 100 / light.metrics["busiest_node_share"]
+    assert sustained(light, Goal()) and not sustained(probe(1.15 * capacity), Goal())
 
 
 @pytest.mark.long

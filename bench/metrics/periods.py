@@ -1,0 +1,48 @@
+"""Many times against many periods at once. Periods are in ns, include their start, and may overlap."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+import numpy as np
+from numpy.typing import NDArray
+
+Times = NDArray[np.int64]
+Period = tuple[int, int]
+Periods = Sequence[Period]
+
+
+def merged(periods: Iterable[Period]) -> list[Period]:
+    """The same times as periods that are in order and do not overlap."""
+    found: list[Period] = []
+    for start, end in sorted(periods):
+        if found and start <= found[-1][1]:
+            found[-1] = found[-1][0], max(end, found[-1][1])
+        else:
+            found.append((start, end))
+    return found
+
+
+def touched(periods: Iterable[Period], starts: Times, ends: Times) -> NDArray[np.bool_]:
+    """Whether each span began before the end of a period, and had not ended before its start."""
+    since, until = np.array(merged(periods), np.int64).reshape(-1, 2).T
+    return np.asarray(np.searchsorted(until, starts, "right") < np.searchsorted(since, ends, "right"))
+
+
+def within(periods: Iterable[Period], times: Times) -> NDArray[np.bool_]:
+    """Whether each time lies in one of the periods."""
+    return touched(periods, times, times)
+
+
+def lengths_outside(periods: Periods, starts: Times, ends: Times) -> Times:
+    """The length of each span without the part that lies in these periods."""
+    if not periods:
+        return ends - starts
+    since, until = np.array(merged(periods), np.int64).T
+    before = np.append(0, np.cumsum(until - since))
+
+    def covered(times: Times) -> Times:
+        begun = np.searchsorted(since, times, "right")
+        return np.asarray(before[begun] - np.where(begun > 0, np.maximum(0, until[begun - 1] - times), 0), np.int64)
+
+    return np.asarray(ends - starts - np.maximum(0, covered(ends) - covered(starts)), np.int64)
