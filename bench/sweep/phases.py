@@ -275,7 +275,7 @@ class Phases(Bookkeeping):
 
     def _run_on_live_executor(self, plan: Plan[CellJob], start: Callable[[], Executor]) -> None:
         """Run a plan on a new executor and then close it, so that no simulation runs beside live trials."""
-        number = 0
+        number, done_before = 0, len(self.runner.recorder.done)
 
         def executor() -> Executor:
             self._live_executor = start()
@@ -301,7 +301,8 @@ class Phases(Bookkeeping):
         finally:
             self._close_live_executor()
         if left and not _past_first_round(plan):
-            self._add_note(f"The budget left no time for {left} of {plural(number + left, 'live trial')}.")
+            ran = len(self.runner.recorder.done) - done_before  # some of those that were handed out may not have run
+            self._add_note(f"The budget left no time for {left} of {plural(ran + left, 'live trial')}.")
 
     def _simulation_plan(self) -> Plan[CellJob]:
         """Plan seeds round-robin over the cells. Without an explicit number, seeds run until the budget ends."""

@@ -46,12 +46,10 @@ def _cut_nothing(trial: Result) -> bool:
 
 
 def cautions(result: SweepResult, groups: Sequence[Group], measures: Sequence[Measure] = ()) -> list[str]:
-    """The :func:`doubts`, and the trouble that was repaired by running trials again."""
+    """The :func:`doubts`, and the disturbances that a race repaired."""
     said = doubts(result, groups, measures)
     if repeated := sum(row.attempt for row in result.judged.rows):
         said.append(f"The race repeated {plural(repeated, 'disturbed trial')}, and only the repeats count.")
-    if repeated := sum(row.result.reruns > 0 for row in result.rows):
-        said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
     return said
 
 
@@ -65,6 +63,8 @@ def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Meas
     said = [*(f"Warning: {each}." for each in warnings.values()), *disturbance.cautions(result, measures)]
     cells = [(group.name, group.trials) for group in groups]  # a single run has none
     said += sharing.cautions(cells or [("", [row.result for row in result.rows])])
+    if repeated := sum(row.result.reruns > 0 for row in result.rows):
+        said.append(f"{plural(repeated, 'trial')} ran again after the loss of a host or a worker process.")
     if idle := sum(_cut_nothing(row.result) for row in result.rows):
         said.append(f"In {plural(idle, 'trial')}, the partitions cut no message.")
     trials = [(group, each) for group in groups for each in group.trials if each.trial == "void" or overloaded(each)]
