@@ -189,7 +189,8 @@ def _fault_phases(result: Result) -> Iterable[tuple[str, str]]:
     """What the scheduled faults cost together, and when service was as before them."""
     if (phases := result.fault_phases) is None:
         return
-    if phases.during.throughput_ops_s is not None and (loss := phases.throughput_loss or 0.0) >= LEAST_LOSS:
+    loss = 0.0 if result.overloaded else phases.throughput_loss or 0.0  # under overload, every request waits
+    if phases.during.throughput_ops_s is not None and loss >= LEAST_LOSS:
         how = "less" if result.spec.workload.closed else "lost"
         yield "during faults", f"{number(phases.during.throughput_ops_s)} ops/s ({loss:.0%} {how})"
     if _absorbed_the_load(result):
@@ -400,7 +401,7 @@ def verdict_line(result: Result) -> Text:
         if not undecided:
             why = result.unproven or "too few operations were acknowledged to reveal a violation"
             return Text.assemble(word, f": {why}")
-        only_liveness = all(name in LIVENESS for name, verdict in result.checks.items() if verdict == "unknown")
+        only_liveness = {name for name, word in result.checks.items() if word == "unknown"} <= {*LIVENESS, "catch_up"}
         if only_liveness and result.overloaded:
             return Text.assemble(word, f": {_overloaded(result)}")
         if only_liveness and result.spec.workload.closed and result.spec.network.bandwidth:

@@ -75,7 +75,8 @@ def served_share(requests: Requests, periods: Sequence[Period]) -> float | None:
 def _calm(requests: Requests, first: int) -> Rows:
     """The requests that show normal service before the first fault. A surge that is over by then is not normal."""
     over = [each.start for each in requests.faults if each.end is not None and each.end <= first]
-    for until in [*over[:1], first]:
+    # The first of them may be a ramp with which the load began.
+    for until in [*over[:2], first]:
         calm = requests.connected_among(requests.due & (requests.history.completed < until))
         if np.count_nonzero(calm & requests.served) >= FEWEST:
             break

@@ -34,7 +34,7 @@ def overloaded(trial: Trial, record: RunRecord) -> bool:
     """Whether the system fell ever further behind an open loop.
 
     Random faults are there to find bugs, and a backlog that they leave behind may be one, such as a storm of retries.
-    So under a nemesis, the system must have begun to fall behind before the first of them.
+    So under a nemesis, a system that was seen to sustain its load before the first of them is not overloaded.
     """
     if trial.workload.rate is None:
         return False
@@ -43,7 +43,9 @@ def overloaded(trial: Trial, record: RunRecord) -> bool:
     if drawn is None:
         return whole.shown()
     before = Overload(trial, record, drawn)
-    return before.shown() or (before.queues() and whole.shown())
+    answers = before.backlog.arrivals(0, before.backlog.last_answer - before.backlog.quickest)
+    sustained = answers >= LEAST_BACKLOG and not before.queues() and all(each.is_failure for each in whole.series)
+    return before.shown() or (not sustained and whole.shown())
 
 
 def link_is_full(record: RunRecord) -> bool:
@@ -117,7 +119,10 @@ class Overload:
             return False
         at_one_rate = arrivals.max() < 1.5 * arrivals.min()  # otherwise ever more are on their way
         least = np.maximum(MANY_UNSERVED * arrivals, np.sqrt(arrivals))
-        return bool(at_one_rate and (gains > least).all() and answers.all())
+        # The backlog may rest for one part, unless slow links or disks could explain the rise in the others.
+        slowed = sum(stop - start for each in self.series for start, stop in each.periods) > LEAST_EXCESS * end
+        grew, needed = gains > least, len(gains) - (not slowed)
+        return bool(at_one_rate and grew[-1] and min(np.count_nonzero(grew), np.count_nonzero(answers)) >= needed)
 
     def _held_at_the_limit(self) -> bool:
         """What an outage shed is no overload if the backlog drained afterwards. A system that stopped is stuck."""

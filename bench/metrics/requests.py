@@ -27,7 +27,8 @@ from ..units import nanoseconds, seconds
 from ..workload.preload import without_preload
 from .detection import lives
 from .overload import overloaded
-from .periods import Period, Times, within
+from .periods import Period, Times, lengths_outside, within
+from .series import period_of
 
 Rows = NDArray[np.bool_]
 
@@ -155,17 +156,19 @@ class Requests:
     def normal_latency(self) -> int:
         """The highest latency before the first fault, or in the first half of a load without faults.
 
-        If a fault came before any answer, normal is up to twice the latency of the quickest tenth of the requests.
+        If a fault came before any answer, the first request shows it, because nothing was queued before that one.
+        Normal is then up to twice the time that it took outside of failures.
         """
-        history, served = self.history, self.served & (self.history.intended < self.end)
-        connected = served & ~self.connecting
-        samples = [connected & (history.completed < each[0].start) for each in (self.faults, self.failures) if each]
-        if not self.faults:
-            samples += [connected & (history.intended < self.end // 2), served]
-        elif served.any():
-            samples.append(served & (history.completed < self.faults[0].start))
-            samples.append(served & (self.took <= 2 * np.quantile(self.took[served], 0.1)))
-        return next((int(self.took[each].max()) for each in samples if each.any()), 0)
+        history, took, served = self.history, self.took, self.served & (self.history.intended < self.end)
+        if not served.any():
+            return 0
+        calm = history.completed < self.faults[0].start if self.faults else history.intended < self.end // 2
+        for rows in (served & calm & ~self.connecting, served & calm):
+            if rows.any():
+                return int(took[rows].max())
+        first, failures = np.flatnonzero(served)[:1], [period_of(each, self.end) for each in self.failures]
+        (unhindered,) = lengths_outside(failures, history.intended[first], history.completed[first])
+        return int(took[served & (took <= 2 * min(unhindered, np.median(took[served])))].max(initial=0))
 
     def waited(self, periods: Iterable[Period]) -> Rows:
         """The requests that were due in a period and were waiting at its end, rather than merely on their way.

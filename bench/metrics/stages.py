@@ -15,7 +15,7 @@ from .latency import quantiles
 from .periods import Period, Times, merged
 from .requests import FEWEST, Requests
 from .series import Series, series_of
-from .throughput import throughput, within_window
+from .throughput import within_window
 
 
 class _Key(NamedTuple):
@@ -61,7 +61,7 @@ def stages(trial: Trial, requests: Requests) -> tuple[Stage, ...]:
                 length_s=length_s,
                 repeats=len(own),
                 offered_ops_s=None if requests.loops else (count + shed) / length_s,
-                served_ops_s=throughput(requests, own) if requests.loops else int(served[number]) / length_s,
+                served_ops_s=int(served[number]) / length_s,
                 operations=operations,
                 latency_s=quantiles(took, operations - len(took)) if operations >= FEWEST else None,
             )

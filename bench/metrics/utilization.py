@@ -61,6 +61,8 @@ def _work(record: RunRecord, start: int, end: int) -> dict[str, float]:
             if since < mark.at <= end:
                 worked_s[mark.node] += min(mark.fields["seconds"], seconds(mark.at - since))
         for node, total_s in worked_s.items():
+            if since > start and running(node, record.faults, 2 * since - end, end) < BUSY:
+                continue  # it only worked off what a fault had left
             share = total_s / seconds(end - since) / running(node, record.faults, since, end)
             shares[node] = max(shares[node], min(1.0, share))
     return shares

@@ -58,4 +58,4 @@ def ramp_text(result: Result) -> str:
     if not ends or result.trial != "complete":
         return ""
     rates = Rates(trial.workload.rate, trial.faults)
-    return f"No backlog was detected during the ramp, up to {rate_text(max(rates.at(at - 1) for at in ends))}."
+    return f"No overload was detected during the ramp, up to {rate_text(max(rates.at(at - 1) for at in ends))}."

@@ -15,8 +15,7 @@ from ..faults.spec import LOAD_CHANGES, PARTITIONS, Depose
 from ..history import FAIL, OK, History
 from ..history.history import CAS, READ, WRITE
 from ..metrics import outage, recovery, tradeoffs
-from ..metrics.overload import Overload
-from ..metrics.periods import Period
+from ..metrics.overload import overloaded
 from ..metrics.series import period_of
 from ..runtime import opinions
 from ..trial import (
@@ -190,12 +189,13 @@ def shortfall(trial: Trial, record: RunRecord, gap: outage.Unavailability | None
     end = record.load_end or trial.duration
     if trial.workload.rate is None or record.offered <= 0 or gap is None or end <= trial.warmup:
         return None
-    disturbed = _under_faults(trial, record, gap)
-    suffered = any(stop >= end for _, stop in disturbed)
+    only_overloaded = _negligible(trial, record, gap) and overloaded(trial, record)
+    disturbed = [] if only_overloaded else [(fault.start, end) for fault in record.faults]
     for start, stop in outage.silent_periods(record.history, trial.warmup, end, gap.rate):
-        # An overloaded system answers in bursts. The pauses between them are shorter than a response, and count.
+        # An overloaded system answers in bursts. The pauses between them count.
         # A trial with faults may be there to find a violation, so a slow start must not cost it its verdict.
-        if suffered or start == trial.warmup or stop >= end or seconds(stop - start) > (gap.threshold or 0.0):
+        stalled = not only_overloaded and (record.faults or seconds(stop - start) > (gap.threshold or 0.0))
+        if stalled or start == trial.warmup or stop >= end:
             disturbed.append((start, stop))
     calm = _complement(disturbed, trial.warmup, end)
     changed = any(fault.kind in LOAD_CHANGES for fault in record.faults)
@@ -214,16 +214,12 @@ def shortfall(trial: Trial, record: RunRecord, gap: outage.Unavailability | None
     )
 
 
-def _under_faults(trial: Trial, record: RunRecord, gap: outage.Unavailability) -> list[Period]:
-    """The time from each fault on, unless the system was overloaded whatever its failures did: then only their own."""
+def _negligible(trial: Trial, record: RunRecord, gap: outage.Unavailability) -> bool:
+    """Whether the faults were too brief to explain a shortfall, each by itself and all together."""
     end = record.load_end or trial.duration
-    periods = [period_of(fault, end) for fault in record.faults if fault.start < end]
-    only_scheduled_failures = trial.nemesis is None and not any(each.kind in LOAD_CHANGES for each in record.faults)
-    if periods and only_scheduled_failures and Overload(trial, record).shown():
-        brief = sum(stop - start for start, stop in periods) < (1 - MINIMUM_SHARE) * end
-        if brief and (not gap.unavailable or Overload(trial, record, min(periods)[0]).queues()):
-            return periods
-    return [(fault.start, end) for fault in record.faults]
+    lengths = [stop - start for start, stop in (period_of(each, end) for each in record.faults if each.start < end)]
+    longest_s = seconds(max(lengths, default=0))
+    return trial.nemesis is None and longest_s <= (gap.threshold or 0.0) and sum(lengths) < (1 - MINIMUM_SHARE) * end
 
 
 def _complement(periods: Iterable[tuple[int, int]], start: int, end: int) -> list[tuple[int, int]]:

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 
 import msgspec
 
+from ..metrics.overload import LEAST_EXCESS
 from ..platforms import usable_cores
 from ..results.grid import Cell, Point, listed, same
 from ..results.store import Search
@@ -39,7 +40,7 @@ CURVE, SLOWEST = (0.25, 0.6), 200
 lowest rate of such a probe, because a slower one takes long."""
 PROBES = (8, 4)
 """About so many trials make the first search of a cell, and each later one."""
-FEWEST_REQUESTS = 40
+FEWEST_REQUESTS = 100
 """Of the first probe."""
 SEARCHES = 3
 """Seeds per cell by default. Fewer cannot show that two cells differ."""
@@ -134,8 +135,12 @@ class _Search:
 
     def _kept_up(self, rate: float) -> float:
         """A rate that held, without the excess that its probe was too short to show as overload."""
-        found = self.probes[rate].sustained
-        return rate if found is None else rate / (1 + min(found.excess, 2 * found.resolution))
+        probe = self.probes[rate]
+        if (found := probe.sustained) is None or found.excess < LEAST_EXCESS:  # the headroom covers that much
+            return rate
+        # Random arrivals leave a short queue even below the capacity.
+        excess = found.excess - LEAST_EXCESS * (probe.spec.workload.arrival == "poisson")
+        return rate / (1 + min(excess, 2 * found.resolution))
 
     def _capacity(self, rate: float, above: float | None) -> Capacity:
         limit, reason = ("not reached", "") if above is None else self._limit(self.probes[above], self.probes[rate])

@@ -76,8 +76,9 @@ def test_a_closed_loop_that_swamps_a_link_is_no_violation() -> None:
     assert result.checks["liveness"] == "unknown"
 
 
-def test_overload_that_began_before_a_nemesis_is_no_violation() -> None:
-    result = queue(200, nemesis="pause", nemesis_interval="300ms", liveness="1s")
+@pytest.mark.parametrize("delay_s", [0.001, 0.2])
+def test_overload_that_began_before_a_nemesis_is_no_violation(delay_s: float) -> None:
+    result = queue(200, nemesis="pause", nemesis_interval="300ms", liveness="1s", latency=delay_s)
     assert result.faults and (result.overloaded, result.checks["liveness"]) == (True, "unknown")
 
 
@@ -166,6 +167,24 @@ def test_the_stages_of_a_surge(delay_s: float) -> None:
     assert [each.offered_ops_s for each in stages] == [50, 200, 50]
     assert [each.served_ops_s for each in stages] == pytest.approx([50, 100, 50 + 100 / 3], abs=1 + 200 * delay_s)
     assert stages[1].latency_s.p50 == pytest.approx(0.5 + 2 * delay_s, abs=0.01)
+
+
+def test_a_pause_before_the_first_answer_is_not_taken_for_normal() -> None:
+    result = queue(90, "pause n1 at 0s for 2s")
+    assert (result.throughput_ops_s, result.stages[0].served_ops_s) == pytest.approx((50, 0), abs=1)
+
+
+def test_an_opening_ramp_hides_no_later_stage() -> None:
+    faults = "ramp from 10 at 0s for 500ms", "surge by 4x at 1s for 1s", "pause n1 at 5s for 500ms"
+    result = queue(50, *faults, duration=8)
+    served = {each.name: each.served_ops_s for each in result.stages}
+    assert (served["surge by 4x"], served["pause n1"]) == pytest.approx((100, 0), abs=2)
+    assert result.fault_phases.back_to_normal_s == pytest.approx(1, abs=0.1)
+
+
+def test_a_pause_is_not_where_a_server_fell_behind_a_ramp() -> None:
+    result = queue(200, "ramp from 0 at 0s for 8s", "pause n1 at 2s for 1500ms", duration=8)
+    assert result.metrics[FELL_BEHIND] == pytest.approx(100, rel=0.02)
 
 
 def test_repeats_share_their_stages() -> None:

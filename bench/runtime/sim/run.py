@@ -24,6 +24,7 @@ from ...faults.nemesis import generate
 from ...faults.skew import first_clocks
 from ...faults.spec import AnyFault, Idle, LoseDisk, Partition
 from ...faults.targets import zones_of
+from ...metrics.overload import overloaded
 from ...trial import Trial
 from ...trial.in_flight import in_flight
 from ...trial.leader_region import place_leader
@@ -170,7 +171,8 @@ class Simulation:
         record.rested = rested
         self._client_of.clear()  # the load has abandoned these operations
         if not (liveness_failure or world.stopped or world.handler_crashes) and (behind := never_catches_up(self)):
-            record.verdicts.append(Verdict(name="catch_up", verdict="invalid", reason=behind))
+            excused = not world.violations and overloaded(trial, record)
+            record.verdicts.append(Verdict(name="catch_up", verdict="unknown" if excused else "invalid", reason=behind))
         return record
 
     # --- phases ------------------------------------------------------------------------------------------------------
