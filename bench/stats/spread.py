@@ -1,4 +1,4 @@
-"""The spread that the cells of a sweep share. Three trials say little about it, but those of nine cells say a lot."""
+"""The spread that the cells of a sweep share. Three trials of one cell say little about it."""
 
 from __future__ import annotations
 
@@ -14,6 +14,8 @@ ENOUGH = 10
 """With so many trials, a cell's own estimate of its spread is good enough."""
 ALIKE = 0.2
 """The level of Bartlett's test. It is high, because wrongly sharing a spread leads to wrong choices."""
+BORROWED = 1
+"""The degrees of freedom that a pair gains from other cells. More would trust a noisy cell that merely looks steady."""
 
 
 class Spread(NamedTuple):
@@ -33,7 +35,8 @@ class Spread(NamedTuple):
             return 1.0
         own = left.var(ddof=1) / len(a) + right.var(ddof=1) / len(b)
         error = math.sqrt(max(own, self.variance * (1 / len(a) + 1 / len(b))))
-        return float(2 * stdtr(self.freedom, -abs(left.mean() - right.mean()) / error))
+        freedom = min(self.freedom, len(a) + len(b) - 2 + BORROWED)
+        return float(2 * stdtr(freedom, -abs(left.mean() - right.mean()) / error))
 
 
 def shared_spread(cells: Iterable[Sequence[float]]) -> Spread | None:

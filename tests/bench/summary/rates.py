@@ -67,6 +67,6 @@ if __name__ == "__main__":
         print(name, "right and wrong:", {trials: redrawn(result, trials, 200) for trials in (3, 5)})
     print("a threefold winner:", {cells: named([1] + [3] * (cells - 1), 400) for cells in (2, 4, 9)})
     for name, noise in NOISES.items():
-        for grid, medians in GRIDS.items():
-            draws = 1000 if len(medians) == 2 else 300
+        for grid, draws in (("2 equal", 1000), ("2 equal and 3 worse", 600)):
+            medians = GRIDS[grid]
             print(name, grid, "wrong:", {most: wrong_choices(medians, noise, draws, most) / draws for most in (3, 100)})
