@@ -60,7 +60,8 @@ def as_csv(made: Table) -> str:
         if any(cell.below for cell in cells):
             columns.append([f"{column.name}, detail", *(cell.below for cell in cells)])
     if made.recommended:
-        columns.append([made.mark, *("yes" if at in made.recommended else "no" for at in range(len(made.rows)))])
+        word = "yes" if made.mark == Table.mark else made.mark
+        columns.append(["recommended", *(word if at in made.recommended else "no" for at in range(len(made.rows)))])
     file = io.StringIO()
     rows = ([to_cell(one_line(text)) for text in row] for row in zip(*columns, strict=True))
     csv.writer(file, lineterminator="\n").writerows(rows)

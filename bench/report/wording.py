@@ -8,7 +8,7 @@ from ..results.decision import Difference, Risk
 from ..results.grid import axis_title, listed
 from ..stats.decision import EQUAL
 
-MARKS = {"decided": "recommended", "equal": "first among equals", "undecided": "leads so far"}
+MARKS = {"decided": "recommended", "equal": "recommended", "undecided": "leads so far"}
 """What a table calls the leader in each form of the answer."""
 TIMES = 1.5
 """From this ratio on, a difference is given as a factor."""

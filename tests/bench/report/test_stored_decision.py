@@ -7,11 +7,13 @@ from dataclasses import replace
 import msgspec
 import pytest
 
+from bench.report.capacity import limit_text
 from bench.report.conclusions import concluded
 from bench.report.latex import tabular
 from bench.report.render import Kept
 from bench.report.table_files import as_csv
 from bench.results.decision import Value
+from bench.trial.capacity import Capacity
 
 from ..summary.made import by_nodes, cell
 
@@ -49,6 +51,13 @@ def test_a_decision_has_its_reasons_and_its_differences() -> None:
 
 def test_the_files_of_an_undecided_table_recommend_nothing() -> None:
     table = stored("Too early to say.").opening(UNDECIDED).tables()["scores"]
-    assert as_csv(table).splitlines()[0].endswith(",leads so far")
+    assert [line.split(",")[-1] for line in as_csv(table).splitlines()] == ["recommended", "no", "leads so far"]
     assert "Bold: leads so far." in tabular(table)
     assert "Bold" not in tabular(replace(table, mark="recommended"))
+
+
+@pytest.mark.parametrize("words", ["CPU of {}", "{}, by its CPU"])
+def test_the_usual_limit_names_all_its_nodes_in_any_words(words: str) -> None:
+    limits = ["disk of n2", words.format("n3"), words.format("n1")]
+    trials = [cell(n=1, capacity=Capacity(rate=1, failed=2, limit=each))[0] for each in limits]
+    assert limit_text(trials) == words.format("n1 or n3")
