@@ -53,7 +53,7 @@ class Opening:
         whole_note: the note of ``whole``.
         command: for an undecided answer, the command line that decides it.
         doubts: the cautions that could change the answer, to which a terminal keeps; None if any of them could.
-        mark: what the saved ``table`` calls its marked row.
+        mark: what ``table`` calls its marked row.
     """
 
     lead: str
@@ -85,11 +85,15 @@ class Opening:
         more = f"The whole table, with {plural(len(rows) - MOST_ROWS, 'more row')}, is below."
         return cls(lead, rest, short, f"{note} {more}".strip(), table, tuple(warnings), whole_note=note)
 
+    def marked(self, table: Comparison) -> Table:
+        """``table`` or ``whole`` as it is shown."""
+        return replace(table.as_table(), mark=self.mark)
+
     def tables(self) -> dict[str, Table]:
         """Its tables with all their rows, to be saved: ``table`` is a script's own, and ``scores`` the summary's."""
         found = {}
         if own := self.whole or self.table:
-            found["table"] = replace(own.as_table(), note=self.whole_note if self.whole else self.note, mark=self.mark)
+            found["table"] = replace(self.marked(own), note=self.whole_note if self.whole else self.note)
         if self.scores is not None:
             found["scores"] = self.all_scores() if self.all_scores else self.scores
         return found

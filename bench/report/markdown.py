@@ -83,7 +83,7 @@ def first_screen(top: Opening) -> list[str]:
     """The paragraphs of the answer, its table and its conditions."""
     parts = [plain(top.lead)]
     if top.table is not None:
-        parts += [table(top.table.as_table()), f"*{plain(top.note)}*" * bool(top.note)]
+        parts += [table(top.marked(top.table)), f"*{plain(top.note)}*" * bool(top.note)]
     if top.scores is not None:
         parts += [table(top.scores), f"*{plain(top.scores.note)}*" * bool(top.scores.note)]
     parts += [plain(" ".join(top.facts)), *(f"⚠️ {plain(line)}" for line in top.cautions)]
