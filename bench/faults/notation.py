@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import difflib
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from typing import Any
 
 from msgspec import UNSET
@@ -256,11 +256,12 @@ FORMS: dict[str, Form] = {
     "ramp": Form(
         Ramp,
         "The rate of an open loop moves evenly to this many operations per second, and then returns. A ramp that "
-        "begins just when another ends continues from that one's rate. Without 'to' it ends at --rate, so 'ramp from 0 "
-        "at 0s for 5s' ramps up from nothing and holds.",
+        "begins just when another ends continues from that one's rate. 'from' gives another first rate, and 'to' is "
+        "then --rate by default, so 'ramp from 0 at 0s for 5s' ramps up from nothing and holds.",
         (),
-        {"from": ("initial", replace(RATE, example="0")), "to": ("rate", RATE), **_LENGTH},
+        {"from": ("initial", RATE), "to": ("rate", RATE), **_LENGTH},
         optional={"initial": UNSET, "rate": OWN_RATE},
+        later=("from",),
     ),
     "zone-loss": Form(
         ZoneLoss, "All servers of the zone are killed, and restart after the given time.", ("zone",), _DOWN
@@ -316,7 +317,8 @@ def usage(kind: str) -> str:
         if keyword in form.later:
             continue
         text = f"{keyword} {value.example}"
-        parts.append(f"[{text}]" if name in form.optional else text)
+        optional = name in form.optional and form.make is not Ramp  # only 'from' lets a ramp do without 'to'
+        parts.append(f"[{text}]" if optional else text)
     return " ".join(parts)
 
 

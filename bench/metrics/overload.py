@@ -16,7 +16,7 @@ from ..trial.record import RunRecord
 from ..workload.preload import without_preload
 from .backlog import Backlog, Growth
 from .series import DRAWN, Series, series_of
-from .utilization import BUSY
+from .utilization import BUSY, LINK, WORK, utilization
 
 LEAST_BACKLOG = 10
 """Requests. With fewer, chance decides."""
@@ -43,9 +43,14 @@ def overloaded(trial: Trial, record: RunRecord) -> bool:
     if drawn is None:
         return whole.shown()
     before = Overload(trial, record, drawn)
-    answers = before.backlog.arrivals(0, before.backlog.last_answer - before.backlog.quickest)
-    sustained = answers >= LEAST_BACKLOG and not before.queues() and all(each.is_failure for each in whole.series)
-    return before.shown() or (not sustained and whole.shown())
+    if before.shown():
+        return True
+    rate_changes = any(not each.is_failure for each in whole.series)
+    too_early_to_tell = before.backlog.arrivals(0, before.backlog.last_answer - before.backlog.quickest) < LEAST_BACKLOG
+    if (rate_changes or too_early_to_tell) and whole.shown():  # then only a measured cause speaks for overload
+        busiest = utilization(record, 0, record.load_end)
+        return before.queues() or any(busiest[kind].share >= BUSY for kind in (LINK, WORK) if kind in busiest)
+    return before.queues() and whole.shown()
 
 
 def link_is_full(record: RunRecord) -> bool:

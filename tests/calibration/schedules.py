@@ -75,7 +75,7 @@ class Schedule:
         return {
             "nodes": 1,
             "clients": 1,
-            "keys": 1000,
+            "keys": 16,
             "param": {"work_s": self.service, **PATIENT},
             "latency": self.delay,
             "duration": self.duration,
