@@ -1,8 +1,8 @@
 """The one test of whether two cells differ. Sweeps, scripts, studies and comparisons all decide by it.
 
 It is a t test on the logarithms of the trials. A rank test cannot reach 5% with three trials on a side, however
-far apart they are, and latencies vary by a factor, not by an amount. SciPy's ``ttest_ind`` gives the same
-p-values, but has no least variance for counts.
+far apart they are, and latencies vary by a factor, not by an amount. SciPy's test gets moments instead of
+trials, because ``ttest_ind`` and ``ttest_rel`` have no least variance for counts, and the latter cannot trim.
 """
 
 from __future__ import annotations
@@ -87,8 +87,6 @@ def p_value(a: ArrayLike, b: ArrayLike, *, welch: bool = False) -> float:
     It is 1 if a cell has too few trials, or if the medians contradict the direction that the test sees. With ``welch``,
     the cells are never assumed to vary equally.
     """
-    from scipy.special import stdtr
-
     left, right = known_values(a), known_values(b)
     if min(len(left), len(right)) < FEWEST:
         return 1.0
@@ -102,19 +100,17 @@ def p_value(a: ArrayLike, b: ArrayLike, *, welch: bool = False) -> float:
     # With three trials it is needed all the same: uniform timeouts would else differ in 7% of the sweeps.
     alike = not welch and min(size_a, size_b) > FEWEST
     share = size_b / (size_a + size_b) if alike else error_a / (error_a + error_b)
-    freedom = 1 / (share**2 / (size_a - 1) + (1 - share) ** 2 / (size_b - 1))
-    return float(2 * stdtr(freedom, -abs(mean_a - mean_b) / math.sqrt(error_a + error_b)))
+    error = error_a + error_b
+    return _welch(mean_a - mean_b, (share * error, size_a), ((1 - share) * error, size_b))
 
 
 def paired_p_value(a: ArrayLike, b: ArrayLike) -> float:
     """The chance that ``b`` lies so far above ``a``, or below it, in pairs with the same seed. 1 if it is not above."""
-    from scipy.special import stdtr
-
     (left, right), least_variance = _scaled(np.asarray(a, dtype=float), np.asarray(b, dtype=float))
     mean, error, size = _moments(right - left, 2 * least_variance)
     if mean <= 0:
         return 1.0
-    return float(2 * stdtr(size - 1, -mean / math.sqrt(error))) if error else 0.0
+    return _welch(mean, (error, size), (0.0, size)) if error else 0.0
 
 
 def trend(cells: Sequence[ArrayLike], comparisons: int = 1) -> bool:
@@ -154,6 +150,14 @@ def trials_needed(a: ArrayLike, b: ArrayLike, factor: float, alpha: float) -> in
     sizes = np.arange(FEWEST, MOST)
     margins = stdtrit(2 * sizes - 2, 1 - alpha / 2) + stdtrit(2 * sizes - 2, POWER)
     return FEWEST + int(np.count_nonzero(margins * np.sqrt(variance / sizes) > shift))
+
+
+def _welch(shift: float, *sides: tuple[float, int]) -> float:
+    """The p-value of a difference between two means, from the squared standard error and the size of each."""
+    from scipy.stats import ttest_ind_from_stats
+
+    one, other = ((math.sqrt(error * size), size) for error, size in sides)
+    return float(ttest_ind_from_stats(shift, *one, 0.0, *other, equal_var=False).pvalue)
 
 
 def _scaled(left: FloatArray, right: FloatArray) -> tuple[list[FloatArray], float]:

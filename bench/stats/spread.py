@@ -44,15 +44,11 @@ def shared_spread(cells: Iterable[Sequence[float]]) -> Spread | None:
     logarithms = [np.log(each) for each in cells if _has_logarithms(each)]
     if len(logarithms) < 2 or min(map(len, logarithms)) >= ENOUGH or not all(np.ptp(each) for each in logarithms):
         return None
-    from scipy.special import chdtrc
+    from scipy.stats import bartlett
 
-    # This is scipy.stats.bartlett, whose import would delay every answer by a second.
-    freedoms = np.array([len(each) - 1 for each in logarithms])
-    variances = np.array([each.var(ddof=1) for each in logarithms])
-    pooled = float(np.average(variances, weights=freedoms))
-    correction = 1 + (np.sum(1 / freedoms) - 1 / freedoms.sum()) / (3 * (len(freedoms) - 1))
-    statistic = max(0.0, float(freedoms @ np.log(pooled / variances) / correction))
-    return Spread(pooled, int(freedoms.sum())) if chdtrc(len(freedoms) - 1, statistic) > ALIKE else None
+    freedoms = [len(each) - 1 for each in logarithms]
+    pooled = float(np.average([each.var(ddof=1) for each in logarithms], weights=freedoms))
+    return Spread(pooled, sum(freedoms)) if bartlett(*logarithms).pvalue > ALIKE else None
 
 
 def _has_logarithms(values: Sequence[float]) -> bool:
