@@ -202,7 +202,7 @@ def _doubt(decision: Decision, winner: Group, summary: Summary) -> str:
     values = f" ({listed(listed_values)})" * (len(listed_values) == 2)
     if not any(one.leads(other) for one in samples for other in samples):
         return f"the {noun_of(cause)}{values} is about the same, but it takes more trials to show that"
-    spans = sorted((min(each.least.values()), max(each.most.values())) for each in samples)
+    spans = sorted((min(each.least), max(each.most)) for each in samples)
     if all(one[1] < other[0] for one, other in pairwise(spans)):
         return f"the {noun_of(cause)}{values} differs in every trial, but the trials are too few to rule out chance"
     return f"the {noun_of(cause)}{values} varies too much for this number of trials"

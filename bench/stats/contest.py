@@ -13,7 +13,7 @@ from functools import cache
 from itertools import combinations
 from typing import Final, Generic, Literal, TypeVar
 
-from .decision import ANSWER, Frequency, Standard, shown_more_often, shown_rare, shown_usual
+from .decision import ANSWER, Frequency, Standard, shown_more_often, shown_rare, shown_usual, standard_of
 from .sample import Sample
 from .spread import shared_spread
 
@@ -80,15 +80,18 @@ class Standing(Generic[Key]):
     rivals: tuple[Key, ...] = ()
 
 
-def standing(entries: Mapping[Key, Entry], standard: Standard = ANSWER, *, strict: bool = True) -> Standing[Key]:
+def standing(
+    entries: Mapping[Key, Entry], standard: Standard | int = ANSWER, *, strict: bool = True, contests: int = 1
+) -> Standing[Key]:
     """Compare some settings that ran under equal conditions.
 
     Args:
         entries: at least one.
-        standard: of the answer as a whole.
+        standard: of the answer as a whole, or the number of ``contests``.
         strict: a later metric counts only after equal ones. Otherwise see :data:`TRADE`.
+        contests: how many the same sweep holds. They share the chance of a false claim.
     """
-    entries = _with_spreads(entries)
+    entries, standard = _with_spreads(entries), standard_of(standard, contests)
     ordered = by_medians(entries)
     left = [key for key in ordered if not entries[key].aside]
     if not left:
@@ -135,7 +138,7 @@ def best_of(samples: Mapping[Key, Sample], standard: Standard = ANSWER) -> list[
 def _with_spreads(entries: Mapping[Key, Entry]) -> dict[Key, Entry]:
     """Each sample with the spread that all settings share in its metric."""
     columns = zip(*(each.samples for each in entries.values()), strict=True)
-    spreads = [shared_spread(list(each.most.values()) for each in column) for column in columns]
+    spreads = [shared_spread(each.most for each in column) for column in columns]
     return {
         key: replace(entry, samples=[replace(each, spread=spreads[at]) for at, each in enumerate(entry.samples)])
         for key, entry in entries.items()

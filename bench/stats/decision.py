@@ -69,30 +69,44 @@ class Standard:
 ANSWER = Standard()
 
 
+def standard_of(given: Standard | int, claims: int = 1) -> Standard:
+    """The standard for each of so many claims. A number stands for that of an answer with so many comparisons."""
+    return (given if isinstance(given, Standard) else ANSWER.among(given)).among(claims)
+
+
 def is_above(high: float, low: float, margin: float = EQUAL) -> bool:
     """Whether one value exceeds another by more than a share of the smaller one."""
     return high > low and high - low > margin * min(abs(low), abs(high))
 
 
 def shown_below(
-    lower: Mapping[int, float], upper: Mapping[int, float], standard: Standard, spread: Spread | None = None
+    lower: Mapping[int, float] | Sequence[float],
+    upper: Mapping[int, float] | Sequence[float],
+    standard: Standard | int = ANSWER,
+    spread: Spread | None = None,
+    *,
+    comparisons: int = 1,
 ) -> bool:
     """Whether the trials show that a metric is lower in the first cell, whose median is not equal to the other's.
 
     Args:
         lower, upper: the value of each seed. They are tested in pairs, and as independent trials, because pairing
             halves the degrees of freedom and helps only where a seed draws the same luck in both cells.
-        standard: of this one claim.
+            Sequences have no seeds, and are not paired.
+        standard, comparisons: see :func:`standard_of`.
         spread: that the cells of the sweep share, if they do.
     """
-    low, high = list(lower.values()), list(upper.values())
+    standard = standard_of(standard, comparisons)
+    low, high = (list(each.values() if isinstance(each, Mapping) else each) for each in (lower, upper))
     trials = min(len(low), len(high))
     if trials < FEWEST or not is_above(median(high), median(low), standard.margin):
         return False
     # Nothing has no ratio to something. More trials can only end this pattern, so repeating its test costs nothing.
     if not any(low) and min(high) > 0 and 2 / 4**trials < standard.alpha:
         return True
-    seeds = [seed for seed in lower if seed in upper]
+    seeds = (
+        [seed for seed in lower if seed in upper] if isinstance(lower, Mapping) and isinstance(upper, Mapping) else []
+    )
     level = standard.level(trials)
     if len(seeds) >= FEWEST:
         # Both tests share the level. Most live sweeps end at three trials, so a race spends more of its chances there.
@@ -124,7 +138,9 @@ def shown_at_most(first: Sequence[float], second: Sequence[float], share: float 
     return mean_difference(first, allowed, ANSWER.level(len(first))) <= 0
 
 
-def shown_more_often(one: Frequency, other: Frequency, standard: Standard) -> bool:
+def shown_more_often(
+    one: Frequency, other: Frequency, standard: Standard | int = ANSWER, *, comparisons: int = 1
+) -> bool:
     """Whether something happens more often in the first cell: always against never, or by Fisher's exact test."""
     fewest = min(one.trials, other.trials)
     if fewest < FEWEST or one.share <= other.share:
@@ -134,7 +150,7 @@ def shown_more_often(one: Frequency, other: Frequency, standard: Standard) -> bo
     from scipy.stats import fisher_exact
 
     table = np.array([[each.hits, each.trials - each.hits] for each in (one, other)])
-    return bool(fisher_exact(table, alternative="greater").pvalue < standard.level(fewest))
+    return bool(fisher_exact(table, alternative="greater").pvalue < standard_of(standard, comparisons).level(fewest))
 
 
 def shown_rare(found: Frequency) -> bool:

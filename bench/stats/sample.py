@@ -8,7 +8,7 @@ from dataclasses import KW_ONLY, dataclass
 from functools import cached_property
 from statistics import median
 
-from .decision import ANSWER, EQUAL, Standard, is_above, shown_at_most, shown_below
+from .decision import ANSWER, EQUAL, Standard, is_above, shown_at_most, shown_below, standard_of
 from .significance import FEWEST, below
 from .spread import Spread
 
@@ -20,7 +20,8 @@ class Sample:
     Attributes:
         ranges: for each seed, the least and the most that the value may be. They differ where it is only a bound.
         maximise: whether more is better.
-        estimate: such a range in place of the medians, such as the share of a harm over all trials.
+        estimate: such a range in place of the medians, such as another quantile.
+        pooled: of a harm, its share over all trials. It takes the place of the median, which would hide a rare harm.
         q: the quantile that is compared.
         spread: that it shares with the other settings of its contest.
     """
@@ -29,6 +30,7 @@ class Sample:
     maximise: bool = False
     _: KW_ONLY
     estimate: tuple[float, float] | None = None
+    pooled: float | None = None
     q: float = 0.5
     spread: Spread | None = None
 
@@ -41,21 +43,22 @@ class Sample:
         return cls({seed: (worst if math.isinf(worst) else best, worst) for seed, (best, worst) in ends.items()})
 
     @cached_property
-    def least(self) -> dict[int, float]:
-        """The lower end of each seed's range."""
-        return {seed: each[0] for seed, each in self.ranges.items()}
+    def least(self) -> list[float]:
+        """The lower end of each trial's range."""
+        return [each[0] for each in self.ranges.values()]
 
     @cached_property
-    def most(self) -> dict[int, float]:
-        """The upper end of each seed's range."""
-        return {seed: each[1] for seed, each in self.ranges.items()}
+    def most(self) -> list[float]:
+        """The upper end of each trial's range."""
+        return [each[1] for each in self.ranges.values()]
 
     @cached_property
     def costs(self) -> tuple[float, float]:
         """The medians of the best and of the worst that it may be, with the sign that makes lower better."""
         if not self.ranges:
             return math.inf, math.inf
-        least, most = self.estimate or (median(self.least.values()), median(self.most.values()))
+        given = self.estimate if self.pooled is None else (self.pooled, self.pooled)
+        least, most = given or (median(self.least), median(self.most))
         return (-most, -least) if self.maximise else (least, most)
 
     @property
@@ -72,18 +75,19 @@ class Sample:
         """Whether its median is better. A bound leads only a value beyond it, and never another bound."""
         return is_above(other.costs[0], self.costs[1], margin)
 
-    def beats(self, other: Sample, standard: Standard = ANSWER, by: float = 0.0) -> bool:
+    def beats(self, other: Sample, standard: Standard | int = ANSWER, by: float = 0.0, *, comparisons: int = 1) -> bool:
         """Whether the trials show that it is better, by more than a share. What was measured beats what was not."""
         if not other.ranges:
             return len(self.ranges) >= FEWEST
+        standard = standard_of(standard, comparisons)
         if not self.leads(other, standard.margin):
             return False
         small, large = (other, self) if self.maximise else (self, other)
-        raised = {seed: value * (1 + math.copysign(by, value)) for seed, value in small.most.items()}
+        raised = {seed: value * (1 + math.copysign(by, value)) for seed, (_, value) in small.ranges.items()}
         if self.q == 0.5:
-            return shown_below(raised, large.least, standard, self.spread)
+            return shown_below(raised, dict(zip(large.ranges, large.least, strict=True)), standard, self.spread)
         level = standard.level(min(len(self.ranges), len(other.ranges)))
-        return below(list(raised.values()), list(large.least.values()), alpha=level, q=self.q)
+        return below(list(raised.values()), large.least, alpha=level, q=self.q)
 
     def at_most_worse(self, other: Sample, share: float) -> bool:
         """Whether the trials show that it is worse by at most this share, or by less than the metric's resolution."""
@@ -91,7 +95,7 @@ class Sample:
             return False
         high, low = (other, self) if self.maximise else (self, other)
         seeds = [seed for seed in self.ranges if seed in other.ranges]
-        return shown_at_most([high.least[seed] for seed in seeds], [low.most[seed] for seed in seeds], share)
+        return shown_at_most([high.ranges[seed][0] for seed in seeds], [low.ranges[seed][1] for seed in seeds], share)
 
     def equals(self, other: Sample) -> bool:
         """Whether the trials show that both lie within 5% of each other, or within the metric's resolution."""

@@ -154,7 +154,7 @@ def sample_of(group: Group, metric: Measure) -> Sample:
     trials = [each for each in group.trials if metric.harm or counts(each)]
     sample = Sample.of({each.seed: metric.read(each) for each in trials}, metric.maximise)
     found = group.estimate(metric) if metric.harm else None
-    return sample if found is None else replace(sample, estimate=(found.value, found.value))
+    return sample if found is None else replace(sample, pooled=found.value)
 
 
 def decide(
