@@ -5,8 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from ..stats.significance import FEWEST
-
-ALIKE = "This grid cannot distinguish these cells by "
+from ..stats.wording import ALIKE as ALIKE
 
 
 def basis(sizes: Iterable[tuple[str, int]], per: str = "cell", alike_by: str = "") -> str:

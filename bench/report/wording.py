@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from ..results.decision import Difference, Risk
 from ..results.grid import axis_title, listed
 from ..stats.decision import EQUAL
+from ..stats.wording import quoted as quoted
 
 MARKS = {"decided": "recommended", "equal": "recommended", "undecided": "leads so far"}
 """What a table calls the leader in each form of the answer."""
@@ -71,6 +72,7 @@ def risk(found: Risk, leader: str, rival: str) -> str:
     return f"{start}: it allows {first}, because {reason}." + (f" It also allows {listed(rest)}." if rest else "")
 
 
-def quoted(setting: str) -> str:
-    """A setting with several parameters has commas of its own."""
-    return f'"{setting}"' if "," in setting else setting
+def breach(key: str, limit: str, more: bool) -> str:
+    """What a bound forbids: ``p99 above 20ms``. With ``more``, it is a lower bound."""
+    noun = key.removesuffix("_s").replace("_", " ")
+    return noun if limit == "0" and not more else f"{noun} {'below' if more else 'above'} {limit}"

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 import numpy as np
 from numpy.typing import ArrayLike
 
+from . import wording
 from .contest import best_of
 from .decision import Standard
 from .effects import Effect, effect
@@ -60,28 +61,14 @@ class Ranking:
 
     def sentence(self) -> str:
         """What can be said of this metric, and why the best cell is no choice if the sweep rules it out."""
-        reason = "" if self.indistinguishable else self.ruled_out.get(str(self.best), "")
-        return self._order() + f" But the sweep rules out {self.best}, because it {reason}." * bool(reason)
-
-    def _order(self) -> str:
-        if len(self.cells) < 2:
-            return f"There are fewer than two cells to compare by {self.metric}."
-        trials = [found.n for found in self.cells.values()]
-        span = f"{min(trials)}" if min(trials) == max(trials) else f"{min(trials)} to {max(trials)}"
-        if self.indistinguishable:
-            few = f", and a comparison needs at least {FEWEST}" if min(trials) < FEWEST else ""
-            span += " trial" + "s" * (max(trials) != 1)
-            return f"This grid cannot distinguish these cells by {self.metric}: {span} per cell{few}."
-        best = str(self.best)
+        if len(self.cells) < 2 or self.indistinguishable:
+            return wording.alike(self.metric, [found.n for found in self.cells.values()])
+        best, second, *_ = self.cells
         if self.clear:
-            second = list(self.cells)[1]
-            how = self.effects[second]
-            known = not math.isnan(how.ratio.estimate)
-            ahead = f"; the next, {second}, is at {how.ratio.estimate:.3g} of it" if known else ""
-            return f"{best} is the best by {self.metric}{ahead}."
-        others = [label for label in self.tied if label != best]
-        named = ", ".join(others) if len(others) <= 3 else f"{len(others)} others"
-        return f"{best} is the best by {self.metric}, and cannot be distinguished from {named}; the rest are worse."
+            said = wording.best_alone(best, self.metric, second, self.effects[second].ratio.estimate)
+        else:
+            said = wording.best_with(best, self.metric, [label for label in self.tied if label != best])
+        return f"{said} {wording.overruled(best, reason)}" if (reason := self.ruled_out.get(best)) else said
 
 
 def rank(

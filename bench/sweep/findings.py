@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from msgspec.structs import replace
 
 from ..results.grid import listed, show
+from ..stats import wording
 from ..stats.contest import best_of
 from ..stats.decision import ANSWER, Standard
 from ..stats.sample import Sample
@@ -54,8 +55,7 @@ class Leaders:
 
     def text(self, name: Callable[[Any], str] = str) -> str:
         """The values in words."""
-        names = [f'"{each}"' if "," in each else each for each in map(name, self.values)]
-        return listed(names if len(names) <= 3 else [names[0], f"{len(names) - 1} others"])
+        return wording.some([name(each) for each in self.values])
 
     def claim(self, sentence: str, merit: str, name: Callable[[Any], str] = str) -> str:
         """The sentence that names the winner if there is one, or else one that names the tie.
@@ -63,7 +63,7 @@ class Leaders:
         >>> Leaders(("Raft", "ABD")).claim("Raft is fastest.", "the lowest latency")
         'For the lowest latency, these trials cannot distinguish Raft and ABD.'
         """
-        return f"For {merit}, these trials cannot distinguish {self.text(name)}." if self.values[1:] else sentence
+        return wording.tie(merit, self.text(name)) if self.values[1:] else sentence
 
 
 def contenders(
