@@ -14,10 +14,9 @@ from bench.errors import UsageError
 from bench.history.readers.columns import operations_of
 from bench.network import Constant, Network
 from bench.results.answer import shown
-from bench.stats.significance import below
 from bench.sweep import Conclusion, Sweep, SweepResult
 from bench.sweep.comparisons import compared, statistic
-from bench.sweep.findings import ahead, comparable
+from bench.sweep.findings import ahead, comparable, contenders
 from bench.sweep.panels import lines
 from bench.sweep.subsets import only
 from bench.trial import Result, ServiceTimes, Trial
@@ -60,8 +59,8 @@ def measure(result: Result, record: RunRecord) -> dict[str, float | None]:
 
 def _finding(df: pd.DataFrame) -> str:
     """Up to which delay events beat direct calls; without both, the faster style at the longest delay."""
-    direct = df[(df["style"] == "orchestrator") & (df["broker_s"] == 0)]["order_s"]
-    events = df[df["style"] == "events"].groupby("broker_s")["order_s"]
+    direct = df[(df["style"] == "orchestrator") & (df["broker_s"] == 0)]
+    events = df[df["style"] == "events"].groupby("broker_s")
     if direct.empty or not len(events):
         rows = df[df["broker_s"] == df["broker_s"].max()]
         winner = ahead(rows, "style", "order_s") or "no style is clearly ahead"
@@ -69,8 +68,10 @@ def _finding(df: pd.DataFrame) -> str:
             f"With a broker that adds {shown(df['broker_s'].max(), 's')}, the lowest latency of an order is "
             f"{shown(rows.groupby('style')['order_s'].median().min(), 's')} ({winner})"
         )
-    faster = [broker_s for broker_s, took in events if below(took, direct)]
-    slower = [broker_s for broker_s, took in events if below(direct, took)]
+    pairs = {broker_s: df.loc[direct.index.union(own.index)] for broker_s, own in events}
+    winners = {broker_s: contenders(pair, "style", "order_s").winner for broker_s, pair in pairs.items()}
+    faster = [broker_s for broker_s, style in winners.items() if style == "events"]
+    slower = [broker_s for broker_s, style in winners.items() if style == "orchestrator"]
     found = []
     if len(faster):
         found.append(

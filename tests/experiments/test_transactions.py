@@ -5,6 +5,7 @@ from __future__ import annotations
 import runpy
 from typing import Any
 
+import pandas as pd
 import pytest
 
 from bench.provenance import ROOT
@@ -80,3 +81,12 @@ def test_protocols_with_the_same_timeout_each_show_their_time_in_doubt() -> None
     result = small.run(name, "part=crash", "way=3PC,Paxos Commit", "rtt_s=0.01", "down_s=1")
     (panel,) = small.script(name).sweep.conclude(result).panels
     assert [text.get_text() for text in panel.draw().axes[0].texts] == ["0.65", "0.67"]
+
+
+@pytest.mark.parametrize(
+    ("events_s", "said"), [(0.97, "are neither clearly"), (0.5, "are faster"), (2.5, "are slower")]
+)
+def test_a_saga_style_wins_only_by_the_margin_of_an_answer(events_s: float, said: str) -> None:
+    finding = runpy.run_path(str(ROOT / "experiments/distributed-transactions/saga_broker.py"))["_finding"]
+    rows = [(*each, 0.0, seed) for each in (("orchestrator", 1.0), ("events", events_s)) for seed in range(3)]
+    assert said in finding(pd.DataFrame(rows, columns=["style", "order_s", "broker_s", "seed"]))
