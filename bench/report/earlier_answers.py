@@ -14,6 +14,8 @@ OF_THE_SUMMARY = re.compile(
     r"|From .+ (rises|falls) from |These trials show no clear difference in "
 )
 """The start of a sweep's answer that the summary gave, and not a script."""
+BREACH = re.compile(r"a breach of (?P<key>.+?) (?P<sign>[<>]=) (?P<limit>.+)")
+"""The name of a study's constraint that was a bound of ``--want``."""
 
 
 def lines_of_a_study(lines: Sequence[str]) -> tuple[tuple[int, ...], tuple[int, ...]]:

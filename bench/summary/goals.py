@@ -50,6 +50,7 @@ class Bound:
         unit: the time in which events are counted, ``share``, or an objective's.
         more: it is a lower bound.
         never: it asks for no event at all in its time.
+        written: the limit as ``text`` has it; empty with ``never``.
     """
 
     key: str
@@ -58,6 +59,12 @@ class Bound:
     unit: str
     more: bool = False
     never: bool = field(default=False, compare=False)
+    written: str = field(default="", compare=False)
+
+    @classmethod
+    def of(cls, key: str, limit: float, written: str, unit: str, more: bool = False) -> Bound:
+        """A bound whose text is its key, its sign and its limit."""
+        return cls(key, limit, f"{key} {'>=' if more else '<='} {written}", unit, more, written=written)
 
 
 @dataclass(frozen=True)
@@ -235,13 +242,13 @@ def _rare(key: str, sign: str, value: str, per: str) -> Bound:
             if events == 0:
                 text = f"{NONE}{key} in {'an' if of == 'hour' else 'a'} {of}"
                 return Bound(key, RARELY / PERIODS[of], text, of, never=True)
-            return Bound(key, events / PERIODS[of], f"{key} <= {_plain(events)}/{of}", of)
+            return Bound.of(key, events / PERIODS[of], f"{_plain(events)}/{of}", of)
         limit = events / 100 if value.strip().endswith("%") else events / float((of or "1").replace(",", ""))
     except (ValueError, ZeroDivisionError):
         raise UsageError(f"--want {key} {sign} {value}: that is not a share, as in {allowed}") from None
     if not 0 <= limit < 1:
         raise UsageError(f"--want {key} {sign} {value} is out of range: a share of all below 1, as in {allowed}")
-    return Bound(key, limit, f"{key} <= {share_text(limit)}", SHARE)
+    return Bound.of(key, limit, share_text(limit), SHARE)
 
 
 def _within(key: str, sign: str, value: str, objective: Quantity) -> Bound:
@@ -253,7 +260,7 @@ def _within(key: str, sign: str, value: str, objective: Quantity) -> Bound:
         raise UsageError(f"{said}: {better} is better, so write {key} {wanted[0]} ...")
     if objective.unit == "s":
         limit = seconds(parse_duration(value, f"--want {key}"))
-        return Bound(key, limit, f"{key} {wanted[0]} {value.strip()}", "s", objective.maximise)
+        return Bound.of(key, limit, value.strip(), "s", objective.maximise)
     unit = "" if objective.unit == SHARE else objective.unit
     try:
         number = value.replace(",", "").removesuffix("/s" if unit.endswith("/s") else "%" * (unit == ""))
@@ -265,7 +272,7 @@ def _within(key: str, sign: str, value: str, objective: Quantity) -> Bound:
     if objective.always and sign == "<":  # of whole numbers, "fewer than 1" is not "at most 1"
         limit = math.ceil(limit) - 1
     text = value.strip() if "%" in value else _plain(limit)
-    return Bound(key, limit, f"{key} {wanted[0]} {text}", unit, objective.maximise)
+    return Bound.of(key, limit, text, unit, objective.maximise)
 
 
 def _plain(value: float) -> str:

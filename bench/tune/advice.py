@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from statistics import NormalDist
 
 import numpy as np
@@ -12,6 +12,7 @@ from ..checkers.harm import WORDS as HARMS
 from ..report import wording
 from ..report.model import number_text, seconds_text
 from ..report.recommendation import outcome_noun, outcome_text
+from ..results.decision import Judgement
 from ..results.grid import listed as in_a_list
 from ..results.harmed import UNCHECKED, harm_in
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED
@@ -23,7 +24,7 @@ from ..units import plural
 from . import metrics
 from .conditions import by_condition, under
 from .confirming import NOT_HELD, OUTSIDE, Again, Contest, apart
-from .goals import BREACH, in_words
+from .goals import in_words, labels_of
 from .log import harm_of
 from .outcome import Comparison, Estimate, Finalist, Kept, StudyResult, interval_name
 from .search import excess
@@ -106,7 +107,7 @@ def answer(contest: Contest, found: Sequence[Finalist]) -> tuple[tuple[str, ...]
         lines += map(Extreme, _extremes(found, best, study))
     if best.void:
         lines.append(f"{best.void} of its {best.trials} fresh trials were void: its metrics leave them out.")
-    lines += map(Doubt, _doubts(best))
+    lines += map(Doubt, _doubts(best, labels_of(study)))
     if study.trial is not None:
         lines += map(Doubt, _no_margin(best, study))
     if passed := [_named(each) for each in found if each.passed_over]:
@@ -130,8 +131,10 @@ def _first(contest: Contest, found: Sequence[Finalist], best: Finalist) -> str:
         matters = bool(harm) or contest.judgement.risk is not None
         close = wording.equal(names, [each.title for each in contest.ranked], (), matters=matters) + harm
         return f"{close} {'Keep' if mine else 'One of them is'} {leader}: {metrics_text}."
-    reasons = dict.fromkeys(standing.doubts.values())
-    doubts = in_a_list([contest.ranked[each].title if isinstance(each, int) else _noun(each) for each in reasons])
+    reasons, labels = dict.fromkeys(standing.doubts.values()), labels_of(study)
+    doubts = in_a_list(
+        [contest.ranked[each].title if isinstance(each, int) else _noun(each, labels) for each in reasons]
+    )
     lead = f"Keep {leader}, for now" if mine else f"So far, {leader} leads"
     first = wording.undecided(names, len(remaining), f"the trials are too few to compare their {doubts}")
     return f"{first}{harm} {lead}: {metrics_text}."
@@ -168,9 +171,9 @@ def _quoted(names: Sequence[str]) -> str:
     return in_a_list([*some, *[f"{len(names) - len(named)} other settings"] * (len(names) > len(named))])
 
 
-def _noun(name: str) -> str:
+def _noun(name: str, labels: Mapping[str, str]) -> str:
     """A bad outcome or a constraint, after ``their``."""
-    return f"risk of {in_words(name) if name.startswith(BREACH) or ' ' in name else outcome_noun(name)}"
+    return f"risk of {in_words(name, labels) if name in labels or ' ' in name else outcome_noun(name)}"
 
 
 def with_harm(
@@ -211,7 +214,7 @@ def _extremes(found: Sequence[Finalist], best: Finalist, study: Study) -> list[s
     return lines
 
 
-def _doubts(best: Finalist) -> list[str]:
+def _doubts(best: Finalist, labels: Mapping[str, str]) -> list[str]:
     """What the trials do not settle about the recommended one."""
     lines = []
     for name, kept in best.constraints.items():
@@ -219,12 +222,12 @@ def _doubts(best: Finalist) -> list[str]:
             more = "more fresh seeds (--confirm) may" if kept.broken else f"--confirm {_enough(kept.tolerated)} can"
             doubt = (
                 "which are too few to show that your bound holds"
-                if name.startswith(BREACH)  # the user bounded the metric, and gave no share of trials
+                if name in labels  # the user bounded the metric, and gave no share of trials
                 else f"so its true share may be as high as {kept.share.bounds[1]:.1%}, "
                 f"where {kept.tolerated:.0%} is tolerated"
             )
             lines.append(
-                f"{UNSETTLED} '{in_words(name)}' occurred in {kept.broken} of {kept.trials} trials, {doubt}; "
+                f"{UNSETTLED} '{in_words(name, labels)}' occurred in {kept.broken} of {kept.trials} trials, {doubt}; "
                 f"{more} settle it."
             )
     return lines
@@ -253,9 +256,9 @@ def _how(kept: Kept) -> str:
     return "by calculation" if kept.computed else f"in {kept.broken} of {plural(kept.trials, 'trial')}"
 
 
-def ruled_out_by(each: Finalist) -> list[str]:
+def ruled_out_by(each: Finalist, labels: Mapping[str, str] | None = None) -> list[str]:
     """The names of the constraints that a finalist broke, and of its bad outcomes."""
-    broken = [in_words(name) for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
+    broken = [in_words(name, labels) for name, kept in each.constraints.items() if kept.word in ("broken", "unlikely")]
     return [*broken, *(_NO_OUTCOMES.get(name) or outcome_noun(name) for name in each.aside)]
 
 
@@ -266,14 +269,14 @@ def _faults(row: Again, each: Finalist, study: Study) -> list[str]:
         for bound in study.constraints
         if any(one.value < one.worst for one in metrics.readings(row.found, bound))
     }
-    parts = by_condition(row.found)
+    parts, labels = by_condition(row.found), labels_of(study)
     where = {
         bound.name: under(study, [part for part in parts if excess(part, bound) > 0]) for bound in study.constraints
     }
     said = [
-        f"had {in_words(name)} {_how(kept)}{unfit.get(name, '')}{where.get(name, '')}"
+        f"had {in_words(name, labels)} {_how(kept)}{unfit.get(name, '')}{where.get(name, '')}"
         if kept.trials
-        else f"may have {in_words(name)}, which no trial measured{where.get(name, '')}"
+        else f"may have {in_words(name, labels)}, which no trial measured{where.get(name, '')}"
         for name, kept in each.constraints.items()
         if kept.word in ("broken", "unlikely", "unknown")
     ]
@@ -359,7 +362,7 @@ def gain(contest: Contest, found: Sequence[Finalist], best: Finalist, comparison
         ours, theirs = (value_text(each.objectives[objective.name], objective.unit) for each in (best, default))
         ratio = compared.ratios[objective.name]
         if not compared.told_apart[objective.name]:
-            parts.append(f"there is no clear difference in {objective.title} ({ours} instead of {theirs})")
+            parts.append(f"there is no clear difference in {objective.title} ({ours} against {theirs})")
         elif not ratio:
             parts.append(f"{objective.title} is {ours} instead of {theirs}")
         else:
@@ -379,25 +382,33 @@ def other_comparisons(result: StudyResult) -> list[str]:
     return [f"Compared with {each.text}" for each in others]
 
 
-def compare(rows: Sequence[Again], found: Sequence[Finalist], best: Finalist | None, study: Study) -> list[Comparison]:
-    """The recommended candidate beside each default."""
+def compare(
+    rows: Sequence[Again],
+    found: Sequence[Finalist],
+    best: Finalist | None,
+    study: Study,
+    judged: Judgement | None = None,
+) -> list[Comparison]:
+    """The recommended candidate beside each default. A difference that was already ``judged`` needs no second test."""
     if best is None:
         return []
     mine = next(row for row in rows if row.name == best.name)
     theirs = [(row, each) for row, each in zip(rows, found, strict=True) if each.default and each.name != best.name]
-    # It was chosen on these very trials, so each of those it was chosen from was a chance to look better by luck.
-    comparisons = len(theirs) * len(study.objectives) * sum(each.feasible for each in found)
+    # Unless it is shown to be the best, each of those it was chosen from was a chance to look better by luck.
+    chances = 1 if judged and judged.form == DECIDED else sum(each.feasible for each in found)
+    comparisons = len(theirs) * len(study.objectives) * chances
     listed = []
     for row, each in theirs:
         ratios: dict[str, float | None] = {}
         told: dict[str, bool] = {}
+        proven = [one.metric for one in judged.differences] if judged and judged.rival == row.point else []
         parts = []
         for objective in study.objectives:
             a, b = each.objectives[objective.name], best.objectives[objective.name]
             exact = all(math.isfinite(one.number) and not one.at_most for one in (a, b))
             ratio = a.number / b.number if exact and b.number > 0 else None
             ratios[objective.name] = ratio
-            told[objective.name] = apart(row, mine, objective, comparisons)
+            told[objective.name] = objective.name in proven or apart(row, mine, objective, comparisons)
             parts.append(_part(objective, a, ratio, told[objective.name]))
         if each.harmful:
             parts.append(harm_in(each.harmful, each.trials, each.harm))

@@ -29,6 +29,7 @@ from . import advice, feasibility, racing, search, stability, steps
 from .conditions import condition_text
 from .confirming import Again, Contest, again
 from .estimate import confirming, told, warned
+from .goals import labels_of
 from .limiting import limits
 from .live import LiveResult, again_live
 from .log import Log
@@ -127,6 +128,7 @@ class Tuning:
                 for each in study.objectives
             ),
             constraints=tuple(each.name for each in study.constraints),
+            labels=labels_of(study),
             biases=tuple(study.biases),
             sittings=(*(before.sittings if before else ()), provenance()),
             read=files_read(study, self.options) or (before.read if before else ()),
@@ -169,7 +171,7 @@ class Tuning:
         lines, best, undecided = advice.answer(contest, finalists)
         first, *rest = advice.with_harm(lines, rows, finalists, best, scripted=not study.command)
         lead = [first, *limits(study, found, rows, best), *feasibility.verdict(study, rows, best)]
-        comparisons = advice.compare(rows, finalists, best, study)
+        comparisons = advice.compare(rows, finalists, best, study, contest.judgement)
         if best is None:
             lead, rest = [*lead, *rest], []
         else:

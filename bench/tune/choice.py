@@ -29,13 +29,16 @@ def samples_of(finalists: Sequence[Sequence[Measurement]], rivals: Sequence[int]
 
     Where the latencies of all ``rivals`` omit an outage, they are compared as they were measured.
     """
-    columns = []
-    for objective in study.objectives:
-        parts = [metrics.worst_parts(found, objective)[0] for found in finalists]
-        found = [metrics.estimate(part, objective) for part in parts]
-        as_measured = not objective.maximise and all(math.isinf(cost(found[at], False)) for at in rivals)
-        columns.append([_sample(*each, objective, as_measured) for each in zip(parts, found, strict=True)])
+    columns = [samples_in(objective, finalists, rivals) for objective in study.objectives]
     return [list(row) for row in zip(*columns, strict=True)]
+
+
+def samples_in(objective: Objective, finalists: Sequence[Sequence[Measurement]], rivals: Sequence[int]) -> list[Sample]:
+    """As :func:`samples_of`, for one objective."""
+    parts = [metrics.worst_parts(found, objective)[0] for found in finalists]
+    found = [metrics.estimate(part, objective) for part in parts]
+    as_measured = not objective.maximise and all(math.isinf(cost(found[at], False)) for at in rivals)
+    return [_sample(*each, objective, as_measured) for each in zip(parts, found, strict=True)]
 
 
 def _sample(trials: Sequence[Measurement], found: Estimate | None, objective: Objective, as_measured: bool) -> Sample:

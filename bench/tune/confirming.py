@@ -11,7 +11,7 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 
 from ..results.decision import Difference, Judgement
-from ..stats.contest import EQUAL, Entry, Standing
+from ..stats.contest import EQUAL, Entry, Standing, best_of
 from ..stats.decision import ANSWER, Frequency
 from ..stats.intervals import share
 from ..stats.sample import Sample
@@ -22,7 +22,7 @@ from ..summary.differences import Side, clear_differences
 from ..summary.outcomes import VOID, is_final
 from ..summary.promises import risk_of
 from . import metrics
-from .choice import better, costs_of, pareto, samples_of, standing_of
+from .choice import costs_of, pareto, samples_in, samples_of, standing_of
 from .conditions import by_condition
 from .log import Measurement, harm_of, same_point, written
 from .measuring import Wanted
@@ -120,8 +120,8 @@ def _kept(flags: Sequence[bool], tolerated: float, computed: bool) -> Kept:
 
 def apart(a: Again, b: Again, objective: Objective, comparisons: int) -> bool:
     """Whether the trials show that two differ in an objective, as one of so many comparisons."""
-    one, other = (metrics.estimate(row.found, objective) for row in (a, b))
-    return better(one, other, objective, comparisons) or better(other, one, objective, comparisons)
+    samples = samples_in(objective, [a.found, b.found], (0, 1))
+    return len(best_of(dict(enumerate(samples)), ANSWER.among(comparisons))) == 1
 
 
 class Contest:

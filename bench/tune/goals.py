@@ -7,6 +7,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
+from ..report import earlier_answers, wording
 from ..report.model import number_text
 from ..stats.rare import Lengths, longer
 from ..summary import goals
@@ -107,14 +108,13 @@ def weaker(bound: Bound) -> Bound:
     """The next weaker bound: ten times as many, or a quarter more; after none at all, one a month or a thousand."""
     if bound.unit in PERIODS:
         events = 1.0 if bound.never else bound.limit * PERIODS[bound.unit] * 10
-        text = f"{bound.key} <= {events:.3g}/{bound.unit}"
-        return replace(bound, limit=events / PERIODS[bound.unit], text=text, never=False)
+        return Bound.of(bound.key, events / PERIODS[bound.unit], f"{events:.3g}/{bound.unit}", bound.unit)
     if bound.unit == SHARE:
         limit = min(1.0, bound.limit * 10) or 0.001
-        return replace(bound, limit=limit, text=f"{bound.key} <= {share_text(limit)}")
+        return Bound.of(bound.key, limit, share_text(limit), SHARE)
     limit = bound.limit / WIDER if bound.more else bound.limit * WIDER or 1.0
     text = format_duration(round(limit, 3) * 1e9) if bound.unit == "s" else number_text(limit).removesuffix(".00")
-    return replace(bound, limit=limit, text=f"{bound.key} {'>=' if bound.more else '<='} {text}")
+    return Bound.of(bound.key, limit, text, bound.unit, bound.more)
 
 
 def loosened(study: Study, bound: Bound) -> Study:
@@ -133,17 +133,23 @@ def name_of(bound: Bound) -> str:
     return BREACH + bound.text
 
 
-def in_words(name: str) -> str:
-    """The name of a constraint as a sentence shows it. Studies store the name itself.
+def labels_of(study: Study) -> dict[str, str]:
+    """For the name of each constraint that is a bound of the user's, what a sentence calls its breach."""
+    return {
+        name_of(each): wording.breach(each.key, each.written, each.more) if each.written else name_of(each)
+        for each in study.bounds
+    }
+
+
+def in_words(name: str, labels: Mapping[str, str] | None = None) -> str:
+    """The name of a constraint as a sentence shows it. Studies up to release 0.4.0 stored no ``labels``.
 
     >>> in_words("a breach of needless_elections <= 0"), in_words("lost writes")
     ('needless elections', 'lost writes')
     >>> in_words("a breach of p99_s <= 20ms")
     'p99 above 20ms'
     """
-    for sign, word in ((" <= ", "above"), (" >= ", "below")):
-        key, found, limit = name.removeprefix(BREACH).partition(sign)
-        if found and name.startswith(BREACH):
-            noun = key.removesuffix("_s").replace("_", " ")
-            return noun if (word, limit) == ("above", "0") else f"{noun} {word} {limit}"
-    return name
+    if labels is not None:
+        return labels.get(name, name)
+    found = earlier_answers.BREACH.fullmatch(name)
+    return wording.breach(found["key"], found["limit"], found["sign"] == ">=") if found else name

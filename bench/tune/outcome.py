@@ -12,6 +12,7 @@ from .. import display
 from ..checkers.harm import Harm
 from ..errors import UsageError
 from ..history.readers.text import json_text
+from ..report.wording import MARKS
 from ..results.decision import Judgement
 from ..stats.contest import Form
 from ..stats.intervals import LEVEL, Interval, interval
@@ -242,6 +243,7 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
             declares, and a resumed study repeats these sizes on any machine.
         decision: who leads, who is ruled out and why; None if all trials were void, and up to release 0.4.0.
         doubts, extremes: which lines of the answer doubt a constraint, and which name the best for one objective.
+        labels: what readers see of the constraints that are bounds of ``want``; None up to release 0.4.0.
     """
 
     schema_version: int = SCHEMA_VERSION
@@ -304,6 +306,12 @@ class StudyResult(msgspec.Struct, frozen=True, kw_only=True):
     decision: Judgement | None = None
     doubts: tuple[int, ...] = ()
     extremes: tuple[int, ...] = ()
+    labels: dict[str, str] | None = None
+
+    @property
+    def mark(self) -> str:
+        """What tables and plots call the finalist that leads."""
+        return MARKS[self.form or "decided"]
 
     @property
     def ranked(self) -> list[Finalist]:

@@ -20,12 +20,11 @@ from ..report.model import Cell, Column, Table
 from ..report.recommendation import outcome_noun
 from ..report.render import deciding, draw, write_page
 from ..report.templates import environment
-from ..report.wording import MARKS
 from ..results import mirror
 from ..results.answer import Choice, Comparison, Metric, Source, words
 from ..results.grid import axis_title, show
 from ..results.harmed import Harmed, harm_in
-from ..stats.contest import DECIDED, EQUAL, UNDECIDED
+from ..stats.contest import EQUAL, UNDECIDED
 from ..trial import Result
 from ..units import plural
 from . import benchmark
@@ -110,7 +109,7 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
         texts = [spanned(each.objectives[note.name], note.unit) for note in result.objectives]
         cells = [Metric(text=text, source=source) for text in texts]
         cells += [words(_harm(each.harmful, each.trials, each.harm).text)] * harmed
-        cells += [words(_why_ruled_out(each))] * ruled_out
+        cells += [words(_why_ruled_out(each, result))] * ruled_out
         label = each.settings if each.name == YOURS else each.title
         rows.append(Choice(label, tuple(cells), each.name == YOURS, each.name == result.recommended))
     titles = [f"{note.title}{' (worst case)' * bool(result.across)}" for note in result.objectives]
@@ -127,7 +126,7 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     end = min(extremes, default=len(said))  # the table has those, and the doubts come after them
     note = basis((("live" if result.real else "simulated", each.trials) for each in result.ranked), "finalist")
     found = Opening.of(said[:end], Comparison(columns, tuple(rows)), note, doubts)
-    found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated, mark=MARKS[result.form or DECIDED])
+    found = replace(found, rest=(*found.rest, *said[end:]), facts=result.stated, mark=result.mark)
     if result.lead > 1 or result.form in (EQUAL, UNDECIDED):  # all of it qualifies the first sentence
         found = replace(found, lead="\n".join(said[: result.lead]), rest=tuple(said[result.lead :]))
     if result.form == UNDECIDED and result.resume and folder is not None:
@@ -135,12 +134,12 @@ def opening(result: StudyResult, folder: Path | None = None) -> Opening:
     return found if measured is None else benchmark.with_scores(found, result, measured)
 
 
-def _why_ruled_out(each: Finalist) -> str:
+def _why_ruled_out(each: Finalist, result: StudyResult) -> str:
     if not each.ruled_out:
         return ""
     if each.passed_over:
         return "the trials leave a constraint in doubt"
-    return ", ".join(ruled_out_by(each)) or "too little was observed"
+    return ", ".join(ruled_out_by(each, result.labels)) or "too little was observed"
 
 
 def badges(result: StudyResult) -> list[tuple[str, str]]:
@@ -238,7 +237,7 @@ def finalist_table(result: StudyResult) -> Table:
             Column("settings", numeric=False),
             *(Column(o.title, f"{result.statistic(o)} with its {result.interval}") for o in result.objectives),
             *[_HARM] * measured,
-            *(Column(in_words(name), "trials that broke it") for name in constraints),
+            *(Column(in_words(name, result.labels), "trials that broke it") for name in constraints),
             Column("void", "trials whose metrics are meaningless"),
         ]
     )
@@ -260,7 +259,7 @@ def finalist_table(result: StudyResult) -> Table:
 
 def _remark(each: Finalist, result: StudyResult) -> str:
     if each.name == result.recommended:
-        return "recommended, with harm" if each.harmful else "recommended"
+        return f"{result.mark}, with harm" if each.harmful else result.mark
     if not each.feasible:
         return "set aside" if each.aside else "breaks a constraint"
     if each.passed_over:
@@ -294,7 +293,7 @@ def tried_table(result: StudyResult) -> Table:
         ]
     )
     for each in result.tried[:MOST_TRIED]:
-        broken = [in_words(name) for name, excess in each.excess.items() if excess > 0]
+        broken = [in_words(name, result.labels) for name, excess in each.excess.items() if excess > 0]
         broken += map(outcome_noun, each.aside)
         remark = shown_name(each.default or "")
         if not each.seeds:

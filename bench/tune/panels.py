@@ -41,7 +41,7 @@ def panels(result: StudyResult) -> list[Panel]:
             Panel(
                 f"{_capital(only.title)}, on fresh seeds",
                 f"The {result.statistic(only)} over trials with its {result.interval}. Filled: not ruled out. "
-                f"Diamonds: defaults of systems. Ringed: recommended.{undetected}",
+                f"Diamonds: defaults of systems. Ringed: {result.mark}.{undetected}",
                 lambda: _single(result),
             )
         )
@@ -54,7 +54,7 @@ def panels(result: StudyResult) -> list[Panel]:
                 f"{_capital(statistics)} over trials. Dots: what the search tried (hollow: "
                 f"ruled out). Large, with {result.interval}s: measured again on fresh seeds, "
                 "joined where no other is better. Diamonds: defaults of systems. "
-                f"Crossed: ruled out. Ringed: recommended.{undetected}",
+                f"Crossed: ruled out. Ringed: {result.mark}.{undetected}",
                 lambda x=x, y=y: _front(result, x, y),  # type: ignore[misc]
             )
         )
@@ -86,14 +86,16 @@ def _label(axis: Axis, note: ObjectiveNote, drawn: Sequence[Finalist]) -> None:
     axis.set_label_text(textwrap.fill(text, 48 if axis.axis_name == "y" else 70))  # type: ignore[attr-defined]
 
 
-def _legend(figure: Figure, drawn: Sequence[Finalist], palette: Sequence[Any], more: Sequence[Any] = ()) -> None:
+def _legend(
+    figure: Figure, mark: str, drawn: Sequence[Finalist], palette: Sequence[Any], more: Sequence[Any] = ()
+) -> None:
     """The marks of finalists, and ``more``."""
     from matplotlib.lines import Line2D
 
     handles: list[Any] = [
         Line2D([], [], marker="o", markersize=6, color=palette[1], label="finalist, on fresh seeds"),
         Line2D([], [], marker="D", linestyle="", markersize=6, color=palette[2], label="default"),
-        Line2D([], [], **_HOLLOW, markersize=11, color=INK, label="recommended"),
+        Line2D([], [], **_HOLLOW, markersize=11, color=INK, label=mark),
         *more,
     ]
     if any(each.ruled_out for each in drawn):
@@ -173,7 +175,7 @@ def _front(result: StudyResult, x: int, y: int) -> Figure:
             Line2D([], [], marker="o", linestyle="", markersize=4, color=palette[0], alpha=0.5, label="searched"),
             Line2D([], [], **_HOLLOW, markersize=4, color=palette[0], label="searched, ruled out"),
         ]
-        _legend(figure, drawn, palette, searched)
+        _legend(figure, result.mark, drawn, palette, searched)
         _name_defaults(axes, drawn, names)  # last, as it needs the final layout
         return as_typed(figure)
 
@@ -265,7 +267,7 @@ def _single(result: StudyResult) -> Figure:
         axes.grid(axis="x")
         axes.grid(visible=False, axis="y")
         _label(axes.xaxis, note, rows)
-        _legend(figure, rows, palette)
+        _legend(figure, result.mark, rows, palette)
         return as_typed(figure)
 
 

@@ -19,10 +19,11 @@ from bench.errors import UsageError
 from bench.execution.plan import Plan
 from bench.results.repeats import key_of
 from bench.trial import Bias
-from bench.tune import Choice, Objective, Study, StudyResult, StudyRun, racing
+from bench.tune import Choice, Default, Objective, Study, StudyResult, StudyRun, racing
 from bench.tune.confirming import Again, Contest
 from bench.tune.log import Log, Measurement
 from bench.tune.measuring import Measuring
+from bench.tune.page import page
 from bench.tune.study import FRESH
 from tests.bench.sweep import fake
 
@@ -176,3 +177,26 @@ def test_a_race_repeats_a_trial_that_the_machine_held_up_at_most_twice(tmp_path:
 
 def test_a_study_of_an_earlier_release_has_no_form() -> None:
     assert msgspec.json.decode(b'{"name": "old", "question": "?"}', type=StudyResult).form is None
+
+
+def test_the_plot_and_the_tables_of_an_undecided_study_recommend_nothing(tmp_path: Path) -> None:
+    html = page(run(sizes(1.0, 1.3, spread=0.2), tmp_path).result, tmp_path)
+    assert "Ringed: leads so far" in html and ">recommended" not in html
+
+
+def with_shared_luck(size: float, spread: float, seed: int) -> dict[str, float]:
+    return {"cost": size * studies.noisy(seed, 1.0).lognormvariate(0, spread)}
+
+
+def test_a_default_is_compared_by_the_rule_that_chooses(tmp_path: Path) -> None:
+    defaults = [Default("near", {"size": 1.3}, ""), Default("far", {"size": 1.5}, "")]
+    study = replace(sizes(1.0, 1.3, 1.5, spread=1.0), function=with_shared_luck, defaults=defaults, confirm=5)
+    found = run(study, tmp_path).result
+    assert found.form == "decided" and [each.told_apart["cost"] for each in found.comparisons] == [True, True]
+
+
+def test_a_page_shows_the_stored_words_for_a_bound(tmp_path: Path) -> None:
+    found = run(sizes(1.0, 20.0, spread=0.1), tmp_path, want="cost <= 5").result
+    assert found.labels == {found.constraints[0]: "cost above 5"}
+    for labels, said in (({found.constraints[0]: "too costly"}, "too costly"), (None, "cost above 5")):
+        assert f"ruled out because of {said}" in page(msgspec.structs.replace(found, labels=labels), tmp_path)
