@@ -66,6 +66,8 @@ def recommendation(summary: Summary) -> str:
 
 def _names(groups: Sequence[Group], decision: Decision) -> str:
     """``nodes 3 and 5``: where only one axis is a setting, it is named once."""
+    if len(groups) == len(decision.groups) > NAMED:
+        return f"all {len(groups)} settings"
     groups = sorted(groups, key=decision.groups.index)
     axes = [name for name in groups[0].point if name not in decision.conditions]
     names = [setting_of(group, decision) for group in groups]
@@ -180,11 +182,17 @@ def _equal(decision: Decision, where: str) -> str:
 # --- undecided ------------------------------------------------------------------------------------------------------
 
 
+def _in_doubt(decision: Decision) -> Group:
+    """The leader's closest rival of those that leave the answer open."""
+    return next((group for group in decision.tied if group in decision.doubts), decision.tied[0])
+
+
 def _doubt(decision: Decision, winner: Group, summary: Summary) -> str:
     """Why the trials leave it open. Of several reasons, that of the leader's closest rival is given."""
     if min(len(group.trials) for group in decision.remaining) < FEWEST:
         return f"it takes at least {FEWEST} trials per cell to show a difference"
-    rival, cause = next((group, decision.doubts[group]) for group in decision.tied if group in decision.doubts)
+    rival = _in_doubt(decision)
+    cause = decision.doubts[rival]
     if isinstance(cause, str):
         had = max((rival, winner), key=lambda group: cause in decision.aside.get(group, ()))
         if cause in decision.aside.get(had, ()):
@@ -212,7 +220,7 @@ def _lead(decision: Decision, winner: Group) -> str:
     """Which setting leads, and the first metric in which its median is better than that of its closest rival."""
     rival = decision.tied[0]
     ahead = [each for each in decision.ranking if sample_of(winner, each).leads(sample_of(rival, each))]
-    leads = f"So far {setting_of(winner, decision)} leads"
+    leads = f"So far {wording.quoted(setting_of(winner, decision))} leads"
     if not ahead or rival in decision.aside:
         return f"{leads}."
     metric = ahead[0]
@@ -225,13 +233,15 @@ def _others(decision: Decision, summary: Summary) -> list[str]:
     """What is wrong with the settings that are not chosen."""
     if decision.winner is None:
         return []
-    if decision.form != DECIDED:
-        return _ruled_out(decision, summary)
+    said = [] if decision.form == DECIDED else _ruled_out(decision, summary)
     if decision.faster is None:
-        return []
+        return said
     group, metric = decision.faster
+    if decision.form != DECIDED and (group in decision.ruled_out or group is _in_doubt(decision)):
+        return said  # another sentence says what it did
     merit = f"the {noun_of(metric)} is {better_word(metric)} ({value_of(group, metric)})"
-    return [f"With {setting_of(group, decision)} {merit}, but it {what_it_did(group, decision.aside[group], summary)}."]
+    did = what_it_did(group, decision.aside[group], summary)
+    return [f"With {wording.quoted(setting_of(group, decision))} {merit}, but it {did}.", *said]
 
 
 def _ruled_out(decision: Decision, summary: Summary) -> list[str]:

@@ -111,7 +111,8 @@ def standing(
             if (reason := next(due, None)) is not None:
                 ruled_out[key] = reason
     still_in = [key for key in ordered if key not in ruled_out]
-    leader = still_in[0]
+    promising = (key for key in still_in[1:CHALLENGERS] if _may_outweigh(entries[key], entries[still_in[0]], standard))
+    leader = still_in[0] if strict else next(promising, still_in[0])
     # That one setting beats all others is a single claim, and each further rival only makes it harder to meet by luck.
     for by in [key for key in still_in if not entries[key].aside][:CHALLENGERS]:
         if all(defeat(key, by, standard) is not None for key in still_in if key != by):
@@ -201,6 +202,18 @@ def _defeat(entry: Entry, by: Entry, standard: Standard, strict: bool) -> Reason
             return None
         gain = TRADE
     return None
+
+
+def _may_outweigh(entry: Entry, other: Entry, standard: Standard) -> bool:
+    """Whether a setting has a large and clear gain, and before that only small losses that may be chance."""
+    if entry.aside or _suspected(entry, other):
+        return False
+    for own, theirs in zip(entry.samples, other.samples, strict=True):
+        if theirs.leads(own, TRADE) or theirs.beats(own):
+            return False
+        if own.leads(theirs, TRADE) and own.beats(theirs, standard):
+            return True
+    return False
 
 
 def _suspected(entry: Entry, other: Entry) -> str | None:

@@ -10,7 +10,7 @@ from typing import Any
 
 from ..checkers import harm as harms
 from ..results.decision import Difference, Judgement, Risk
-from ..stats.contest import DECIDED, EQUAL, Entry, Form, Reason, standing
+from ..stats.contest import CHALLENGERS, DECIDED, EQUAL, Entry, Form, Reason, standing
 from ..stats.decision import ANSWER, Frequency, Standard
 from ..stats.sample import Sample
 from .cells import Group
@@ -87,19 +87,27 @@ class Decision:
     def rival(self) -> Group | None:
         """The cell with which the answer compares the winner: the nearest, unless another has more to be told."""
         if self.form == EQUAL:
-            return next(filter(self.unequal, self.tied), self.tied[0])
+            if not (unequal := [*filter(self.unequal, self.tied)]):
+                return self.tied[0]
+            first = self.unequal(unequal[0])[0]
+            unequal.sort(key=lambda each: sample_of(each, first).costs[1], reverse=True)
+            return next(filter(self._differences, unequal[:CHALLENGERS]), unequal[0])
         return max(self.rivals, key=lambda each: max(self.conceded(each).values(), default=0), default=None)
 
     @cached_property
     def differences(self) -> dict[Measure, Difference]:
         """What clearly differs between the winner and its rival."""
-        winner, rival = self.winner, self.rival
+        return self._differences(self.rival)
+
+    def _differences(self, rival: Group | None) -> dict[Measure, Difference]:
+        winner = self.winner
         if winner is None or rival is None:
             return {}
         further = self.unequal(rival) if self.form == EQUAL else self.asked
         metrics = {each.name: each for each in (*self.ranking, *further)}
         sides = {name: (_side(winner, each), _side(rival, each)) for name, each in metrics.items()}
-        found = clear_differences(sides, self.standard, _name(self.ruled_out.get(rival, "")))
+        standard = self.standard.among(len(self.tied) if self.form == EQUAL else 1)  # any of them may be the rival
+        found = clear_differences(sides, standard, _name(self.ruled_out.get(rival, "")))
         return {metrics[each.metric]: each for each in found}
 
     @cached_property
@@ -158,7 +166,12 @@ def sample_of(group: Group, metric: Measure) -> Sample:
 
 
 def decide(
-    conditions: Mapping[str, Any], groups: Sequence[Group], ranking: Sequence[Measure], goal: Goal, decisions: int = 1
+    conditions: Mapping[str, Any],
+    groups: Sequence[Group],
+    ranking: Sequence[Measure],
+    goal: Goal,
+    decisions: int = 1,
+    shown: Sequence[Measure] = (),
 ) -> Decision:
     """Set aside the cells with a bad outcome, rank the rest, and find out what the trials show.
 
@@ -168,6 +181,7 @@ def decide(
         ranking: the metrics that decide, the first one first.
         goal: the user's bounds.
         decisions: how many are made in the same sweep. They share the chance of a false claim.
+        shown: the table's metrics. They say which of several equal cells is marked.
     """
     seen = {group: frequencies(group.trials) for group in groups}
     outcomes = {group: {name: has(name, found) for name, found in seen[group].items()} for group in groups}
@@ -190,7 +204,7 @@ def decide(
     def causes(reasons: Mapping[Group, Reason]) -> dict[Group, Cause]:
         return {group: ranking[each] if isinstance(each, int) else each for group, each in reasons.items()}
 
-    winner = found.leader
+    winner = _best_shown(found.remaining, shown) if found.form == EQUAL else found.leader
     decision = Decision(
         conditions,
         tuple(groups),
@@ -201,7 +215,8 @@ def decide(
         ruled_out=causes(found.ruled_out),
         doubts=causes(found.doubts),
         ranking=tuple(ranking),
-        rivals=found.rivals,
+        rivals=tuple(group for group in (found.leader, *found.rivals) if group is not None and group is not winner),
+        shown=tuple(shown),
         standard=standard,
         cut_off=cut_off,
     )
@@ -221,6 +236,16 @@ def decide(
         unavoidable=tuple(name for name, had in outcomes[winner].items() if had and name not in bounded),
         faster=next(ahead, None),
     )
+
+
+def _best_shown(equal: Sequence[Group], shown: Sequence[Measure]) -> Group:
+    """The first of some equal cells, unless the table shows another to be better in something and worse in nothing."""
+    best = equal[0]
+    for group in equal[1:]:
+        pairs = [(sample_of(group, each), sample_of(best, each)) for each in shown]
+        if any(own.leads(theirs) for own, theirs in pairs) and not any(theirs.leads(own) for own, theirs in pairs):
+            best = group
+    return best
 
 
 def _entry(

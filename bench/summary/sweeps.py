@@ -80,10 +80,17 @@ class Summary:
             conditions = ()  # every axis is a condition, so the goal chooses among them, such as the highest rate
         parts = [part for part in split_by(conditions, cells) if len(part) > 1 or self.goal.bounds]
         decisions = (
-            decide({name: part[0].point[name] for name in conditions}, part, self.ranking, self.goal, len(parts))
+            decide(
+                {name: part[0].point[name] for name in conditions},
+                part,
+                self.ranking,
+                self.goal,
+                len(parts),
+                self.measures,
+            )
             for part in parts
         )
-        return tuple(replace(each, asked=self.asked, shown=self.measures) for each in decisions)
+        return tuple(replace(each, asked=self.asked) for each in decisions)
 
     def stored(self, trials: int) -> Ruling:
         """Return the decisions as they are stored with a sweep of so many trials."""

@@ -119,3 +119,30 @@ def test_the_answer_says_why_a_slower_setting_is_not_ruled_out() -> None:
 def test_the_effect_of_a_condition_is_stated_beside_equal_settings() -> None:
     cells = [({"nodes": n, "loss": loss}, cell(p99=p99)) for loss, p99 in [(0, 0.03), (0.05, 0.2)] for n in (3, 5)]
     assert answer(swept(cells)).endswith("With nodes 3, from loss 0 to 0.05, p99 rises from 30.0 ms to 200 ms.")
+
+
+def test_a_clear_gain_leads_over_a_small_loss_that_may_be_chance() -> None:
+    log = with_outages(0.18, 0.217, 0.38, spec=CLOSED, throughput_ops_s=90)
+    lease, late = (with_outages(0.4, each, 0.2, spec=CLOSED, throughput_ops_s=165) for each in (0.236, 0.3))
+    assert "So far nodes 2 leads because of its higher throughput" in told(log, lease)
+    assert "So far nodes 1 leads" in told(log, lease, want="outage, then throughput")
+    assert "So far nodes 1 leads" in told(log, late)
+
+
+def test_of_equal_settings_the_one_that_the_table_favors_is_marked() -> None:
+    shares = [(0.2, 0.33, 0.5), (0.6, 0.6, 0.6), (0.3, 0.3, 0.3)]
+    cells = ([cell(n=1, metrics={"busiest_node_share": each})[0] for each in own] for own in shares)
+    assert "Compared with nodes 2, nodes 3 has a 50% lower share" in told(*cells, shown=("busiest_node_share",))
+    shares[1] = (0.2, 0.6, 0.9)
+    cells = ([cell(n=1, metrics={"busiest_node_share": each})[0] for each in own] for own in shares)
+    assert "(30% against 60%)" in told(*cells, shown=("busiest_node_share",)), "the largest open difference is named"
+
+
+def test_an_undecided_answer_says_why_the_fastest_setting_does_not_lead() -> None:
+    def trials(*p99s: float, stale: int = 0) -> list[Result]:
+        return [cell(n=1, p99=each, harm={"stale_reads": Harm(stale, 100)})[0] for each in p99s]
+
+    fastest = trials(0.01, 0.01) + trials(0.01, stale=3)
+    said = told(fastest, trials(0.02, 0.03, 0.05), trials(0.05, 0.04, 0.02), trials(0.06, 0.02, 0.05))
+    assert said.startswith("Undecided among all 4 settings")
+    assert "With nodes 1 the p99 is lower (10.0 ms), but it had stale reads" in said
