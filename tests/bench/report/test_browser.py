@@ -413,3 +413,14 @@ def test_a_script_in_the_files_of_a_run_does_not_run(tab: Page, sweep_page: Path
         finally:
             server.shutdown()
             thread.join()
+
+
+def test_a_wide_table_does_not_squeeze_its_plot(tab: Page, sweep_page: Path) -> None:
+    tab.look(width=1280, height=800)
+    tab.open(sweep_page.as_uri())
+    width = tab.run("""(part => {
+      part.classList.add('benchmark');
+      part.firstElementChild.style.minWidth = `${part.clientWidth - 360}px`;
+      return part.lastElementChild.clientWidth;
+    })(document.querySelector('.decision'))""")
+    assert width > 380
