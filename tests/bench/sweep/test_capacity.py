@@ -56,8 +56,9 @@ def test_the_higher_capacity_is_chosen_and_its_limit_named(two: SweepResult) -> 
 
 
 def test_the_margin_is_explained_and_so_are_shared_cores_if_they_are_the_limit(two: SweepResult) -> None:
-    text = " ".join(opening(two, "", None).text().split())
-    assert "The capacity is about 7% below the highest rate that held" in text and "free core" not in text
+    top = opening(two, "", None)
+    assert "The capacity is about 7% below the highest rate that held" in top.scores.note
+    assert "free core" not in " ".join(top.facts)
     searches = tuple(replace(e, capacity=replace(e.capacity, limit=SHARED_CORES)) for e in two.description.searches)
     shared = dataclasses.replace(two, description=replace(two.description, searches=searches))
     assert '"shared cores" means that the processes had to wait for a free core' in opening(shared, "", None).facts[1]
