@@ -35,6 +35,7 @@ from protocols.registry import MODULES
 from .errors import UsageError, unknown_name
 
 if TYPE_CHECKING:
+    from .systems.declared import Declared
     from .systems.interface import System
     from .workload.kind import Kind as KindOfWorkload
     from .workload.spec import Workload
@@ -127,16 +128,18 @@ def owner_of(name: str) -> str | None:
     return origin("protocols", name) if name in names("protocols") else "quorumbench"
 
 
-def protocol_of(name_or_path: str | Path | Family) -> str:
-    """The name of a protocol, which is registered first if it is given as a ``.py`` file or as a ``Family``.
+def protocol_of(name_or_path: str | Path | Family | Declared[Any, Any]) -> str:
+    """The name of a protocol or real system, which is registered first if it is a ``.py`` file or a declaration.
 
     A relative path is looked for beside the calling script, and then in the current folder.
 
     Raises:
         UsageError: the file is missing, fails or declares no protocol, or its protocol has the name of another.
     """
-    from .bundle import families
+    from .bundle import families, systems
 
+    if systems.is_declared(name_or_path):
+        return families.of_system(name_or_path, owner_of)
     if isinstance(name_or_path, Family):
         return families.of_object(name_or_path, owner_of)
     text = str(name_or_path)
@@ -144,7 +147,7 @@ def protocol_of(name_or_path: str | Path | Family) -> str:
 
 
 def declares_family(path: str | Path) -> bool:
-    """Whether this is a file that declares a protocol, and no sweep, study, question or scenario. It is not run."""
+    """Whether a file declares a protocol or system, and no sweep, study, question or scenario. It is not run."""
     from .bundle import families
 
     return families.declares(Path(path))

@@ -18,7 +18,7 @@ from protocols.registry import ATTRIBUTES, MODULES, load
 from .. import plugins
 from ..errors import UsageError
 from ..provenance import code_version
-from . import local, pickling
+from . import local, pickling, systems
 from .functions import Walk, find, home, late_imports
 from .programs import manifest_of
 from .sources import Source, below, closure, mentions, named
@@ -99,6 +99,11 @@ class Bundle:
             name: (pickling.remote_name(MODULES[name]), ATTRIBUTES.get(name, "family")) for name in self.protocols
         }
         points = [(kind, name, point.value) for (kind, name), point in self.points.items()]
+        points += [
+            ("systems", name, f"{pickling.remote_name(source.module)}:{attribute}")
+            for name, (source, attribute) in systems.KNOWN.items()
+            if source in self.texts
+        ]
         functions = {name: pickling.dumps(find(name), self.texts) for name in self.functions}
         return msgspec.msgpack.encode(Packed(self.version, folders, protocols, points, functions, dict(self.programs)))
 
@@ -138,6 +143,7 @@ def collect(
     roots = {*walk.sources, *(source for module in modules for source in named(module))}
     roots |= {source for source in map(home, scripts_of) if source is not None and not source.is_library}
     families = {source for name in protocols if (source := Source.of(vars(importlib.import_module(MODULES[name]))))}
+    families |= {entry.source for name, entry in systems.KNOWN.items() if name in wanted}
     own = {source.top for source in families}
     sources = closure(roots | families, own)
 

@@ -1,4 +1,4 @@
-"""Protocols that are not installed: a file that declares a ``Family``, or such an object of an imported module."""
+"""What is not installed: a file that declares a protocol or a real system, or such an object of an imported module."""
 
 from __future__ import annotations
 
@@ -11,17 +11,18 @@ import traceback
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from types import ModuleType
+from typing import Any
 
 from protocols.family import Family
 from protocols.registry import ATTRIBUTES, MODULES
 
 from ..errors import UsageError, unknown_name
 from ..provenance import ROOT, SOURCES
-from . import loading, local
+from . import loading, local, systems
 from .sources import Source, closure, named
 
 FILES: dict[str, Source] = {}
-"""The file of each such protocol that this process knows."""
+"""The file of each such protocol or system that this process knows."""
 STORED = "protocol_files"
 """The key in a run's provenance under which :func:`paths` is stored."""
 Owner = Callable[[str], str | None]
@@ -44,21 +45,28 @@ def declares(path: Path) -> bool:
                 bound.add(node.asname or node.name)
             elif isinstance(node, ast.Call):
                 called.add(getattr(node.func, "attr", None) or getattr(node.func, "id", None))
-    return not bound & OTHER_SCRIPTS and ("family" in bound or "Family" in called)
+    runs_trials = bool(called & {each.title() for each in OTHER_SCRIPTS})
+    system = not runs_trials and ("system" in bound or bool(called & {"Declared", "server"}))
+    return not bound & OTHER_SCRIPTS and ("family" in bound or "Family" in called or system)
 
 
 def of_file(given: Path, owner: Owner, name: str | None = None) -> str:
     """Load and register the protocol of a file, or the one with this name among several; returns its name."""
     source = _source(_find(given))
-    module = loading.load(source, f"the protocol file {given}")
+    module = loading.load(source, f"the {'system' if b'bench.systems' in source.text() else 'protocol'} file {given}")
     found = {key: value for key, value in vars(module).items() if isinstance(value, Family)}
     if name is not None:
         found = {key: value for key, value in found.items() if value.name == name}
     if len(found) > 1:  # a variant imports the protocol that it changes
         found = {key: value for key, value in found.items() if not _is_installed(value, owner)}
+    if not found and (attribute := _system_in(module, given, name)) is not None:
+        return _register_system(vars(module)[attribute], owner, source, attribute)
     if not found:
         what = "protocol" if name is None else f"protocol {name!r}"
-        raise UsageError(f"{given} declares no {what}: assign a protocols.family.Family to the name family")
+        raise UsageError(
+            f"{given} declares no {what}: assign a protocols.family.Family to the name family, "
+            "or a real server to the name system"
+        )
     if "family" not in found and len(found) > 1:
         raise UsageError(f"{given} declares several protocols ({', '.join(found)}): assign one to the name family")
     attribute = "family" if "family" in found else next(iter(found))
@@ -69,20 +77,58 @@ def of_object(family: Family, owner: Owner) -> str:
     """Register a protocol, for workers too if a module has it at its top level; returns its name."""
     if _is_installed(family, owner) or _registered(family.name) is family:
         return family.name
+    if (holder := _holder(family)) is None:
+        if not local.has(family.name) and (other := owner(family.name)) is not None:
+            used = _shown(FILES[family.name]) if family.name in FILES else other
+            raise UsageError(f"{used} already has a protocol {family.name!r}: change Family.name")
+        return local.register(family)
+    return _register(family, owner, *holder)
+
+
+def _holder(declaration: object) -> tuple[Source, str] | None:
+    """The file that another process can import it from, and its name there."""
     holders = [
         (source, attribute)
         for module in list(sys.modules.values())
         if isinstance(module, ModuleType)
         for attribute, value in list(vars(module).items())
-        if value is family and (source := Source.of(vars(module))) is not None and loading.can_import(source)
+        if value is declaration and (source := Source.of(vars(module))) is not None and loading.can_import(source)
     ]
-    if not holders:
-        if not local.has(family.name) and (other := owner(family.name)) is not None:
-            used = _shown(FILES[family.name]) if family.name in FILES else other
-            raise UsageError(f"{used} already has a protocol {family.name!r}: change Family.name")
-        return local.register(family)
     # Whoever merely imports it needs more files than the module that declares it.
-    return _register(family, owner, *min(holders, key=lambda each: (len(closure([each[0]])), each)))
+    return min(holders, key=lambda each: (len(closure([each[0]])), each), default=None)
+
+
+def of_system(system: Any, owner: Owner) -> str:
+    """Register a ``Declared`` that a module has at its top level; returns its name."""
+    if (holder := _holder(system)) is None:
+        raise UsageError(
+            f"another process cannot import the system {system.name!r}: declare it in a file of its own, "
+            "and give the path of that file"
+        )
+    return _register_system(system, owner, *holder)
+
+
+def _system_in(module: ModuleType, given: Path, name: str | None) -> str | None:
+    declared = {key: value.name for key, value in vars(module).items() if systems.is_declared(value)}
+    found = [key for key, own in declared.items() if name in (None, own, f"my-{own}")]
+    if "system" not in found and len(found) > 1:
+        raise UsageError(f"{given} declares several systems ({', '.join(found)}): assign one to the name system")
+    return "system" if "system" in found else next(iter(found), None)
+
+
+def _register_system(system: Any, owner: Owner, source: Source, attribute: str) -> str:
+    name: str = system.name
+    start = f"{_shown(source)} calls its system {name!r}"
+    if not re.fullmatch(r"\w[\w.+-]*", name) or name.endswith(".py"):
+        raise UsageError(f"{start}: a name may have letters, digits, - and _")
+    # A file keeps working when a later release, or a plug-in, brings something of the same name.
+    while name not in systems.KNOWN and (name == "program" or owner(name) is not None):
+        name = f"my-{name}"
+    before = systems.KNOWN[name].source.path if name in systems.KNOWN else source.path
+    if before.is_file() and before.read_bytes() != source.path.read_bytes():
+        raise UsageError(f"{start}, as does {os.path.relpath(before)}: give each its own name=")
+    FILES[name], systems.KNOWN[name] = source, systems.Entry(source, attribute)
+    return name
 
 
 def _registered(name: str) -> object:

@@ -1,9 +1,11 @@
-"""The real systems by name: ours, and those of plug-ins."""
+"""The real systems by name: ours, those of plug-ins, and those of the files that were given."""
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Any
 
+from ..bundle import systems as files
 from ..plugins import names as plugged
 from ..plugins import system as plugged_system
 from ..plugins import unknown_product
@@ -67,7 +69,7 @@ OURS: dict[str, type[System]] = {
 
 def system_names() -> tuple[str, ...]:
     """Names of all known systems, ours and third parties'."""
-    return tuple(sorted({*OURS, *plugged("systems")}))
+    return tuple(sorted({*OURS, *plugged("systems"), *files.KNOWN}))
 
 
 def system_named(name: str) -> System:
@@ -78,6 +80,8 @@ def system_named(name: str) -> System:
     """
     if name in OURS:
         return OURS[name]()
+    if name in files.KNOWN and (declared := files.declared(name)) is not None:
+        return adapter_of(replace(declared, name=name))()
     found = plugged_system(name)
     if found is None:
         raise unknown_product("system", name, system_names())

@@ -43,6 +43,7 @@ class Capabilities:
         packet_links: Members and clients use :attr:`.roles.Member.address` and never assume the loopback, so each
             member can have a network namespace. A trial gets these if it asks for them, or if it has troubles between
             members and ``member_links`` is false.
+        own_addresses: Every trial gets packet-level links, unless the machine forbids them.
         power_loss: Each member keeps all its data in its data folder, which can then be a disk that loses power.
         generators: Clients need nothing of the cluster but its settings and the members' addresses, ports and secrets,
             so other processes can drive some of them (``--generators``). They do not see which members are alive.
@@ -53,6 +54,7 @@ class Capabilities:
     client_links: bool = False
     machines: bool = False
     packet_links: bool = False
+    own_addresses: bool = False
     power_loss: bool = False
     generators: bool = False
 

@@ -32,7 +32,8 @@ CLIENT = "client"
 
 def found(binary: str) -> str | None:
     """The path of a program: on the PATH, or where Debian keeps servers, which is not on every user's PATH."""
-    return shutil.which(binary) or shutil.which(binary, path="/usr/local/sbin:/usr/sbin")
+    path = shutil.which(binary) or shutil.which(binary, path="/usr/local/sbin:/usr/sbin")
+    return path and str(Path(path).absolute())  # servers start in another folder
 
 
 class Secrets:

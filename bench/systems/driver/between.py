@@ -22,6 +22,7 @@ from ..declared.description import Description
 from ..declared.layout import Layout
 from ..declared.wrapped import described
 from ..interface import System
+from ..processes import enclosure
 from ..proxy.links import Links, Pair
 from .linkfaults import LinkFault, hits_clients, hits_members, is_client
 from .power import Outage
@@ -142,6 +143,7 @@ def between(trial: Trial, faults: Sequence[Possible], adapter: System | Descript
         raise UsageError(f"nothing can be put before clients of {system.name}: leave the {given} out")
     members = members or any(hits_members(fault, trial.nodes) for fault in faults)
     packets = trial.link == "packets" or (members and not can.member_links)
+    packets = packets or (can.own_addresses and not far and enclosure.missing() is None)
     if packets:
         _check_packets(system, far=far)
     return Between(

@@ -18,6 +18,7 @@ import uvloop
 from protocols.family import Family
 from protocols.requests import Read
 
+from ...bundle.systems import Parcel
 from ...checkers.verdict import Verdict
 from ...errors import UsageError
 from ...faults.load import injected
@@ -421,12 +422,16 @@ def run_system(
         )
     run = SystemRun(trial, system, family, settings, progress or (lambda text: None), machines, history)
     if run.between.packets:
-        return enclosed(partial(_run_enclosed, trial, msgspec.structs.asdict(settings), history), run.say)
+        parcel = Parcel.of(trial.protocol)
+        return enclosed(partial(_run_enclosed, parcel, trial, msgspec.structs.asdict(settings), history), run.say)
     return run.run()
 
 
-def _run_enclosed(trial: Trial, given: dict[str, Any], history: Path | None, say: Callable[[str], None]) -> RunRecord:
+def _run_enclosed(
+    parcel: Parcel, trial: Trial, given: dict[str, Any], history: Path | None, say: Callable[[str], None]
+) -> RunRecord:
     """Run a trial in the child that has the network namespace, which finds the system by its name."""
+    parcel.unpack()
     systems = importlib.import_module("bench.systems.registry")  # by its name, as it imports this module
     system, family = systems.description_of(trial.protocol), load_family(trial.protocol, None)
     return SystemRun(trial, system, family, family.server_config(**given), say, None, history).run()

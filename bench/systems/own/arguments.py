@@ -1,0 +1,64 @@
+"""Validates the arguments of :func:`.declaration.server`."""
+
+from __future__ import annotations
+
+import inspect
+import math
+import re
+import reprlib
+from typing import Any
+
+from ...errors import UsageError
+
+PARAMETERS = {
+    **dict.fromkeys(("command", "config", "environment"), ("member",)),
+    **dict.fromkeys(("connect", "setup", "ready", "leader"), ("client",)),
+    "read": ("client", "key"),
+    "write": ("client", "key", "value"),
+    "cas": ("client", "key", "expected", "value"),
+    "failover_s": ("settings",),
+    "promises": ("settings",),
+}
+
+
+def require(holds: object, name: str, value: object, wanted: str) -> None:
+    """Raise :class:`UsageError` for an argument unless the condition holds."""
+    if not holds:
+        raise UsageError(f"{name}={reprlib.repr(value)} is invalid: it must be {wanted}")
+
+
+def function(name: str, given: Any) -> Any:
+    """The argument, if it is None or a function with the right parameters."""
+    if given is not None:
+        wanted = f"a function of ({', '.join(PARAMETERS[name])})"
+        require(callable(given), name, given, wanted)
+        signature = inspect.signature(given)
+        try:
+            signature.bind(*PARAMETERS[name])
+        except TypeError:
+            raise UsageError(f"{name} takes ({', '.join(signature.parameters)}), but must be {wanted}") from None
+    return given
+
+
+def pattern(name: str, given: Any) -> re.Pattern[str] | None:
+    """The compiled argument, or None."""
+    if given is None:
+        return None
+    require(isinstance(given, str | re.Pattern), name, given, "a regular expression")
+    try:
+        compiled: re.Pattern[str] = re.compile(given)
+    except re.error as error:
+        raise UsageError(f"{name}={given!r} is not a regular expression: {error}") from None
+    require(not compiled.search(""), name, given, "a pattern that does not match every text")
+    return compiled
+
+
+def function_or_pattern(name: str, given: Any) -> Any:
+    """The argument as one of the two, or None."""
+    return function(name, given) if callable(given) else pattern(name, given)
+
+
+def seconds(name: str, given: Any) -> float:
+    """The argument, if it is a duration."""
+    require(isinstance(given, int | float) and 0 <= given < math.inf, name, given, "a number of seconds")
+    return float(given)

@@ -1,0 +1,154 @@
+"""The running members of a user's server: sessions with them, their readiness and their leader."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import reprlib
+from collections import Counter
+from dataclasses import replace
+from functools import cached_property, partial
+from threading import Semaphore
+from typing import Any
+
+from ...errors import UsageError
+from .. import declared
+from ..declared import Cluster, Errors, Pool, Refused, Rule, Unsure
+from . import starting
+from .http import Client
+from .logs import LogWatch
+from .member import Member
+from .program import ROLE, OwnProgram
+from .recipe import Function
+from .registers import Mismatch
+from .session import THREADS, Session
+
+PATIENT_S = 2.0
+"""The least timeout of calls outside the load, whose own timeout shrinks with its duration."""
+DISTINCT_ERRORS = 200
+REUSABLE = Errors(lambda: [Rule(Mismatch, "fail", stays=True)])
+
+
+class OwnCluster(Cluster[Any]):
+    """See :class:`..declared.cluster.Cluster`.
+
+    Attributes:
+        control: The sessions for calls outside the load, which no fault cuts.
+        leader_answers: What the function ``leader`` last returned or raised at each member, in words.
+    """
+
+    def open(self) -> None:
+        """See :class:`..declared.cluster.Cluster`."""
+        program = self._roles[0].program
+        assert isinstance(program, OwnProgram)
+        self.program, self.recipe = program, program.recipe
+        self.control = self.pool(None)
+        self.leader_answers: dict[str, str] = {}
+        self._threads = Semaphore(THREADS)
+        self._errors: Counter[str] = Counter()
+        self._claims: list[str] = []
+        self._paused: set[str] = set()
+        patterns = (each for each in (self.recipe.ready, self.recipe.leader) if isinstance(each, re.Pattern))
+        self._watches = {each: LogWatch(self.servers, each) for each in patterns}
+
+    @cached_property
+    def seen(self) -> dict[str, Member]:
+        """The members as the file sees them."""
+        places = {name: (each.address, each.ports) for name, each in self.member.items()}
+        return self.program.members(self.servers.folder, places)
+
+    def pool(self, number: int | None) -> Pool[Session]:
+        """The sessions of the client with this number, or our own."""
+        timeout_s = max(self.settings.request_timeout_s, PATIENT_S if number is None else 0)
+        connect = partial(self._session, number, timeout_s)
+        return Pool(connect, Session.close, lambda session: True, REUSABLE, 2 * timeout_s)
+
+    async def _session(self, number: int | None, timeout_s: float, member: declared.Member) -> Session:
+        loop = asyncio.get_running_loop()
+
+        def reach() -> tuple[str, int]:
+            return asyncio.run_coroutine_threadsafe(self.reach(member, number), loop).result(timeout_s)
+
+        client = Client(self.seen[member.name], await self.reach(member, number, once=False), timeout_s, reach)
+        on_loop = self.recipe.calls.on_loop and number is not None
+        session = Session(self.recipe, client, None if on_loop else self._threads)
+        try:
+            await session.connect()
+        except BaseException:
+            session.close()
+            raise
+        return session
+
+    async def call(self, member: declared.Member, what: str, function: Function) -> Any:
+        """What a function of the file returns for a member; see :meth:`.session.Session.call`."""
+        return await self.control.use(member, lambda session: session.call(what, function))
+
+    def count_error(self, text: str) -> None:
+        """Count an error of a client for the log ``clients``."""
+        self._errors[text if text in self._errors or len(self._errors) < DISTINCT_ERRORS else "other errors"] += 1
+
+    def logs(self) -> dict[str, bytes]:
+        """The members' logs, and the errors of clients with their counts."""
+        errors = "".join(f"{count:7} {text}\n" for text, count in self._errors.most_common())
+        return super().logs() | ({"clients": errors.encode(errors="replace")} if errors else {})
+
+    def watch(self, pattern: re.Pattern[str]) -> LogWatch:
+        """What has matched one of the file's patterns so far."""
+        self._watches[pattern].look(self.members)
+        return self._watches[pattern]
+
+    async def _answering(self, member: declared.Member) -> None:
+        await starting.member_up(self, member)
+
+    async def _led(self) -> None:
+        await starting.cluster_ready(self)
+
+    async def restart(self, member: str) -> None:
+        """Start a member with the command for a restart."""
+        self._paused.discard(member)
+        for watch in self._watches.values():
+            watch.forget(member)
+        one = self.member[member]
+        command = self.program.command(one, {"member": replace(self.seen[member], restarted=True)})
+        await asyncio.to_thread(self.servers.start, member, command, self.program.environment(one))
+        await self._answering(one)
+
+    def pause(self, member: str) -> None:
+        """Send SIGSTOP."""
+        self._paused.add(member)
+        super().pause(member)
+
+    def resume(self, member: str) -> None:
+        """Send SIGCONT."""
+        super().resume(member)
+        self._paused.discard(member)
+
+    async def find_leader(self, shard: str = "") -> declared.Member | None:
+        """The member that most recently began to claim the lead: a deposed leader may not know of its successor."""
+        how = self.recipe.leader
+        assert how is not None
+        if isinstance(how, re.Pattern):
+            watch = self.watch(how)
+            name = watch.latest or ""
+            return self.member[name] if name in watch.matched and self.member[name].alive else None
+        members = [each for each in self.of(ROLE) if each.alive and each.name not in self._paused]
+        answers = await asyncio.gather(*(self._leads(each, how) for each in members))
+        claims = [each.name for each, leads in zip(members, answers, strict=True) if leads]
+        self._claims = [each for each in dict.fromkeys([*self._claims, *claims]) if each in claims]
+        return self.member[self._claims[-1]] if claims else None
+
+    async def _leads(self, member: declared.Member, function: Function) -> bool:
+        try:
+            answer = await self.call(member, "leader", function)
+        except (Refused, Unsure) as error:
+            self.leader_answers[member.name] = str(error)
+            return False
+        said = self.leader_answers[member.name] = f"leader returned {reprlib.repr(answer)}"
+        if not isinstance(answer, bool | None):
+            raise UsageError(f"{said}: it must return True if client.member leads, and otherwise False")
+        return bool(answer)
+
+    async def close(self) -> None:
+        """See :class:`..declared.cluster.Cluster`."""
+        self.control.close()
+        await super().close()

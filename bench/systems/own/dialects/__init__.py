@@ -1,0 +1,1 @@
+"""The functions for servers that speak a known protocol."""

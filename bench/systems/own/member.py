@@ -1,0 +1,69 @@
+"""What the functions of a server's file know about a member."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+from ...errors import unknown_name
+from ..declared.roles import CLIENT
+
+
+@dataclass(frozen=True, eq=False, kw_only=True)
+class Member:
+    """One server process.
+
+    Attributes:
+        name: ``n1``, ``n2`` and so on.
+        address: The IP address at which it must listen.
+        ports: Its ports by label: ``client``, and those that the file declares.
+        folder: Its data folder, which is empty at the first start and survives a crash.
+        config: The path of its configuration file, if the file declares one.
+        build: The absolute path of the binary.
+        settings: The trial's settings, as attributes.
+        members: All members in order, including this one.
+        restarted: Whether this start follows a crash.
+    """
+
+    name: str
+    address: str
+    ports: Mapping[str, int]
+    folder: Path
+    config: Path
+    build: str
+    settings: Any
+    members: Sequence[Member] = field(repr=False)
+    restarted: bool = False
+
+    @property
+    def number(self) -> int:
+        """Its number, from 1."""
+        return int(self.name[1:])
+
+    @property
+    def port(self) -> int:
+        """Its port for clients."""
+        return self.ports[CLIENT]
+
+    @property
+    def first(self) -> Member:
+        """The member ``n1``."""
+        return self.members[0]
+
+    @property
+    def is_first(self) -> bool:
+        """Whether it is ``n1``."""
+        return self.number == 1
+
+    @property
+    def peers(self) -> list[Member]:
+        """The other members."""
+        return [each for each in self.members if each.name != self.name]
+
+    def at(self, port: str = CLIENT) -> str:
+        """``address:port`` for the port with this label."""
+        if port not in self.ports:
+            raise unknown_name("label in ports", port, self.ports)
+        return f"{self.address}:{self.ports[port]}"

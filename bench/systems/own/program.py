@@ -1,0 +1,145 @@
+"""A server's binary, and the command line, configuration and environment of each member."""
+
+from __future__ import annotations
+
+import os
+import reprlib
+import sys
+from collections.abc import Callable, Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import xxhash
+
+from ...errors import UsageError
+from .. import declared
+from .member import Member
+from .mistakes import raised
+from .recipe import Recipe
+
+ROLE = "server"
+
+
+class Launch(NamedTuple):
+    """What one start of a member needs."""
+
+    command: list[str]
+    environment: dict[str, str]
+    config: str | None
+
+
+class OwnProgram(declared.Program):
+    """One build of a server. :func:`program_type` makes the subclass of a file."""
+
+    recipe: Recipe
+
+    def __init__(self, settings: Any) -> None:
+        self._settings = settings
+        self._environments: dict[str, Mapping[str, str]] = {}
+
+    def _places(self) -> list[Path]:
+        """The file's own default is relative to the file, and a typed path to the current folder."""
+        build, folders = self._settings.build, [Path.cwd(), self.recipe.home]
+        if build == self.recipe.build:
+            folders.reverse()
+        return list(dict.fromkeys(folder / os.path.expanduser(build) for folder in folders))
+
+    def path(self) -> str:
+        """See :class:`..declared.roles.Program`, here and below."""
+        build = self._settings.build
+        local = next((str(each) for each in self._places() if os.path.isfile(each)), "")
+        return local or (os.sep not in build and declared.found(build)) or ""
+
+    def missing(self) -> str | None:
+        """Why the build cannot run."""
+        build, path = self._settings.build, self.path()
+        start = f"build {build!r} of {self.title}"
+        if not path:
+            places = " or ".join(map(str, self._places())) + ", and none on the PATH" * (os.sep not in build)
+            return f"{start} is missing: there is no file {places}"
+        if not path.endswith(".py") and not os.access(path, os.X_OK):
+            return f"{start} is not executable: run chmod +x on it"
+        return None
+
+    def version(self) -> str:
+        """The start of the binary's hash, since no flag is known that would print a version."""
+        return xxhash.xxh3_64_hexdigest(Path(self.path()).read_bytes())[:8] if self.path() else ""
+
+    def members(self, folder: Path, places: Mapping[str, tuple[str, Mapping[str, int]]]) -> dict[str, Member]:
+        """The members as the file sees them, from the address and the ports of each."""
+        members: list[Member] = []
+        for name, (address, ports) in places.items():
+            member = Member(
+                name=name,
+                address=address,
+                ports=ports,
+                folder=folder / name,
+                config=folder / f"{name}-{self.recipe.config_name}",  # some servers insist on an empty data folder
+                build=self.path(),
+                settings=self._settings,
+                members=members,
+            )
+            members.append(member)
+        return {each.name: each for each in members}
+
+    def launch(self, member: Member) -> Launch:
+        """What the file declares for one start.
+
+        Raises:
+            UsageError: one of its functions raises, or returns something else.
+        """
+        recipe = self.recipe
+        words = _result("command", recipe.command, member, list | tuple, "a list of arguments, as no shell is used")
+        command = [_word("command", each) for each in words]
+        if not command or command[0].startswith("-"):
+            raise UsageError(f"command returned {reprlib.repr(command)}: begin the list with member.build")
+        if not os.path.isabs(command[0]) and (os.sep in command[0] or not declared.found(command[0])):
+            raise UsageError(f"command begins with {command[0]!r}, which is not on the PATH: use member.build")
+        if command[0].endswith(".py"):
+            command[:0] = [sys.executable, "-u"]  # unbuffered, so that its log is up to date
+        variables = recipe.environment and _result("environment", recipe.environment, member, Mapping, "a dict")
+        environment = {str(name): _word("environment", value) for name, value in (variables or {}).items()}
+        config = recipe.config and _result("config", recipe.config, member, str, "the text of the file")
+        return Launch(command, environment, config)
+
+    def command(self, member: declared.Member, options: declared.Options) -> list[str]:
+        """The command of the member in ``options``. Its configuration file is written now."""
+        seen = options["member"]
+        assert isinstance(seen, Member)
+        launch = self.launch(seen)
+        self._environments[member.name] = launch.environment
+        # A server may keep state in that file, so a restart replaces it only by another declared text.
+        first = seen.members[seen.number - 1]
+        if launch.config is not None and (not seen.restarted or launch.config != self.launch(first).config):
+            member.servers.put(member.name, seen.config.name, launch.config.encode())
+        return launch.command
+
+    def environment(self, member: declared.Member) -> Mapping[str, str]:
+        """The variables that belong to its latest command."""
+        return self._environments[member.name]
+
+    async def answers(self, member: declared.Member) -> bool:
+        """Whether its port accepts."""
+        return await declared.listens(member)
+
+
+def program_type(recipe: Recipe) -> type[OwnProgram]:
+    """The class of a file's programs."""
+    fields = {"title": recipe.name, "binary": recipe.build, "package": "", "ports": recipe.ports}
+    return type("OwnProgram", (OwnProgram,), {"recipe": recipe, "start_s": recipe.start_s, **fields})
+
+
+def _result(what: str, function: Callable[[Member], Any], member: Member, kind: Any, wanted: str) -> Any:
+    try:
+        result = function(member)
+    except Exception as error:
+        raise UsageError(raised(what, function, error)) from None
+    if not isinstance(result, kind):
+        raise UsageError(f"{what} returned {reprlib.repr(result)}: it must return {wanted}")
+    return result
+
+
+def _word(what: str, value: object) -> str:
+    if not isinstance(value, str | int | float | Path) or "\0" in str(value):
+        raise UsageError(f"{what} returned the item {reprlib.repr(value)}: each must be text, a number or a path")
+    return str(value).lower() if isinstance(value, bool) else str(value)
