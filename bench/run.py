@@ -113,6 +113,19 @@ def real_system(name: str) -> System | None:
     return system_named(name) if name in system_names() else None
 
 
+def binaries_of(trial: Trial) -> Sequence[str]:
+    """Return the files that the trial's real servers run, or nothing if it starts none."""
+    try:
+        if trial.existing is not None or is_program(trial.protocol) or real_system(trial.protocol) is None:
+            return ()
+        from .systems.registry import description_of
+
+        settings = build_configs(load_family(trial.protocol, None), trial.params, trial.nodes)[0]
+        return description_of(trial.protocol).binaries(settings, trial.nodes)
+    except UsageError:  # an invalid trial is reported when it runs
+        return ()
+
+
 def open_session(
     address: str | None = None,
     besides: Collection[str] = (),
@@ -285,7 +298,7 @@ def run_trial(
         where: dict[str, Any] = {"workers": record.workers} if record.workers else {}
         where |= families.paths(trial.protocol)
         if not local.has(trial.protocol):
-            where["code_version"] = collect([trial.protocol], programs=programs).version
+            where["code_version"] = collect([trial.protocol], programs=programs, binaries=binaries_of(trial)).version
         result = assess(trial, record, family, provenance(None if visit is None else visit.command) | where)
         if programs:
             from .runtime.maelstrom.figures import explained

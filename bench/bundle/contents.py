@@ -20,7 +20,7 @@ from ..errors import UsageError
 from ..provenance import code_version
 from . import local, pickling, systems
 from .functions import Walk, find, home, late_imports
-from .programs import manifest_of
+from .programs import digests_of, manifest_of
 from .sources import Source, below, closure, mentions, named
 
 
@@ -70,6 +70,7 @@ class Bundle:
         points: the plug-ins that are used, by kind and name.
         functions: names from :func:`.functions.name_of`.
         programs: each program with its files, as they were typed -> their digest. Their trials send the files.
+            The binaries of real servers are among them, but are not sent.
     """
 
     texts: dict[Source, bytes]
@@ -120,6 +121,7 @@ def collect(
     modules: Iterable[str] = (),
     scripts_of: Iterable[Callable[..., Any] | None] = (),
     programs: Iterable[Mapping[str, Any]] = (),
+    binaries: Iterable[str] = (),
 ) -> Bundle:
     """The bundle for some trials.
 
@@ -129,6 +131,7 @@ def collect(
         modules: that workers import.
         scripts_of: functions that only the driver calls. Their files count, but not the values that they refer to.
         programs: the parameters of those trials that run a user's program.
+        binaries: the files that their real servers run.
 
     Raises:
         UsageError: a protocol exists only in this process.
@@ -159,7 +162,7 @@ def collect(
     _check_names(texts)
     distinct = {tuple(each.get(name) for name in ("bin", "args", "files")): each for each in programs}
     digests = {each.typed: each.digest for each in map(manifest_of, distinct.values())}
-    return Bundle(texts, tuple(protocols), points, tuple(functions), digests)
+    return Bundle(texts, tuple(protocols), points, tuple(functions), digests | digests_of(binaries))
 
 
 def _check_names(texts: dict[Source, bytes]) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 import shlex
 import shutil
+import socket
 import tempfile
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
@@ -74,9 +75,28 @@ def manifest_of(params: Mapping[str, Any]) -> Manifest:
     files = {os.path.relpath(path, root): _hash(path) for path in paths}
     inner, installed = (os.path.relpath(own, root), "") if own else ("", _hash(Path(shutil.which(program) or "")))
     found = Manifest(shlex.join([program, *scripts, *more]), root, files, inner, installed)
-    if _expected.get(found.typed, found.digest) != found.digest:
-        raise UsageError(f"{found.typed} has changed since the first trial: start again, so that all run the same")
+    _check_unchanged(found.typed, found.digest)
     return found
+
+
+def digests_of(binaries: Iterable[str]) -> dict[str, str]:
+    """The digest of each of these files of real servers that can be read. They are not sent to other machines.
+
+    Raises:
+        UsageError: one has changed within :func:`unchanged`.
+    """
+    found = {}
+    for path in sorted(set(binaries)):
+        if os.path.isfile(path) and os.access(path, os.R_OK):
+            name = f"{path} on {socket.gethostname()}"  # another machine may have its own build at that path
+            found[name] = f"{path} {_hash(Path(path))}"  # with the path, or two builds could swap places unnoticed
+            _check_unchanged(name, found[name])
+    return found
+
+
+def _check_unchanged(name: str, digest: str) -> None:
+    if _expected.get(name, digest) != digest:
+        raise UsageError(f"{name} has changed since the first trial: start again, so that all run the same")
 
 
 def _program(typed: str) -> Path | None:

@@ -15,6 +15,7 @@ from ..literal import one_line
 from ..run import run_trial
 from ..trial import Result
 from ..trial.programs import is_program
+from ..trial.promises import NO_SERVER_EXIT
 from ..trial.record import RunRecord, moment
 from .build import RunOptions
 from .command import command_of
@@ -49,9 +50,10 @@ def print_violation(
     """
     for violation in result.violations:
         out.print(Text.assemble((f"{violation.name}: ", "bold red"), violation.reason or "violated"))
-        for line in violation.explanations if violation.name == "node-protocol" else ():  # the end of its stderr
+        quotes_a_log = violation.name in ("node-protocol", NO_SERVER_EXIT)
+        for line in violation.explanations if quotes_a_log else ():
             out.print(Text(line))
-        if result.runtime != "sim" and violation.name != "node-protocol":
+        if result.runtime != "sim" and not quotes_a_log:
             for line in _explanations(violation):
                 out.print(Text(f"  {line}"))
     if result.runtime != "sim" and record is not None:

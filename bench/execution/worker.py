@@ -19,6 +19,7 @@ from ..bundle.contents import Bundle, collect
 from ..bundle.functions import find
 from ..errors import UsageError
 from ..results.evidence import files_of
+from ..run import binaries_of
 from ..runtime import receiving
 from ..stats.assess import failed
 from ..trial import Result, Trial
@@ -46,7 +47,8 @@ def bundle_of(entry: str, trials: Iterable[Trial] = (), scripts_of: Iterable[Cal
     trials = list(trials)
     names = {name for trial in trials for name in (trial.protocol, *trial.measure)}
     programs = (trial.params for trial in trials if is_program(trial.protocol))
-    return collect(names, [measure] if measure else [], [runs.partition(":")[0]], scripts_of, programs)
+    binaries = [] if runs == COMPUTED else [file for trial in trials for file in binaries_of(trial)]
+    return collect(names, [measure] if measure else [], [runs.partition(":")[0]], scripts_of, programs, binaries)
 
 
 def run_one(trial: Trial, entry: str = ENTRY, **keywords: Any) -> Result:

@@ -51,6 +51,7 @@ class Asked(Protocol):
     - ``explains``, what each setting does, by name;
     - ``notes(settings, kind)``, a sentence for each way in which its servers then differ from stock ones;
     - ``failover_s(settings)``, the seconds that default durations must allow for the loss of a leader;
+    - ``binaries()``, the paths of the files that its servers run, whose hashes are part of a trial's identity;
     - ``check(nodes, settings)``, which raises a UsageError for invalid settings, before anything starts;
     - ``kinds(settings)``, the kinds of workload that it serves beside registers, with the models that it promises;
       ``register`` is among them where its settings decide whether it promises less than ``System.promises``, which is
@@ -66,6 +67,8 @@ class Asked(Protocol):
 
     A group may have ``terms()``, the number of terms that have begun so far (None: no member answers). With it a run
     reports how many began without a fault.
+
+    A group may have ``intends_exit(member, code)``, whether a member that has exited by itself was meant to.
 
     A group may have ``holder(number)``, a coroutine function that stands in for ``client`` where the workload is
     ``lock`` (:class:`.locks.holders.Holder`). If its system has ``clock_jumps``, it has the coroutine function

@@ -10,6 +10,8 @@ from typing import Any
 
 from ..checkers import harm as harms
 
+NO_SERVER_EXIT = "no_server_exit"
+"""The check that fails if a real server exits by itself."""
 LIVENESS = frozenset({"liveness", "convergence", "opinions"})
 """Checks of what must come true in time: service after the heal, equal servers, right opinions of who is up."""
 
@@ -41,7 +43,7 @@ def told(safety: int, liveness: int) -> str:
 
 def safety_checked(checks: Iterable[str]) -> bool:
     """Whether any of these checks is about a safety property. That no handler raised an exception is not one."""
-    return not LIVENESS.union(("no_handler_crash", "node-protocol", "availability")).issuperset(checks)
+    return not LIVENESS.union(("no_handler_crash", "node-protocol", NO_SERVER_EXIT, "availability")).issuperset(checks)
 
 
 def caveat(harm: Mapping[str, harms.Harm], reason: str, checks: Iterable[str]) -> str:

@@ -91,7 +91,7 @@ class RunRecord:
         suspected: (real systems) the risks of :mod:`protocols.risks` that only the run itself can tell or suspect.
         discarded: (sim) the values of all writes that the servers undid; None if no invariant tracks them.
         logs: (programs, real systems) the output of each server.
-        cut_short: (programs) why the run ended before its history could be judged; empty if it did not.
+        cut_short: (programs, real systems) why the run ended before its history could be judged; empty if it did not.
         warnings: see :attr:`bench.trial.Result.warnings`.
         failures: for each reason that clients gave, the ns at which operations ended as ``fail`` or ``info``.
         links_busy: for each link with a bandwidth, as ``n1>n2``, the ns that it needs to send what the load gave it.

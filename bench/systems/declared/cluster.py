@@ -17,13 +17,14 @@ from ..processes.environment import as_user
 from ..processes.groups import Processes
 from .description import Contacts, Started, Surroundings
 from .distant import DistantContacts, DistantServers
-from .roles import Member, Role, Secrets
+from .roles import Member, Options, Role, Secrets
 from .settings import LockSettings, Settings
 
 if TYPE_CHECKING:
     from ...checkers.verdict import Verdict
     from ...history import History
     from ..interface import Asked
+    from ..processes.servers import Servers
     from .system import Declared
 
 S = TypeVar("S", bound=Settings)
@@ -55,6 +56,7 @@ class Cluster(Processes, Started, Generic[S]):
         self._links = surroundings.links
         self._disks = surroundings.disks
         self._roles = system.roles(settings, nodes)
+        self._first_options: dict[str, Options] = {}
         self.open()
 
     def open(self) -> None:
@@ -113,7 +115,8 @@ class Cluster(Processes, Started, Generic[S]):
                 starting = [each for each in self.member.values() if any(each.role is role for role in wave)]
                 for member in starting:
                     program = member.role.program
-                    command = as_user(program.user, program.command(member, member.role.options(self, member)))
+                    options = self._first_options[member.name] = member.role.options(self, member)
+                    command = as_user(program.user, program.command(member, options))
                     self.servers.start(member.name, command, program.environment(member))
                     if member.role.in_turn:
                         await self._answering(member)
@@ -240,6 +243,14 @@ class Cluster(Processes, Started, Generic[S]):
         """The events so far."""
         return self.told, self.settled
 
+    def own_servers(self) -> Servers:
+        """The processes of the members."""
+        return self.servers
+
+    def intends_exit(self, member: str, code: int) -> bool:
+        """Whether the system declares this exit as intended."""
+        return self.system.intended_exit(self, self.member[member], code)
+
     def kill(self, member: str) -> None:
         """Send SIGKILL."""
         super().kill(member)
@@ -248,10 +259,23 @@ class Cluster(Processes, Started, Generic[S]):
 
     async def restart(self, member: str) -> None:
         """Start a member again, and let it rejoin."""
-        await asyncio.to_thread(self.servers.again, member)
-        await self._answering(self.member[member])
+        await asyncio.to_thread(self._start_again, self.member[member])
+        try:
+            await self._answering(self.member[member])
+        except HarnessError:
+            code = await asyncio.to_thread(self.servers.code, member)
+            if code is not None and self.intends_exit(member, code):
+                return  # a member that was removed leaves again
+            raise
         if self.system.rejoin is not None:
             await self.system.rejoin(self, self.member[member])
+
+    def _start_again(self, member: Member) -> None:
+        program = member.role.program
+        command = program.restart_command(member, self._first_options.get(member.name, {}))
+        if command is not None:
+            self.servers.set_command(member.name, as_user(program.user, command))
+        self.servers.again(member.name)
 
     def cpu_s(self) -> dict[str, float]:
         """The CPU time of the members, without that of processes which only assist them."""

@@ -24,6 +24,7 @@ if TYPE_CHECKING:
     from ..interface import Asked
     from ..processes.machines import Machines
     from ..processes.namespaces import Namespaces
+    from ..processes.servers import Servers
     from ..proxy.links import Links
 
 S = TypeVar("S", bound=msgspec.Struct)
@@ -145,6 +146,14 @@ class Started(ABC):
         """The output so far of each server, by its name."""
         return {}
 
+    def own_servers(self) -> Servers | None:
+        """The processes of its members; None if they were started in another way, and cannot be watched."""
+        return None
+
+    def intends_exit(self, member: str, code: int) -> bool:
+        """Whether a member that has just exited by itself with this code was meant to."""
+        return False
+
     @abstractmethod
     def kill(self, member: str) -> None:
         """Send SIGKILL."""
@@ -258,6 +267,14 @@ class Description(ABC, Generic[S]):
     @abstractmethod
     def version(self) -> str:
         """The version of what :meth:`start` would start."""
+
+    def version_with(self, settings: S, nodes: int) -> str:
+        """The version with these settings, which may choose another program than the default ones."""
+        return self.version()
+
+    def binaries(self, settings: S, nodes: int) -> Sequence[str]:
+        """The files that its servers run with these settings. Their hashes are part of a trial's identity."""
+        return ()
 
     @abstractmethod
     def layout(self, settings: S, nodes: int) -> Layout:

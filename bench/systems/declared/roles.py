@@ -167,6 +167,10 @@ class Program(ABC):
         """Where its binary is; empty if it is not installed."""
         return found(self.binary) or ""
 
+    def binaries(self) -> Sequence[str]:
+        """The files that make up its build, by default :meth:`path`. If one changes, stored trials are not reused."""
+        return (self.path(),)
+
     def executable(self, member: Member) -> str:
         """How a member's command names the binary: another machine may keep it elsewhere on its own PATH."""
         return self.binary if member.servers.exposed else self.path()
@@ -199,7 +203,11 @@ class Program(ABC):
 
     @abstractmethod
     def command(self, member: Member, options: Options) -> list[str]:
-        """The command that starts a member. It is built once, and run again after each crash."""
+        """The command that starts a member. It is built once, and by default run again after each crash."""
+
+    def restart_command(self, member: Member, options: Options) -> list[str] | None:
+        """The command for a restart if it differs, such as one without a flag to join. It is built for each restart."""
+        return None
 
     def environment(self, member: Member) -> Mapping[str, str]:
         """The environment variables that it needs. Of the user's it gets only a few, such as the PATH."""

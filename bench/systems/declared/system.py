@@ -41,6 +41,8 @@ class Declared(Description[S], Generic[S, C]):
         terms: ``async (cluster)``. The number of terms so far; a run reports how many began without a fault.
         rejoin: ``async (cluster, member)``. Run after each restart, once the member answers.
         killed: ``(cluster, member)``. Run after each SIGKILL.
+        intended_exit: ``(cluster, member, code)``. Whether a member that has exited by itself was meant to, as after
+            its removal. Any other exit ends the trial, which is then invalid.
         jump_clock: ``async (cluster, member, ns)``. Moves a wall clock, and returns whether the member was reached.
         actions: By name, ``async (cluster, member)``. What an operator can do, such as a switchover. Each returns when
             it is done, within a bounded time, or raises ``Refused``.
@@ -61,6 +63,7 @@ class Declared(Description[S], Generic[S, C]):
     terms: Callable[[C], Awaitable[int | None]] | None = None
     rejoin: Callable[[C, Member], Awaitable[None]] | None = None
     killed: Callable[[C, Member], None] | None = None
+    intended_exit: Callable[[C, Member, int], bool] = lambda cluster, member, code: False
     jump_clock: Callable[[C, Member, int], Awaitable[bool]] | None = None
     actions: Mapping[str, Callable[[C, Member], Awaitable[None]]] = field(default_factory=dict)
     durable: Callable[[S], bool] = lambda settings: False
@@ -100,9 +103,17 @@ class Declared(Description[S], Generic[S, C]):
         ]
         return next(filter(None, reasons), None)
 
+    def binaries(self, settings: S, nodes: int) -> Sequence[str]:
+        """The files of the programs of its roles."""
+        return [file for role in self.roles(settings, nodes) for file in role.program.binaries()]
+
     def version(self) -> str:
+        """The version with the default settings."""
+        return self.version_with(self.settings(), self.nodes)
+
+    def version_with(self, settings: S, nodes: int) -> str:
         """The version of its program; if it has several, the title and version of each that is installed."""
-        programs = self.programs(self.settings(), self.nodes)
+        programs = self.programs(settings, nodes)
         if len(programs) == 1:
             return programs[0].version()
         found = [(each.title, version) for each in programs if each.path() and (version := each.version())]

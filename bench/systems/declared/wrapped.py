@@ -13,6 +13,7 @@ from protocols.requests import EXECUTABLE, Cas, Read, Write
 from ...workload.generator import ANOTHER
 from ..interface import Asked, Client, Group, Refused, System
 from ..processes.groups import LocalGroup, check_choices
+from ..processes.servers import Servers
 from .defaults import marked, was_given
 from .description import Capabilities, Contacts, Description, Started, Surroundings
 from .layout import Layout
@@ -118,6 +119,10 @@ class Wrapped(Description[Any]):
         """The adapter's."""
         return self.adapter.version()
 
+    def binaries(self, settings: Any, nodes: int) -> Sequence[str]:
+        """The adapter's, if it names any."""
+        return self.adapter.binaries() if hasattr(self.adapter, "binaries") else ()
+
     def layout(self, settings: Any, nodes: int) -> Layout:
         """Members without roles."""
         return Layout.plain(nodes)
@@ -181,6 +186,15 @@ class WrappedGroup(Started):
     def opinions(self) -> Sequence[tuple[int, str, str, bool]]:
         """The group's beliefs."""
         return getattr(self.group, "beliefs", ())
+
+    def own_servers(self) -> Servers | None:
+        """Those of a :class:`..processes.groups.LocalGroup`."""
+        servers = getattr(self.group, "servers", None)
+        return servers if isinstance(servers, Servers) else None
+
+    def intends_exit(self, member: str, code: int) -> bool:
+        """Whether the group says so."""
+        return hasattr(self.group, "intends_exit") and self.group.intends_exit(member, code)
 
     def kill(self, member: str) -> None:
         """Send SIGKILL."""

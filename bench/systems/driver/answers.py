@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import Any
 
 from protocols.node import Fail, Info, Ok, Outcome
@@ -14,6 +15,9 @@ async def answer(client: Asked, request: Any) -> Outcome:
     try:
         return Ok(await client.ask(request))
     except Refused as error:
-        return Fail(str(error))
+        outcome: Outcome = Fail(str(error))
     except Unsure as error:
-        return Info(str(error))
+        outcome = Info(str(error))
+    # A client may fail without waiting for anything. In a closed loop it would then hold up the links and the faults.
+    await asyncio.sleep(0)
+    return outcome

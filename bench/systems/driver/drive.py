@@ -15,7 +15,7 @@ from numpy.typing import NDArray
 
 from ...checkers.judging import Options, judge
 from ...checkers.verdict import Verdict
-from ...errors import UsageError
+from ...errors import HarnessError, UsageError
 from ...faults.spec import AnyFault, Crash, Pause
 from ...history.history import CAS, FAIL, FUNCTIONS, NEVER, NIL, OK, READ
 from ...history.operations import MISSING, Operation
@@ -113,7 +113,7 @@ async def drive(
     Raises:
         UsageError: the workload is not one of reads, writes and compare-and-set in a closed loop, or a fault is not a
             crash or pause of a member, ``leader``, ``follower`` or ``random``.
-        HarnessError: the system did not start.
+        HarnessError: the system did not start, or a server exited by itself or did not restart.
     """
     from ...trial import Trial
     from ...trial.params import build_configs
@@ -139,7 +139,11 @@ async def drive(
     )
     family = family_of(system)
     config = build_configs(family, trial.params, nodes)[0]
-    return _driven(await asyncio.to_thread(run_system, trial, system, family, config), duration_s)
+    record = await asyncio.to_thread(run_system, trial, system, family, config)
+    if record.cut_short:  # the outcome has no place for that, and would pass for that of a whole load
+        log = (line for verdict in record.verdicts for line in verdict.explanations)
+        raise HarnessError("\n".join((f"the load on {system.name} is incomplete: {record.cut_short}", *log)))
+    return _driven(record, duration_s)
 
 
 def check_fault(fault: AnyFault, nodes: int) -> Crash | Pause:

@@ -126,9 +126,13 @@ class Injector:
         else:
             await (self._hinder(fault) if isinstance(fault, LinkFault) else self._hit(fault))
 
-    async def heal(self) -> None:
-        """Undo every fault, and prevent new ones: one may still be looking for its target."""
+    def stop(self) -> None:
+        """Prevent new faults: one may still be looking for its target."""
         self._over = True
+
+    async def heal(self) -> None:
+        """Undo every fault, and prevent new ones."""
+        self.stop()
         hindering = list(self._troubles)
         self._troubles.clear()
         await self._impose()

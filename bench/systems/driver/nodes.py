@@ -9,11 +9,13 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from protocols.node import Fail, Outcome
 
+from ...errors import HarnessError
 from ..clients.short_path import ShortPath
 from ..declared.description import Started
 from ..interface import Asked
 from ..locks.holders import Holder, Locking
 from .answers import answer
+from .exits import Stopped
 
 if TYPE_CHECKING:
     from ...runtime.ray.node.generator import Generator
@@ -34,7 +36,12 @@ class Member:
 
     async def kill(self) -> None:
         """SIGKILL."""
-        await asyncio.to_thread(self._group.kill, self._name)
+        await asyncio.to_thread(self._kill)
+
+    def _kill(self) -> None:
+        if (servers := self._group.own_servers()) is not None:
+            servers.expect_exit(self._name)  # a system may have its own way to kill a member
+        self._group.kill(self._name)
 
     async def pause(self) -> None:
         """SIGSTOP."""
@@ -50,8 +57,15 @@ class Member:
         return min((now() - age for age in ages if age is not None), default=None)
 
     async def restart(self) -> None:
-        """Start it on what is left of its data."""
-        await self._group.restart(self._name)
+        """Start it on what is left of its data.
+
+        Raises:
+            Stopped: it does not serve again.
+        """
+        try:
+            await self._group.restart(self._name)
+        except HarnessError as error:
+            raise Stopped(f"it ended when the restart of {self._name} failed: {error}") from None
 
 
 class Home(Protocol):

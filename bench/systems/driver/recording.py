@@ -9,9 +9,10 @@ import msgspec
 
 from protocols.risks import FAILOVER, POWER_LOSS
 
+from ...checkers.verdict import Verdict
 from ...faults.load import with_load_changes
 from ...faults.spec import FaultRecord
-from ...history import OK, HistoryBuilder
+from ...history import OK, History, HistoryBuilder
 from ...history.details import unpacked
 from ...history.emitted import Emitted, described
 from ...metrics.waits import writes_back
@@ -22,55 +23,44 @@ from ...runtime.ray.orders import LoadReport
 from ...trial import Bias, NodeCost
 from ...trial.record import KILLS, RunRecord
 from ...workload.preload import without_preload
-from ..declared.description import Description
 from .beliefs import note
 
 if TYPE_CHECKING:
-    from ..processes.machines import Machines
     from .run import SystemRun
 
 
-def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Mapping[str, float]) -> RunRecord:
-    """The record of a trial that is over.
-
-    Args:
-        run: the trial.
-        loads: the reports of its generators.
-        dead: why the system is not live; empty if it is.
-        cpu_s: CPU time of each server during the load.
-    """
-    run_end = run.now()
+def record_of(run: SystemRun, loads: Sequence[LoadReport]) -> RunRecord:
+    """The record of a trial that is over, from the reports of its generators."""
+    run_end = max(1, run.now())
+    load_end = min(run_end, run.trial.duration)
     load, builder = whole_load(loads), HistoryBuilder()
     for each in loads:
         for name, column in each.columns.items():
             builder.columns[name].frombytes(column)
     builder.details = {number: told for each in loads for number, told in unpacked(each.details).items()} or None
     history = builder.build()
-    faults = with_load_changes(run.injector.results(), run.trial.faults, run.trial.duration)
-    back, needless = writes_back(history, faults, run.trial.duration), run.observer.needless_terms
+    faults = with_load_changes(run.injector.results(), run.trial.faults, load_end)
+    back, needless = writes_back(history, faults, load_end), run.observer.needless_terms
     early = run.observer.terms_before_crash
     died = {name for fault in faults if fault.kind in KILLS for name in fault.targets}
     told, settled = run.group.events()
     record = RunRecord(
         history=history,
         faults=faults,
-        verdicts=[
-            liveness_verdict(run.trial, dead),
-            *run.audited,
-            *run.group.judged(history, run.trial.duration),
-        ],
+        verdicts=_verdicts(run, history),
+        cut_short=run.cut_short,
         leaders=run.observer.leaders,
         suspected=_risks(run, faults),
         offered=load.offered,
         shed=load.shed,
         failures=load.failures,
-        load_end=run.trial.duration,
+        load_end=load_end,
         run_end=run_end,
         rested=settled,
         bound_by_generator=bound_by_generator(load),
         bias=_bias(run, load, tuple(each.cpu for each in loads)),
         costs=_costs(
-            {name: spent for name, spent in cpu_s.items() if name not in died},
+            {name: spent for name, spent in run.cpu_s.items() if name not in died},
             run.trial.duration / 1e9,
             int((without_preload(history).outcome == OK).sum()),
         ),
@@ -81,6 +71,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
             **({} if needless is None else {"system.needless_terms": float(needless)}),
             **({} if early is None else {"system.terms_before_crash": float(early)}),
         },
+        links_busy=run.links_busy,
         workers=run.workers,
         warnings=run.warnings,
         logs=run.group.logs(),
@@ -88,6 +79,17 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport], dead: str, cpu_s: Map
     )
     note(record, run.group.opinions(), run.started, run.quiet, run.trial.nodes)
     return record
+
+
+def _verdicts(run: SystemRun, history: History) -> list[Verdict]:
+    if run.cut_short:  # the others rely on the heal and on the final read
+        return run.exits.verdicts()
+    return [
+        *run.exits.verdicts(),
+        liveness_verdict(run.trial, run.dead),
+        *run.audited,
+        *run.group.judged(history, run.trial.duration),
+    ]
 
 
 def _bias(run: SystemRun, load: LoadReport, cpus: tuple[float, ...]) -> Bias:
@@ -122,10 +124,11 @@ def _costs(cpu_s: Mapping[str, float], length_s: float, done: int) -> dict[str, 
     }
 
 
-def whereabouts(system: Description[Any], machines: Machines | None) -> list[dict[str, Any]]:
+def whereabouts(run: SystemRun) -> list[dict[str, Any]]:
     """The system's version, and the machine of each member if there were several."""
+    system, machines = run.system, run.machines
     if machines is None:
-        return [{"system": f"{system.name} {system.version()}"}]
+        return [{"system": f"{system.name} {system.version_with(run.settings, run.trial.nodes)}"}]
     there = machines.where
     return [
         {"system": f"{system.name} {version}", "nodes": node, "machine": there[node].ip, "ray_node": there[node].node}

@@ -47,6 +47,7 @@ from ..processes.namespaces import Namespaces
 from ..proxy.packets import Relay
 from .beliefs import all_trusted
 from .between import between, check_fault, proxy, round_trip_s
+from .exits import Exits, Stopped
 from .faults import Injector
 from .generators import Remote, why_one
 from .interrupts import interruptible
@@ -125,6 +126,10 @@ class SystemRun:
         self._others: list[Remote] = []
         self.started = 0
         self.quiet: list[tuple[int, int, bool]] = []  # see :func:`.beliefs.note`
+        self.cut_short = ""  # why the trial ended early
+        self.dead = ""  # why the system is not live
+        self.cpu_s: dict[str, float] = {}  # of each server during the load
+        self.links_busy: dict[str, int] = {}
         self.audited: Sequence[Verdict] = ()
         self.hosts: tuple[MachineBias, ...] = ()  # only on a cluster
         self._tasks: set[asyncio.Task[None]] = set()
@@ -135,7 +140,7 @@ class SystemRun:
 
         Raises:
             UsageError: a setting cannot be.
-            HarnessError: a server did not start, or did not restart.
+            HarnessError: a server did not start.
         """
         began = time.monotonic()
         allow_open_files()
@@ -149,7 +154,8 @@ class SystemRun:
             surroundings = self._surroundings(network)
             self.group: Started = self._wait(self.system.start(self._given(), self.trial.nodes, surroundings))
             try:
-                self.workers = whereabouts(self.system, self.machines)
+                self.workers = self._in_thread(partial(whereabouts, self))
+                self.exits = Exits(self.group)
                 self.observer = Observer(self.group, self.now, self.layout.shards)
                 record = self._load()
             finally:
@@ -192,6 +198,10 @@ class SystemRun:
     def _wait(self, coroutine: Coroutine[Any, Any, T]) -> T:
         return interruptible(self._loop, coroutine)
 
+    def _in_thread(self, work: Callable[[], T]) -> T:
+        """Do blocking work while the loop runs, because the links stand still whenever it does not."""
+        return self._wait(asyncio.to_thread(work))
+
     def now(self) -> int:
         """ns since the load began."""
         return monotonic_ns() - self.started
@@ -221,41 +231,8 @@ class SystemRun:
                 saver = Saver(self._history, self.generator, self.say, details=details, others=self._others)
                 self.go(saver.follow())
             self.injector = Injector(self, [*connections, *(each for other in self._others for each in other.clients)])
-            if trial.workload.preloaded:
-                self.say(f"preloading {trial.workload.keys:,} keys")
-                preload(self, trial, self.family)
-            self._wait(self.observer.begin())
-            if self._disks:  # initdb and configuration files are not what a power loss should take
-                self._wait(asyncio.to_thread(self.group.sync))
-            self._wait(self.injector.prepare())
-            if self.machines is not None:
-                self.machines.begin_load()
-            before, links_before = self.group.cpu_s(), self._links_busy()
-            early = max([0, *(self.injector.notice(fault) - fault.at for fault in self.faults)])
-            self.started = monotonic_ns() + LEAD + early
-            if self.links is not None:
-                self.links.begin(self.started, trial.duration)
-            self.generator.start(self.started)
-            self._wait(self._of_others("start", self.started))
-            self.go(self.observer.watch())
-            for fault in self.faults:
-                begins = self.started + fault.at - self.injector.notice(fault)
-                self._alarm.at(begins, lambda fault=fault: self.go(self.injector.fire(fault)))
-            self.say(f"load, {trial.duration / 1e9:g} s")
-            self.rest(trial.duration + LEAD + early)
-            self._wait(self.observer.end_calm())
-            after, links_busy = self.group.cpu_s(), self._links_busy() - links_before
-            if self.machines is not None:
-                generators = [f"g{part.number + 1}" for part in self._parts]
-                self.hosts = self._wait(asyncio.to_thread(self.machines.end_load, generators))
-            self.say("liveness")
-            dead = liveness(self, trial, self.family, self.settings)
-            self.audited = self._wait(self.group.audit())
-            loads = [self.generator.report(), *self._wait(self._of_others("report"))]
-            cpu_s = {name: after[name] - before[name] for name in before if name in after}
-            record = record_of(self, loads, dead, cpu_s)
-            record.links_busy = dict(links_busy)
-            return record
+            self._run_phases()
+            return record_of(self, [self.generator.report(), *self._wait(self._of_others("report"))])
         finally:
             for other in self._others:
                 other.close()
@@ -263,6 +240,60 @@ class SystemRun:
                 saver.close()
             for connection in connections:
                 self._wait(connection.close())
+
+    def _run_phases(self) -> None:
+        """Run the load and the liveness phase, or as much of them as the servers survive."""
+        self.go(self.exits.watch())
+        try:
+            self._prepare_load()
+            self._measure()
+            self.say("liveness")
+            self.dead = liveness(self, self.trial, self.family, self.settings)
+            self.audited = self._wait(self.group.audit())
+        except Exception as error:
+            self.injector.stop()
+            self._wait(self.exits.look())  # a client or an audit may be the first to miss a server
+            if not self.exits.unintended and not isinstance(error, Stopped):
+                raise
+            self.cut_short = self.exits.ending() or str(error)
+            self.started = self.started or monotonic_ns()
+        else:
+            self._wait(self.exits.look())
+
+    def _prepare_load(self) -> None:
+        if self.trial.workload.preloaded:
+            self.say(f"preloading {self.trial.workload.keys:,} keys")
+            preload(self, self.trial, self.family)
+        self._wait(self.observer.begin())
+        if self._disks:  # initdb and configuration files are not what a power loss should take
+            self._in_thread(self.group.sync)
+        self._wait(self.injector.prepare())
+
+    def _measure(self) -> None:
+        """Run the load with its faults."""
+        duration = self.trial.duration
+        if self.machines is not None:
+            self._in_thread(self.machines.begin_load)
+        before, links_before = self._in_thread(self.group.cpu_s), self._links_busy()
+        early = max([0, *(self.injector.notice(fault) - fault.at for fault in self.faults)])
+        self.started = monotonic_ns() + LEAD + early
+        if self.links is not None:
+            self.links.begin(self.started, duration)
+        self.generator.start(self.started)
+        self._wait(self._of_others("start", self.started))
+        self.go(self.observer.watch())
+        for fault in self.faults:
+            begins = self.started + fault.at - self.injector.notice(fault)
+            self._alarm.at(begins, lambda fault=fault: self.go(self.injector.fire(fault)))
+        self.say(f"load, {duration / 1e9:g} s")
+        self.rest(duration + LEAD + early)
+        self._wait(self.observer.end_calm())
+        self.links_busy = dict(self._links_busy() - links_before)
+        after = self._in_thread(self.group.cpu_s)
+        self.cpu_s = {name: after[name] - before[name] for name in before if name in after}
+        if self.machines is not None:
+            generators = [f"g{part.number + 1}" for part in self._parts]
+            self.hosts = self._in_thread(partial(self.machines.end_load, generators))
 
     def _links_busy(self) -> Counter[str]:
         return Counter() if self.links is None else self.links.busy()

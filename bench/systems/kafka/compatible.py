@@ -68,6 +68,10 @@ class KafkaLike:
             return "Kafka's client confluent-kafka is not installed: pip install confluent-kafka"
         return None if self.program() else f"{self.name} is not installed: {self.install}"
 
+    def binaries(self) -> list[str]:
+        """See :class:`..interface.Asked`."""
+        return [self.program()]
+
     def version(self) -> str:
         """See :class:`..interface.System`."""
         told = subprocess.run([self.program(), self.version_flag], capture_output=True, text=True, check=True)

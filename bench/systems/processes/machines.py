@@ -21,7 +21,7 @@ from ...runtime.ray.workers.calls import first_line
 from ...runtime.ray.workers.shipping import Place, pinned, spread
 from ...trial import MachineBias
 from .keeper import Keeper
-from .servers import Servers
+from .servers import Exit, Servers
 from .timed import DUE, TimedCalls
 
 CREATE_S = 60.0
@@ -239,6 +239,10 @@ class Scattered(Servers):
         self._ask(name, "start", name, command, environment)
         self._alive.add(name)
 
+    def set_command(self, name: str, command: Sequence[str]) -> None:
+        """Replace its command there."""
+        self._ask(name, "set_command", name, command)
+
     def again(self, name: str) -> None:
         """Start it again there."""
         if self._timed is not None and (due := DUE.get()):
@@ -261,6 +265,13 @@ class Scattered(Servers):
         """Its exit code."""
         code: int | None = self._ask(name, "code", name)
         return code
+
+    def exits(self) -> list[Exit]:
+        """Those of all machines."""
+        return [ended for each in self.of_all("do", "exits") for ended in each]
+
+    def expect_exit(self, name: str) -> None:
+        """Do nothing. Its machine notes that with the signal, which a further call would delay."""
 
     def signal(self, name: str, number: Signals) -> None:
         """Send it a signal."""

@@ -147,3 +147,7 @@ class EnclosedServers(Servers):
     def start(self, name: str, command: Sequence[str], environment: Mapping[str, str] | None = None) -> None:
         """See :class:`.servers.Servers`."""
         super().start(name, [*self._namespaces.enter(name), *command], environment)
+
+    def set_command(self, name: str, command: Sequence[str]) -> None:
+        """See :class:`.servers.Servers`."""
+        super().set_command(name, [*self._namespaces.enter(name), *command])

@@ -15,13 +15,14 @@ import signal
 import subprocess
 import tempfile
 import time
+from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from signal import Signals
 from threading import RLock
 from types import TracebackType
-from typing import Any
+from typing import Any, NamedTuple
 
 import psutil
 
@@ -40,12 +41,30 @@ START_S = 30.0
 """Seconds after which a member that does not serve never will."""
 STOP_S = 1.0
 """Seconds that a member may take to stop cleanly."""
+ENDING = (signal.SIGKILL, signal.SIGTERM, signal.SIGINT, signal.SIGQUIT)
+"""The signals that ask a member to end."""
 TAIL = 6
 """Lines of a log that are shown in messages."""
 LOG_BYTES = 1_000_000
 """How much of the end of each log a trial keeps."""
 REQUEST_TIMEOUT = "how long a client waits for an answer; at most a fifth of the load, where nothing is said"
 """What the setting ``request_timeout_s``, which all systems have, does."""
+
+
+class Exit(NamedTuple):
+    """The end of a process that nobody had asked to end.
+
+    Attributes:
+        name: of its member.
+        code: its exit code, or the negated number of the signal that killed it.
+        start: 1 for the member's first process, 2 for that of its first restart, and so on.
+        tail: the last lines of its log.
+    """
+
+    name: str
+    code: int
+    start: int
+    tail: str
 
 
 class Servers:
@@ -80,6 +99,9 @@ class Servers:
         self._commands: dict[str, tuple[list[str], dict[str, str]]] = {}
         self._running: dict[str, subprocess.Popen[bytes]] = {}
         self._signalled: dict[str, int] = {}  # when the last signal took effect
+        self._starts: Counter[str] = Counter()
+        self._should_run: set[str] = set()
+        self._exits: list[Exit] = []
         self._disks: dict[str, Disk] = {}
         self._lock = RLock()  # threads start and signal them; none may start while or after all are ended
 
@@ -167,12 +189,17 @@ class Servers:
         self._commands[name] = (list(command), dict(environment or {}))
         self.again(name)
 
+    def set_command(self, name: str, command: Sequence[str]) -> None:
+        """Replace the command of a member's further starts."""
+        self._commands[name] = (list(command), self._commands[name][1])
+
     def again(self, name: str) -> None:
-        """Start a member that is not running with the command it was first started with."""
+        """Start a member that is not running, with the command that it was last given."""
         command, environment = self._commands[name]
         if self.alive(name):
             raise HarnessError(f"{self.what} {name} is running already")
         with self._lock, self.log(name).open("ab") as log:
+            self._note_exit(name)
             try:
                 process = subprocess.Popen(
                     command,
@@ -186,6 +213,8 @@ class Servers:
             except OSError as error:
                 raise HarnessError(f"{self.what} {name} cannot be started: {command[0]}: {error.strerror}") from None
             self._running[name] = process
+            self._starts[name] += 1
+            self._should_run.add(name)
             self._janitor.tell(f"process {process.pid}")
 
     def _environment(self, more: Mapping[str, str]) -> dict[str, str]:
@@ -240,6 +269,24 @@ class Servers:
         """The exit code of a member's latest process; None while it runs."""
         return self._running[name].poll()
 
+    def exits(self) -> list[Exit]:
+        """The processes that have ended by themselves so far, also those of members that run again."""
+        with self._lock:
+            for name in self._running:
+                self._note_exit(name)
+            return list(self._exits)
+
+    def expect_exit(self, name: str) -> None:
+        """Note that a member is about to be ended on purpose. If it has exited already, that still counts."""
+        with self._lock:
+            self._note_exit(name)
+            self._should_run.discard(name)
+
+    def _note_exit(self, name: str) -> None:
+        if name in self._should_run and (code := self.code(name)) is not None:
+            self._should_run.remove(name)
+            self._exits.append(Exit(name, code, self._starts[name], self.tail(name)))
+
     async def ready(self, name: str, serves: Callable[[], Awaitable[bool]], within_s: float = START_S) -> None:
         """Wait until a member serves.
 
@@ -262,6 +309,8 @@ class Servers:
         """Stop, continue or kill a member and its children; returns once it is stopped or dead."""
         with self._lock:
             process = self._running[name]
+            if number in ENDING:
+                self.expect_exit(name)
             if process.poll() is None:
                 if number is not signal.SIGCONT:  # a stopped process makes no more children
                     process.send_signal(signal.SIGSTOP)
@@ -285,6 +334,7 @@ class Servers:
     def stop(self, name: str, number: Signals) -> None:
         """End a member by the signal that lets it clean up, and by SIGKILL if that takes too long."""
         if self.alive(name):
+            self.expect_exit(name)
             if number is not signal.SIGKILL:
                 self.signal(name, signal.SIGCONT)
                 self._running[name].send_signal(number)

@@ -91,6 +91,11 @@ class JavaProgram(Program):
             return f"{self.title} needs Java {wanted}, and this machine has {has}: install it, or set JAVA_HOME"
         return super().missing()
 
+    def binaries(self) -> list[str]:
+        """Its main jar."""
+        jars = self.jars()
+        return [str(each) for each in jars.glob("*.jar") if re.fullmatch(self.jar, each.name)] if jars else []
+
     def version(self) -> str:
         """From the name of its main jar."""
         jars = self.jars()

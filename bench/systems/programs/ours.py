@@ -24,6 +24,10 @@ class Ours(Program):
         """See :class:`..declared.roles.Program`, here and below."""
         return sys.executable
 
+    def binaries(self) -> list[str]:
+        """Nothing: the code version covers this package already."""
+        return []
+
     def environment(self, member: Member) -> Mapping[str, str]:
         """Where this package is."""
         return {"PYTHONPATH": os.pathsep.join(filter(None, [str(ROOT), os.environ.get("PYTHONPATH")]))}

@@ -127,6 +127,10 @@ class ZooKeeper:
             return "Java is not installed, in which ZooKeeper runs: install Debian's package default-jre-headless"
         return None
 
+    def binaries(self) -> list[str]:
+        """See :class:`..interface.Asked`."""
+        return [str(JAR)]
+
     def version(self) -> str:
         """See :class:`..interface.System`."""
         with zipfile.ZipFile(JAR) as jar:
