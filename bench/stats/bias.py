@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import NamedTuple
 
+from ..metrics.sustained import lacked_clients as lacked_clients
 from ..trial import Bias, MachineBias, NodeCost, Projection, Result
 from ..trial.harness import GENERATOR_BUSY
 from ..units import plural, were
