@@ -27,8 +27,6 @@ ALWAYS = "--param persistence=always"
 MONGODB = "--param election_timeout_s=2 --param heartbeat_timeout_s=1"
 CONCERNS = ("--param read_concern=local", "--param read_concern=linearizable")
 CONSUL = "--param raft_multiplier=1 --param lock_ttl_s=1 --param lock_delay_s=1"
-LINKS = "--nemesis crash,pause,partition,slow-link,lossy-link"
-"""A plain nemesis leaves out the faults that need network namespaces."""
 MYSQL = "--param group_replication_member_expel_timeout_s=0 --duration 14 --fault 'isolate leader at 1s for 10s'"
 PATRONI = (
     "--param synchronous_mode_strict=true --param ttl_s=20 --param loop_wait_s=2 --param retry_timeout_s=3 "
@@ -48,7 +46,7 @@ STRONGEST = {
         for each in (f"{PAXOS} --param paxos_variant=v1", f"{PAXOS} --param paxos_variant=v2", PLAIN)
     ),
     "apache-kafka": (KAFKA,),
-    "consul": tuple(f"{CONSUL} {LINKS} {load}" for load in (LOADS[0], f"--param reads=consistent {LOADS[0]}", LOCK)),
+    "consul": tuple(f"{CONSUL} {load}" for load in (LOADS[0], f"--param reads=consistent {LOADS[0]}", LOCK)),
     "consul-gossip": ("--rate 20 --nodes 4 --fault 'crash n4 at 200ms for 9s'",),
     "etcd": (LOADS[0], LOCK),
     "kafka-groups": ("--rate 20 --param session_timeout_s=6 --param group_protocol=both --nodes 5",),

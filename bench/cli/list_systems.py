@@ -101,10 +101,10 @@ def _system(name: str) -> None:
         _how_to_install([name])
     links = "partitions, slow and lossy links; latency"
     faults = "crashes, pauses" + ", clock jumps" * system.clock_jumps
-    if "partition" in common_faults([system]):
-        faults += f", {links}"
-    elif system.capabilities.packet_links:
+    if system.capabilities.packet_links and not system.capabilities.member_links and system.nodes > 1:
         faults += f", {links} (in network namespaces)"
+    elif "partition" in common_faults([system]):
+        faults += f", {links}"
     elif system.capabilities.client_links:
         faults += f"; only between clients and servers {links}"
     family, defaults = family_of(system), system.settings()

@@ -292,10 +292,13 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
     if result.bias is not None:
         bias = result.bias
         late = f"late p99 {duration(bias.generator_lateness_p99_s)}, its " if result.spec.workload.rate else ""
+        timed = f"timers late p99 {duration(bias.timer_lateness_p99_s)}"
+        if bias.link_lateness_max_s:
+            timed = f"links late p99 {duration(bias.link_lateness_p99_s)}"
         yield (
             "bias",
             f"generator {late}CPU {bias.generator_cpu:.0%}, {bias.shed} shed, "
-            f"timers late p99 {duration(bias.timer_lateness_p99_s)}, steal {bias.steal:.1%}"
+            f"{timed}, steal {bias.steal:.1%}"
             + (f", recording messages {bias.recording_cpu:.1%} of a core" if bias.recording_cpu else ""),
         )
     if looks := _doubts(result):

@@ -16,6 +16,8 @@ LATE_SHARE = 0.1
 """Share of the median response time by which operations may be sent late."""
 STEAL = 0.02
 TIMER_S = 0.005
+STALL_S = 0.1
+"""A single stall of the links that is so long can depose a leader, however long the trial is."""
 PAUSE_S = 0.01
 PAUSED = 0.01
 """Share of the load that may go into garbage collection."""
@@ -76,6 +78,8 @@ def _of_bias(result: Result, bias: Bias) -> Iterator[Doubt]:
         yield Doubt(
             "timer_lateness_p99_s", f"1% of the timers were at least {bias.timer_lateness_p99_s * 1e3:.1f} ms late"
         )
+    if bias.link_lateness_p99_s > TIMER_S or bias.link_lateness_max_s > STALL_S:
+        yield Doubt("link_lateness", f"the links were up to {bias.link_lateness_max_s * 1e3:.0f} ms late")
 
 
 def _of_machines(result: Result, bias: Bias) -> Iterator[Doubt]:

@@ -42,6 +42,7 @@ def columns(result: Result) -> dict[str, float]:
 def _of_processes(result: Result, bias: Bias) -> Iterator[Delay]:
     late = bias.generator_lateness_p50_s, bias.generator_lateness_p99_s, bias.generator_lateness_max_s
     yield Delay("requests sent late", *late)
+    yield Delay("late links", bias.link_lateness_p50_s, bias.link_lateness_p99_s, bias.link_lateness_max_s)
     yield Delay("garbage collection", 0.0, 0.0, bias.gc_pause_max_s)
     # A fault that stops a node, or the node's own work, makes its timers late too. That is the system's behaviour.
     stopped = any(fault.kind in STOPPING for fault in result.faults)

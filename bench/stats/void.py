@@ -72,6 +72,8 @@ def why_void(
     """
     if record.cut_short:
         return Void(record.cut_short)
+    if record.bypassed:
+        return Void(record.bypassed)
     if is_program(trial.protocol) and not settings_of(trial).failover:  # Maelstrom's rule: its tutorials ask for little
         nothing = vacuous(record.history, family, trial.workload)
         return Void(nothing) if nothing and not _only_reads(record.history) else None

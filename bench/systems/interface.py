@@ -61,6 +61,7 @@ class Asked(Protocol):
     - ``links``, initially None. If a trial needs a proxy between members, it is set to one
       (:class:`.proxy.links.Links`): members then advertise the ports that it opens, and can be partitioned;
     - ``no_links``, instead of it: why nothing can be put between members, as "whose gossip goes over UDP";
+    - ``independent_members``, true if its members never talk to each other, so that this proxy carries nothing;
     - ``front``, initially None. If a trial delays clients or cuts them off, it is set to such a proxy, and the system
       passes it on to :class:`.processes.servers.LocalGroup`. Each client then connects at the address that
       ``LocalGroup.way`` returns; one whose library connects by itself, at that of ``front.door``.

@@ -201,6 +201,8 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
             for the one that it answers or that answers it, as in the rate of the null protocol.
         multithreaded: whether each server can keep several cores busy, as most real servers can.
         one_generator: why the load of this real system cannot have several generators; empty if it can.
+        link_lateness_p50_s, link_lateness_p99_s, link_lateness_max_s: the delay that the driver added to the links of
+            real servers, from the moment they were ready to the end of the load; 0 if it carried no link.
     """
 
     generator_lateness_p50_s: float = 0.0
@@ -223,6 +225,9 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
     busiest_messages_s: float = 0.0
     multithreaded: bool = False
     one_generator: str = ""
+    link_lateness_p50_s: float = 0.0
+    link_lateness_p99_s: float = 0.0
+    link_lateness_max_s: float = 0.0
 
 
 class Cpus(msgspec.Struct, frozen=True, kw_only=True):

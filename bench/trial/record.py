@@ -92,6 +92,7 @@ class RunRecord:
         discarded: (sim) the values of all writes that the servers undid; None if no invariant tracks them.
         logs: (programs, real systems) the output of each server.
         cut_short: (programs, real systems) why the run ended before its history could be judged; empty if it did not.
+        bypassed: (real systems) why delays and cuts missed the traffic between members; empty if they did not.
         warnings: see :attr:`bench.trial.Result.warnings`.
         failures: for each reason that clients gave, the ns at which operations ended as ``fail`` or ``info``.
         links_busy: for each link with a bandwidth, as ``n1>n2``, the ns that it needs to send what the load gave it.
@@ -139,6 +140,7 @@ class RunRecord:
     recording: Recording | None = None
     positions: list[tuple[int, str, int]] = field(default_factory=list)
     links_busy: dict[str, int] = field(default_factory=dict)
+    bypassed: str = ""
 
 
 QUIET = 500_000_000

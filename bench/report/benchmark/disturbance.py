@@ -16,6 +16,7 @@ from .. import model
 
 CAUSES = {
     "timer_lateness_p99_s": "late timers",
+    "link_lateness": "late links",
     "generator_lateness_p99_s": "requests sent late",
     "generator_cpu": "a saturated load generator",
     "harness_bound": "the message rate of the harness",

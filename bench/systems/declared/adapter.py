@@ -87,6 +87,7 @@ def adapter_of(declared: Declared[Any, Any]) -> type[Adapter]:
         "nodes": declared.nodes,
         "kind": declared.kind,
         "requests": declared.requests,
+        "independent_members": can.independent_members,
         "values": declared.values,
         "defaults": msgspec.structs.asdict(declared.settings()),
         "choices": declared.choices,

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 import msgspec
@@ -16,6 +16,7 @@ import msgspec
 from protocols.requests import Cas, Read, Write
 from protocols.risks import Happened, Promise
 
+from ...errors import UsageError
 from .layout import Layout
 
 if TYPE_CHECKING:
@@ -48,6 +49,8 @@ class Capabilities:
         power_loss: Each member keeps all its data in its data folder, which can then be a disk that loses power.
         generators: Clients need nothing of the cluster but its settings and the members' addresses, ports and secrets,
             so other processes can drive some of them (``--generators``). They do not see which members are alive.
+        independent_members: Members never talk to each other, as Redlock's do not. Without it, a trial that delays or
+            cuts their links is void if no traffic crossed them.
     """
 
     member_links: bool = False
@@ -58,6 +61,7 @@ class Capabilities:
     own_addresses: bool = False
     power_loss: bool = False
     generators: bool = False
+    independent_members: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -211,8 +215,8 @@ class Description(ABC, Generic[S]):
             :class:`protocols.risks.Promise`; None if ``kinds`` and ``allows`` say all.
         notes: For some settings and a kind of workload, each way in which the servers then differ from stock ones.
             ``bench run`` prints them before it starts.
-        failover_s: The longest time that it should take to recover after its leader is lost. Default durations
-            are at least long enough for it.
+        failover_s: A function of the settings, such as ``lambda settings: 5.0``. The longest time that it should take
+            to recover after its leader is lost. Default durations are at least long enough for it.
         blocked_s: For some settings and a kind of workload, the time for which a fault can block clients after any
             failover, as the lock of a dead holder does. The default time for liveness covers it.
         settles: For a system that serves ``membership``: the seconds until so many members agree on who is up.
@@ -244,6 +248,14 @@ class Description(ABC, Generic[S]):
     background: tuple[str, ...] = ()
     values: Literal["bytes", "numbers", "unknown"] = "unknown"
     single_threaded: bool = False
+
+    def __post_init__(self) -> None:
+        for field in fields(self):
+            value = getattr(self, field.name)
+            left_out = value is None and field.default is None
+            if str(field.type).startswith("Callable") and not callable(value) and not left_out:
+                example = f", such as lambda settings: {value!r}" * str(field.type).startswith("Callable[[S],")
+                raise UsageError(f"{field.name} {value!r} of {self.name} is invalid: it must be a function{example}")
 
     @property
     @abstractmethod

@@ -15,6 +15,8 @@ T = TypeVar("T")
 M = TypeVar("M")
 M_co = TypeVar("M_co", covariant=True)
 Where = Literal["primary", "replica", "any"]
+CLOSED = "the connection was closed"
+"""Replaces uvloop's text, which differs for each connection, so that such failures are counted together."""
 REDIRECTS = 3
 """The largest number of redirects that one request follows."""
 
@@ -38,6 +40,11 @@ class Rule(NamedTuple):
 
 COMMON = (Rule(Refused, "fail"), Rule((Unsure, OSError), "info"))
 """The last rules of every table. ``OSError`` includes ``TimeoutError``."""
+
+
+def on_closed_connection(error: Exception) -> bool:
+    """Whether this is uvloop's error for the use of a closed connection, where asyncio would raise an ``OSError``."""
+    return isinstance(error, RuntimeError) and str(error).endswith("the handler is closed")
 
 
 @dataclass(frozen=True)
@@ -64,7 +71,7 @@ class Errors:
                     return rule, None
                 if found := re.match(rule.code, self.code(error)):
                     return rule, int(found[1]) if rule.outcome == "redirect" else None
-        return None
+        return (Rule(RuntimeError, "info"), None) if on_closed_connection(error) else None
 
 
 class Members(Protocol[M_co]):
@@ -171,7 +178,7 @@ class Router(Generic[M]):
             self.turn = turn + 1  # once, also if several requests fail together
             self._primaries.pop(shard, None)
         outcome = Unsure if rule.outcome == "info" and not reads else Refused
-        return outcome(str(error) or "no answer in time")
+        return outcome(CLOSED if on_closed_connection(error) else str(error) or "no answer in time")
 
     async def _choose(self, to: Where, shard: str) -> M:
         members = self._cluster.of(self._role, shard)

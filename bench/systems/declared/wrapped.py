@@ -56,6 +56,7 @@ def described(system: System | Description[Any]) -> Description[Any]:
             machines=hasattr(system, "machines"),
             power_loss=hasattr(system, "disks"),
             generators=hasattr(system, "for_generator"),
+            independent_members=getattr(system, "independent_members", False),
         ),
     )
 

@@ -35,14 +35,19 @@ Possible = Action | Crash | Pause | ClockJump | LinkFault | Outage
 
 
 def common_faults(adapters: Sequence[System | Description[Any]]) -> tuple[str, ...]:
-    """The kinds of faults that all of these systems can be given, whomever they hit, and without special rights."""
+    """The kinds of faults that all of these systems can be given, whomever they hit, with this user's rights."""
     systems = [described(each) for each in adapters]
     kinds = ["crash", "pause"]
-    if all(system.capabilities.member_links or _single(system) for system in systems):
+    if all(_can_be_parted(system) or _single(system) for system in systems):
         kinds.append("partition")
         if all(system.capabilities.client_links for system in systems):
             kinds += ["slow-link", "lossy-link", "retry-storm"]
     return tuple(kinds)
+
+
+def _can_be_parted(system: Description[Any]) -> bool:
+    can = system.capabilities
+    return can.member_links or (can.packet_links and enclosure.missing() is None)
 
 
 def _single(system: Description[Any]) -> bool:
@@ -130,10 +135,7 @@ def between(trial: Trial, faults: Sequence[Possible], adapter: System | Descript
     can = system.capabilities
     links, front = can.member_links or can.packet_links, can.client_links
     others = [name for name in ("loss", "bandwidth") if getattr(trial.network, name)]
-    members, clients = (
-        bool(latencies) and (bool(others) or any(latency != Constant(0) for latency in latencies))
-        for latencies in (_latencies(trial, clients=False), _latencies(trial, clients=True))
-    )
+    members, clients = _slowed(trial, clients=False), _slowed(trial, clients=True)
     given = " and ".join(others) or "latency"
     if members and (far or not links):
         whose = "on several machines" if links else f"of {_with_reason(system)}"
@@ -141,7 +143,7 @@ def between(trial: Trial, faults: Sequence[Possible], adapter: System | Descript
         raise UsageError(f"nothing can be put between members {whose}: leave the {given} out{instead}")
     if clients and not front and not links:
         raise UsageError(f"nothing can be put before clients of {system.name}: leave the {given} out")
-    members = members or any(hits_members(fault, trial.nodes) for fault in faults)
+    members = hinders_members(trial, faults)
     packets = trial.link == "packets" or (members and not can.member_links)
     packets = packets or (can.own_addresses and not far and enclosure.missing() is None)
     if packets:
@@ -152,6 +154,17 @@ def between(trial: Trial, faults: Sequence[Possible], adapter: System | Descript
         clients=front and (clients or any(map(hits_clients, faults))),
         packets=packets,
     )
+
+
+def hinders_members(trial: Trial, faults: Sequence[Possible]) -> bool:
+    """Whether a trial delays or cuts links between members, by its network or by a fault."""
+    return _slowed(trial, clients=False) or any(hits_members(fault, trial.nodes) for fault in faults)
+
+
+def _slowed(trial: Trial, *, clients: bool) -> bool:
+    """Whether its network holds up the links between members, or those between members and clients."""
+    limited = bool(trial.network.loss or trial.network.bandwidth)
+    return any(limited or latency != Constant(0) for latency in _latencies(trial, clients=clients))
 
 
 def _check_packets(system: Description[Any], *, far: bool) -> None:

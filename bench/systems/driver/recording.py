@@ -18,7 +18,7 @@ from ...history.emitted import Emitted, described
 from ...metrics.waits import writes_back
 from ...runtime.phases import liveness_verdict
 from ...runtime.ray.driver.liverun import bound_by_generator, whole_load
-from ...runtime.ray.driver.measured import bias_of
+from ...runtime.ray.driver.measured import bias_of, quantile
 from ...runtime.ray.orders import LoadReport
 from ...trial import Bias, NodeCost
 from ...trial.record import KILLS, RunRecord
@@ -43,12 +43,14 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport]) -> RunRecord:
     back, needless = writes_back(history, faults, load_end), run.observer.needless_terms
     early = run.observer.terms_before_crash
     died = {name for fault in faults if fault.kind in KILLS for name in fault.targets}
+    independent = run.system.capabilities.independent_members
     told, settled = run.group.events()
     record = RunRecord(
         history=history,
         faults=faults,
         verdicts=_verdicts(run, history),
         cut_short=run.cut_short,
+        bypassed="" if run.bypass is None else run.bypass.why_void(independent=independent),
         leaders=run.observer.leaders,
         suspected=_risks(run, faults),
         offered=load.offered,
@@ -96,6 +98,9 @@ def _bias(run: SystemRun, load: LoadReport, cpus: tuple[float, ...]) -> Bias:
     return msgspec.structs.replace(
         bias_of(load, {}),
         generator_cpus=cpus,
+        link_lateness_p50_s=quantile(run.pulse.lateness, 0.5),
+        link_lateness_p99_s=quantile(run.pulse.lateness, 0.99),
+        link_lateness_max_s=quantile(run.pulse.lateness, 1.0),
         machines=run.hosts,
         steal=max((host.steal or 0.0 for host in run.hosts), default=0.0),
         multithreaded=not run.system.single_threaded,

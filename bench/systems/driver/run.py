@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import importlib
 import time
 from collections import Counter
@@ -45,8 +46,10 @@ from ..processes.enclosure import enclosed
 from ..processes.environment import allow_open_files
 from ..processes.namespaces import Namespaces
 from ..proxy.packets import Relay
+from ..proxy.pulse import Pulse
 from .beliefs import all_trusted
-from .between import between, check_fault, proxy, round_trip_s
+from .between import between, check_fault, hinders_members, proxy, round_trip_s
+from .bypass import Bypass
 from .exits import Exits, Stopped
 from .faults import Injector
 from .generators import Remote, why_one
@@ -57,7 +60,7 @@ from .observing import Observer
 from .patience import patient
 from .power import needs_disks
 from .recording import record_of, whereabouts
-from .saving import Saver
+from .saving import Saver, load_libraries
 
 if TYPE_CHECKING:
     from ..processes.machines import Machines
@@ -130,6 +133,7 @@ class SystemRun:
         self.dead = ""  # why the system is not live
         self.cpu_s: dict[str, float] = {}  # of each server during the load
         self.links_busy: dict[str, int] = {}
+        self.bypass: Bypass | None = None  # only if links between members are delayed or cut
         self.audited: Sequence[Verdict] = ()
         self.hosts: tuple[MachineBias, ...] = ()  # only on a cluster
         self._tasks: set[asyncio.Task[None]] = set()
@@ -144,16 +148,23 @@ class SystemRun:
         """
         began = time.monotonic()
         allow_open_files()
+        if self._history is not None:
+            load_libraries()
         verb = "starting" if self.trial.existing is None else "connecting to"
         self.say(f"{verb} {self.trial.nodes} server{'s' * (self.trial.nodes > 1)} of {self.system.name}")
         self._loop = uvloop.new_event_loop()
         self._alarm = Alarm(self._loop)
         self.links = proxy(self.trial, self._alarm, self.layout) if any(self.between) else None
+        self.pulse = Pulse(self._alarm)
         network = ExitStack()
         try:
+            if not gc.get_freeze_count():  # a collection of all that was imported would stop the links for 0.1 s
+                gc.freeze()
+                network.callback(gc.unfreeze)
             surroundings = self._surroundings(network)
             self.group: Started = self._wait(self.system.start(self._given(), self.trial.nodes, surroundings))
             try:
+                self._watch_links()
                 self.workers = self._in_thread(partial(whereabouts, self))
                 self.exits = Exits(self.group)
                 self.observer = Observer(self.group, self.now, self.layout.shards)
@@ -183,6 +194,18 @@ class SystemRun:
             namespaces=namespaces,
             disks=self._disks,
         )
+
+    def _watch_links(self) -> None:
+        """Begin before the load, because a stall at that time can depose a leader too."""
+        if self.links is None:
+            return
+        self.pulse.start()
+        if hinders_members(self.trial, self.faults):
+            self.bypass = Bypass(self.group, self.layout, self.links, packets=self.between.packets)
+
+    def _look_for_bypass(self) -> None:
+        if self.bypass is not None:
+            self._in_thread(self.bypass.look)
 
     def _given(self) -> Any:
         """The settings that the system gets."""
@@ -225,10 +248,13 @@ class SystemRun:
         try:
             self._others += (Remote(part, self.broke) for part in self._parts[1:])
             self._wait(self._connect(connections))
-            self.generator = Generator(trial, self.family, self._alarm, connections, Connection.begin, own)  # type: ignore[arg-type]
+            create = partial(Generator, trial, self.family, self._alarm, connections, Connection.begin, own)  # type: ignore[arg-type]
+            self.generator = self._in_thread(create)
             if self._history is not None:
                 details = kind_of(trial.workload, self.family).name != REGISTER
-                saver = Saver(self._history, self.generator, self.say, details=details, others=self._others)
+                saver = self._in_thread(
+                    partial(Saver, self._history, self.generator, self.say, details=details, others=self._others)
+                )
                 self.go(saver.follow())
             self.injector = Injector(self, [*connections, *(each for other in self._others for each in other.clients)])
             self._run_phases()
@@ -246,7 +272,10 @@ class SystemRun:
         self.go(self.exits.watch())
         try:
             self._prepare_load()
+            self._look_for_bypass()
             self._measure()
+            self.pulse.stop()
+            self._look_for_bypass()
             self.say("liveness")
             self.dead = liveness(self, self.trial, self.family, self.settings)
             self.audited = self._wait(self.group.audit())

@@ -17,6 +17,13 @@ SAVE_S = 0.2
 _OWN = "g1"
 
 
+def load_libraries() -> None:
+    """Import what a :class:`Saver` needs. That takes up to a second, so it must be over before any link is in use."""
+    import pyarrow as pa
+
+    pa.array([0])  # its first array imports pandas
+
+
 class Saver:
     """Streams what a generator records to ``path`` + ``.unfinished``; a thread of the writer waits for the disk."""
 

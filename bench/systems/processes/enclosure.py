@@ -65,7 +65,8 @@ def _unshare() -> tuple[str, ...]:
     reason = done.stderr.strip().partition("\n")[0]
     raise UsageError(
         f"packet-level links need a network namespace, which this process cannot set up ({reason}): run it as root, "
-        "or allow unprivileged user namespaces"
+        "or allow unprivileged user namespaces; in Docker, start the container with --cap-add SYS_ADMIN "
+        "--cap-add NET_ADMIN"
     )
 
 

@@ -35,7 +35,7 @@ from .environment import account, open_to_all, server_environment
 from .ports import LOOPBACK as LOOPBACK
 from .ports import free_ports as free_ports
 from .ports import reserve_ports
-from .sockets import descendants, holds, sockets_at
+from .sockets import connections, descendants, holds, opened_by, sockets_at
 
 START_S = 30.0
 """Seconds after which a member that does not serve never will."""
@@ -259,6 +259,15 @@ class Servers:
                 if any(holds(child, sockets) for child in below(pid)):
                     return name
         return ""
+
+    def connected(self) -> set[tuple[str, str]]:
+        """The pairs of members that hold the two ends of one TCP connection, so that no proxy is between them."""
+        owners: dict[str, str] = {}
+        for name, process in tuple(self._running.items()):
+            if process.returncode is None:
+                for pid in (process.pid, *descendants(process.pid)):
+                    owners |= dict.fromkeys(opened_by(pid), name)
+        return {(owners[one], owners[other]) for one, other in connections() if one in owners and other in owners}
 
     def alive(self, name: str) -> bool:
         """Whether a member's process exists, stopped or not."""

@@ -11,6 +11,9 @@ from pathlib import Path
 
 TABLES = ("/proc/net/tcp", "/proc/net/tcp6")
 """Java connects to IPv4 addresses from IPv6 sockets."""
+ESTABLISHED = " 01 "
+IPV4_END = len("0100007F:1F90")
+"""The length of an IPv4 address with its port in those tables. Its IPv6 form ends in the same characters."""
 NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, REQUEST_DUMP = 4, 20, 0x301
 DONE = 3
 BUT_TIME_WAIT = 0xFFF & ~(1 << 6)
@@ -60,14 +63,28 @@ def _listed_at(port: int) -> set[str]:
     return set()
 
 
+def connections() -> list[tuple[str, str]]:
+    """The two sockets of each open TCP connection within this machine, in both orders."""
+    ends = {}
+    for table in TABLES:
+        with suppress(OSError):
+            rows = (line.split() for line in Path(table).read_text().splitlines() if ESTABLISHED in line)
+            for row in rows:
+                ends[row[1][-IPV4_END:], row[2][-IPV4_END:]] = f"socket:[{row[9]}]"
+    return [(name, ends[remote, local]) for (local, remote), name in ends.items() if (remote, local) in ends]
+
+
+def opened_by(pid: int) -> Iterator[str]:
+    """The files and sockets that a process has open."""
+    with suppress(OSError):
+        for descriptor in Path(f"/proc/{pid}/fd").iterdir():
+            with suppress(OSError):
+                yield os.readlink(descriptor)
+
+
 def holds(pid: int, sockets: Collection[str]) -> bool:
     """Whether a process has one of these sockets open."""
-    with suppress(OSError):
-        for descriptor in Path(f"/proc/{pid}/fd").iterdir() if sockets else ():
-            with suppress(OSError):
-                if os.readlink(descriptor) in sockets:
-                    return True
-    return False
+    return bool(sockets) and any(each in sockets for each in opened_by(pid))
 
 
 def descendants(pid: int) -> list[int]:

@@ -43,6 +43,7 @@ class Links:
 
     Attributes:
         cut: directed links (source, destination) on which nothing arrives; change it by :meth:`impose`.
+        carried: those that have been given bytes or packets to carry.
     """
 
     def __init__(
@@ -50,6 +51,7 @@ class Links:
     ) -> None:
         """``latency``: one way, of all links or of each. ``network``: what else there is: losses, bandwidth, traces."""
         self.cut: frozenset[Pair] = frozenset()
+        self.carried: set[Pair] = set()
         self._alarm = alarm
         self._latency = latency
         self._seed = seed
@@ -222,6 +224,7 @@ class Flow:
         self._link = links.link(pair)
         self._chunks: deque[bytes] = deque()  # all that have not arrived; an empty one is the end
         self._size = 0
+        self._unused = True
         self._sent = 0  # how many of them are under way
         self._attempt = 0  # a cut ends it, and what is under way with it
         self._last = 0  # when the last one under way arrives
@@ -230,6 +233,9 @@ class Flow:
 
     def send(self, data: bytes) -> None:
         """Send bytes, or with none the end, which arrive after those sent before."""
+        if self._unused and data:
+            self._unused = False
+            self.links.carried.add(self.pair)
         if not self._chunks and self._link.plain and self.pair not in self.links.cut:
             self._deliver(data)
             return

@@ -43,6 +43,7 @@ class Relay:
                 self._send((source, destination), frame)
 
     def _send(self, pair: Pair, frame: bytes) -> None:
+        self._links.carried.add(pair)
         link = self._links.link(pair)
         if link.plain:
             self._deliver(pair, frame)

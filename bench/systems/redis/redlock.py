@@ -42,7 +42,7 @@ DECLARED: Declared[RedlockSettings, Cluster[RedlockSettings]] = Declared(
     kinds=lambda settings: {"lock": lock_promises(settings)},
     allows=lambda settings, kind: LOCK_ALLOWS,
     # servers never talk to each other: a partition shows only in whom clients reach
-    capabilities=Capabilities(member_links=True, client_links=True, power_loss=True),
+    capabilities=Capabilities(member_links=True, client_links=True, power_loss=True, independent_members=True),
     single_threaded=True,
     cluster=Cluster,
     roles=lambda settings, nodes: [Role(redis.SERVER, REDIS, nodes, redis.persisting)],

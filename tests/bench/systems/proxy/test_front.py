@@ -23,6 +23,7 @@ from bench.runtime.ray.orders import LinkTrouble
 from bench.systems.driver.between import Between, between, check_fault, common_faults, round_trip_s
 from bench.systems.driver.linkfaults import together, troubles_of
 from bench.systems.interface import Refused, Unsure
+from bench.systems.processes import enclosure
 from bench.systems.processes.servers import free_ports
 from bench.systems.proxy.links import HOST, Links
 from bench.systems.registry import OURS
@@ -279,7 +280,8 @@ def test_random_faults_reach_clients_where_all_links_can_be_cut() -> None:
     known = {name: make() for name, make in OURS.items()}
     everything = ("crash", "pause", "partition", "slow-link", "lossy-link", "retry-storm")
     assert common_faults([known["etcd"], known["zookeeper"], known["redis"], known["postgres"]]) == everything
-    assert common_faults([known["etcd"], known["serf"]]) == ("crash", "pause")
+    assert common_faults([known["etcd"], known["pgoutbox"]]) == ("crash", "pause")
+    assert common_faults([known["etcd"], known["serf"]]) == (("crash", "pause") if enclosure.missing() else everything)
 
 
 def test_links_have_the_troubles_that_ours_would_have() -> None:

@@ -1,0 +1,47 @@
+"""Whether the members' traffic took the links that a trial delays or cuts. If it did not, the trial is void."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from ..declared.description import Started
+from ..declared.layout import Layout
+from ..proxy.links import Links, Pair
+
+MISSED = "so the trial's delays and cuts"
+ADVERTISE = "let members reach each other at their advertised ports"
+
+
+class Bypass:
+    """The evidence that members reach each other past the links; ``packets``: these are packet-level links."""
+
+    def __init__(self, group: Started, layout: Layout, links: Links, *, packets: bool) -> None:
+        self._servers = group.own_servers()
+        self._layout = layout
+        self._links = links
+        self._packets = packets
+        self._direct: set[Pair] = set()
+
+    def look(self) -> None:
+        """Note the direct connections that are open now. That takes milliseconds, so it is not done under load."""
+        if self._servers is not None and not self._packets:  # the relay carries direct connections too
+            self._direct |= self._servers.connected()
+
+    def why_void(self, *, independent: bool) -> str:
+        """The reason, or nothing if the links were used. ``independent`` members need not have used them."""
+        if direct := self._between_hosts(self._direct):
+            one, other = min(direct)
+            return f"{one} and {other} were connected directly, bypassing the proxy, {MISSED} missed them: {ADVERTISE}"
+        if independent or len(self._layout.hosts) == 1 or self._between_hosts(self._links.carried):
+            return ""
+        way, remedy = ("their links", "check that they form one cluster") if self._packets else ("the proxy", ADVERTISE)
+        return (
+            f"no traffic between members crossed {way}, {MISSED} had no effect on them: {remedy}, "
+            "or declare independent_members"
+        )
+
+    def _between_hosts(self, pairs: Iterable[Pair]) -> list[Pair]:
+        """The pairs of members on different hosts. Nothing is delayed or cut within a host."""
+        seats = self._layout.seats
+        members = ((one, other) for one, other in pairs if one in seats and other in seats)
+        return [(one, other) for one, other in members if seats[one].host != seats[other].host]
