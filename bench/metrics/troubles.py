@@ -52,14 +52,23 @@ def failures(requests: Requests, reasons: Mapping[str, Sequence[int]]) -> dict[s
 def _few(counts: Counter[str]) -> dict[str, int]:
     """At most :data:`MOST_REASONS`. If there are more, those that differ only in numbers become one."""
     if len(counts) > MOST_REASONS:
-        alike: Counter[str] = Counter()
-        for reason, count in counts.items():
-            alike[re.sub(r"\d+", "N", reason)] += count
-        counts = alike
+        alike: dict[tuple[str, ...], list[str]] = {}
+        for reason in counts:
+            alike.setdefault(tuple(re.split(r"\d+", reason)), []).append(reason)
+        merged: Counter[str] = Counter()
+        for reasons in alike.values():
+            merged[_in_common(reasons)] += sum(counts[reason] for reason in reasons)
+        counts = merged
     if len(counts) <= MOST_REASONS:
         return dict(counts.most_common())
     main = dict(counts.most_common(MOST_REASONS - 1))
     return main | {OTHER_REASONS: counts.total() - sum(main.values())}
+
+
+def _in_common(reasons: Sequence[str]) -> str:
+    """Their text, with an N for each number in which they differ."""
+    columns = zip(*(re.split(r"(\d+)", reason) for reason in reasons), strict=True)
+    return "".join(parts[0] if len(set(parts)) == 1 else "N" for parts in columns)
 
 
 def slowest(requests: Requests) -> tuple[SlowOperation, ...]:

@@ -68,3 +68,9 @@ def test_the_outage_shows_in_the_timeline_the_leaders_and_the_slowest_operations
     assert result.leaders[0].at_s <= 0 < 1 < result.leaders[-1].at_s
     assert result.slowest[0].latency_s == result.served_s.max
     assert 0.9 < result.slowest[0].due_s < result.leaders[-1].at_s
+
+
+def test_merged_reasons_keep_the_numbers_that_they_share(run: Run) -> None:
+    ends = run.operations.completed[run.operations.outcome != OK].tolist()
+    record = RunRecord(run.operations, failures={f"HTTP 503: k{number}": [at] for number, at in enumerate(ends)})
+    assert troubles.failures(Requests.of(record.history, 0, 10**11), record.failures) == {"HTTP 503: kN": len(ends)}
