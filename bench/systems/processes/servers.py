@@ -32,6 +32,7 @@ from ...runtime.ray.machine.listen import PORTS, allowed_ports
 from ...runtime.ray.workers.cluster import Janitor
 from .disks import Disk
 from .environment import account, open_to_all, server_environment
+from .excerpt import excerpt
 from .ports import LOOPBACK as LOOPBACK
 from .ports import free_ports as free_ports
 from .ports import reserve_ports
@@ -225,12 +226,12 @@ class Servers:
         return self.folder / f"{name}.log"
 
     def tail(self, name: str) -> str:
-        """The last lines of a member's log."""
+        """The last lines of a member's log, with the cause of a crash."""
         try:
             lines = self.log(name).read_text(errors="replace").splitlines()
         except OSError:
             return ""
-        return "\n".join(lines[-TAIL:])
+        return excerpt(lines, TAIL)
 
     def logs(self) -> dict[str, bytes]:
         """The output so far of each process that was started; of a long one, the last :data:`LOG_BYTES`."""
