@@ -35,7 +35,6 @@ from protocols.registry import MODULES
 from .errors import UsageError, unknown_name
 
 if TYPE_CHECKING:
-    from .systems.declared import Declared
     from .systems.interface import System
     from .workload.kind import Kind as KindOfWorkload
     from .workload.spec import Workload
@@ -128,8 +127,8 @@ def owner_of(name: str) -> str | None:
     return origin("protocols", name) if name in names("protocols") else "quorumbench"
 
 
-def protocol_of(name_or_path: str | Path | Family | Declared[Any, Any]) -> str:
-    """The name of a protocol or real system, which is registered first if it is a ``.py`` file or a declaration.
+def protocol_of(name_or_path: str | Path | Family) -> str:
+    """The name of a protocol or real system, which is registered first if it is a ``.py`` file or a ``Family``.
 
     A relative path is looked for beside the calling script, and then in the current folder.
 
@@ -139,7 +138,7 @@ def protocol_of(name_or_path: str | Path | Family | Declared[Any, Any]) -> str:
     from .bundle import families, systems
 
     if systems.is_declared(name_or_path):
-        return families.of_system(name_or_path, owner_of)
+        raise UsageError("a real system is given by the path of its file, such as 'kv.py', and not as an object")
     if isinstance(name_or_path, Family):
         return families.of_object(name_or_path, owner_of)
     text = str(name_or_path)

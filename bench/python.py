@@ -100,7 +100,7 @@ def make_trial(protocol: str | Path | Family, **options: Any) -> Trial:
     """The trial that ``bench run PROTOCOL`` with these options would run; in the simulator unless ``runtime="ray"``.
 
     Args:
-        protocol: its name (see ``bench list``), a ``.py`` file that declares a ``Family``, or an imported ``Family``.
+        protocol: its name (see ``bench list``), the ``.py`` file of a protocol or a server, or an imported ``Family``.
             ``"program"`` is the one that the option ``bin`` names, which runs live; ``files`` stands for ``--with``.
         options: those of ``bench run``. ``param`` may be a dictionary, ``fault`` one text or several.
 

@@ -80,6 +80,10 @@ PAGES: dict[str, tuple[str, tuple[str, ...]]] = {
             "bench.durations.distribution",
         ),
     ),
+    "own-server": (
+        "Declaring your own server",
+        tuple(f"bench.systems.own.{name}" for name in ("declaration", "member", "http")),
+    ),
     "systems": (
         "Declaring a real system",
         tuple(

@@ -12,13 +12,14 @@ import msgspec
 
 from protocols.family import Family
 
-from .bundle import families, local
+from .bundle import families, local, systems
 from .bundle.contents import collect
 from .errors import HarnessError, UsageError
 from .faults.lying import check_lie
 from .faults.notation import check_runtime, exact_duration, format_fault, validate_target
 from .faults.spec import Action, AnyFault, Membership
 from .faults.targets import aims_at_a_role, zones_of
+from .literal import one_line
 from .platforms import require_linux
 from .plugins import protocol_names
 from .provenance import provenance
@@ -124,6 +125,23 @@ def binaries_of(trial: Trial) -> Sequence[str]:
         return description_of(trial.protocol).binaries(settings, trial.nodes)
     except UsageError:  # an invalid trial is reported when it runs
         return ()
+
+
+def check_own_system(trial: Trial) -> None:
+    """Raise :class:`UsageError` if the trial's system comes from a user's file, and cannot run here as asked."""
+    if trial.protocol in systems.KNOWN:
+        from .systems import preview
+
+        preview.check(trial)
+
+
+def own_commands(trial: Trial) -> list[str]:
+    """Check a trial whose system comes from a user's file, and return its command lines. Other trials have none."""
+    if trial.protocol not in systems.KNOWN:
+        return []
+    from .systems import preview
+
+    return [one_line(line) for line in preview.commands(trial)]
 
 
 def open_session(
@@ -328,6 +346,7 @@ def run_trial(
             )
             return collected(judge(record)), record
         if address is None and session is None:
+            check_own_system(trial)
             record = run_system(trial, real, family, server_config, progress, None, history)
         else:
             with _session_with_cpus(trial, session, address, wait) as (used, cpus):

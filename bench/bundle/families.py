@@ -1,4 +1,4 @@
-"""What is not installed: a file that declares a protocol or a real system, or such an object of an imported module."""
+"""What is not installed: a file that declares a protocol or a real system, or a ``Family`` of an imported module."""
 
 from __future__ import annotations
 
@@ -96,16 +96,6 @@ def _holder(declaration: object) -> tuple[Source, str] | None:
     ]
     # Whoever merely imports it needs more files than the module that declares it.
     return min(holders, key=lambda each: (len(closure([each[0]])), each), default=None)
-
-
-def of_system(system: Any, owner: Owner) -> str:
-    """Register a ``Declared`` that a module has at its top level; returns its name."""
-    if (holder := _holder(system)) is None:
-        raise UsageError(
-            f"another process cannot import the system {system.name!r}: declare it in a file of its own, "
-            "and give the path of that file"
-        )
-    return _register_system(system, owner, *holder)
 
 
 def _system_in(module: ModuleType, given: Path, name: str | None) -> str | None:

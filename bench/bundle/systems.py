@@ -44,12 +44,7 @@ class Parcel(NamedTuple):
         """The parcel of a system; that of an installed one is empty."""
         if name not in KNOWN:
             return cls({}, {})
-        source, attribute = KNOWN[name]
-        texts = {each: each.text() for each in closure([source])}
-        if source.module == "__main__":
-            text, source = texts.pop(source), loading.script_source(source.path, "system")
-            texts[source] = text
-        return cls({name: Entry(source, attribute)}, texts)
+        return cls({name: KNOWN[name]}, {each: each.text() for each in closure([KNOWN[name].source])})
 
     def unpack(self) -> None:
         """Make the system known in this process."""

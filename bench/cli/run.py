@@ -225,6 +225,7 @@ DISTRIBUTION = (
 )
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write the result as JSON; - for standard output.")
 @option(OUTPUT, "--no-store", is_flag=True, help="Do not store the run under runs/.")
+@option(OUTPUT, "--dry-run", is_flag=True, help="Print the command lines of a server's file, and run nothing.")
 @option(OUTPUT, "--shrink", is_flag=True, help="Reduce a violation to a minimal script, stored with the run (sim).")
 @option(OUTPUT, "--quiet", is_flag=True, help="Print the verdict only.")
 @option(OUTPUT, "--fail-on-harm", is_flag=True, help="Exit with code 4 if the run is valid but did harm.")
@@ -321,6 +322,7 @@ def command(
     connect: str | None = None,
     allow_remote: bool = False,
     credentials: str | None = None,
+    dry_run: bool = False,
     **given: Any,
 ) -> int:
     """Validate everything, run, keep, show."""
@@ -344,6 +346,8 @@ def command(
         raise click.UsageError("--allow-remote and --credentials belong to --connect: give that too")
     from ..plugins import declares_family, protocol_of
 
+    if dry_run:
+        return _dry_run(given, others)
     if given["protocol"].endswith(".py") and not others and not declares_family(given["protocol"]):
         if fail_on_harm:
             raise click.UsageError("a scenario defines what it expects: leave --fail-on-harm out")
@@ -397,6 +401,21 @@ def command(
         visit = connecting.visit(trial)
         return execute(options, visit.trial, output, None, visit)
     return execute(options, trial, output, address, wait=wait, floor=not no_floor)
+
+
+def _dry_run(given: dict[str, Any], others: tuple[str, ...]) -> int:
+    """Print the command lines of a user's own server."""
+    from ..bundle.systems import KNOWN
+    from ..plugins import protocol_of
+    from ..run import own_commands
+    from .build import RunOptions, build_trial
+    from .systems import for_system
+
+    if others or (name := protocol_of(given["protocol"])) not in KNOWN:
+        raise click.UsageError("--dry-run takes one file that declares a real server, as in bench run kv.py --dry-run")
+    trial = build_trial(RunOptions(**for_system(given | {"protocol": name})))
+    print(*own_commands(trial), sep="\n")
+    return 0
 
 
 def _script(given: dict[str, Any], json_to: str | None, quiet: bool) -> int:

@@ -22,7 +22,10 @@ if TYPE_CHECKING:
 
 def dry_run(sweep: Sweep, options: Options) -> None:
     """Print the cells, their number and about how long they will take."""
+    from ..run import own_commands
+
     cells, options, skipped = sweep._plan(options)
+    commands = {cell.label: own_commands(cell.template) for cell in cells}
     seeds, live = options.seeds or 0, options.live or 0
     precision = sweep._precision(options)
     if precision is not None and seeds:
@@ -34,6 +37,9 @@ def dry_run(sweep: Sweep, options: Options) -> None:
         print("  ".join(text.rjust(width) for text, width in zip(row, widths, strict=True)).rstrip())
     for each in skipped:
         print(f"skipped {describe(each.point)}: {each.reason}")
+    for label, lines in commands.items():
+        if lines:
+            print(f"commands of {label}:", *lines, sep="\n  ")
     workers = options.jobs or usable_cores()
     if is_search(sweep.command, (cell.point for cell in cells)):
         _searches(cells, seeds, live, workers, sweep.runs)

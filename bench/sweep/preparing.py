@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from datetime import datetime
 from pathlib import Path
 
+from ..bundle.systems import KNOWN
 from ..errors import HarnessError, Refused, UsageError
 from ..execution.runner import estimate_live_s
 from ..execution.worker import ENTRY, THEN, run_one
@@ -90,9 +91,13 @@ def check_resumed(folder: Path | None, name: str, fixed: str) -> None:
 
 
 def check_installed(cells: Sequence[Cell]) -> None:
-    """Raise :class:`UsageError` if every cell needs a server that is not installed."""
-    from ..run import real_system
+    """Raise :class:`UsageError` if a user's own server cannot run, or if no cell's server is installed."""
+    from ..run import check_own_system, real_system
 
+    if own := [cell for cell in cells if cell.template.protocol in KNOWN]:
+        for cell in own:
+            check_own_system(cell.template)
+        return
     systems = [real_system(name) for name in dict.fromkeys(cell.template.protocol for cell in cells)]
     reasons = [reason for system in systems if system is not None and (reason := system.missing())]
     if len(reasons) == len(systems):

@@ -17,6 +17,7 @@ from ..processes.environment import as_user
 from ..processes.groups import Processes
 from .description import Contacts, Started, Surroundings
 from .distant import DistantContacts, DistantServers
+from .failures import keeping_logs
 from .roles import Member, Options, Role, Secrets
 from .settings import LockSettings, Settings
 
@@ -109,26 +110,41 @@ class Cluster(Processes, Started, Generic[S]):
             HarnessError: a member died, or the system does not serve in time.
         """
         try:
-            self._install()
-            await self._assign_ports()
-            for wave in self._waves():
-                starting = [each for each in self.member.values() if any(each.role is role for role in wave)]
-                for member in starting:
-                    program = member.role.program
-                    options = self._first_options[member.name] = member.role.options(self, member)
-                    command = as_user(program.user, program.command(member, options))
-                    self.servers.start(member.name, command, program.environment(member))
-                    if member.role.in_turn:
-                        await self._answering(member)
-                for member in starting:  # only now: none may answer without a majority
-                    await self._answering(member)
-                for role in wave:
-                    if role.setup is not None:
-                        await role.setup(self)
-            await self._led()
+            with keeping_logs(self.system.name, self.logs, starting=True):
+                await self._start_all()
         except BaseException:
             await self.close()
             raise
+
+    async def _start_all(self) -> None:
+        self._install()
+        await self._assign_ports()
+        for wave in self._waves():
+            starting = [each for each in self.member.values() if any(each.role is role for role in wave)]
+            for member in starting:
+                program = member.role.program
+                options = self._first_options[member.name] = member.role.options(self, member)
+                command = as_user(program.user, program.command(member, options))
+                self.servers.start(member.name, command, program.environment(member))
+                if member.role.in_turn:
+                    await self._answering(member)
+            for member in starting:  # only now: none may answer without a majority
+                await self._answering(member)
+            for role in wave:
+                if role.setup is not None:
+                    await role.setup(self)
+        await self._led()
+
+    async def rehearse(self) -> list[tuple[str, list[str]]]:
+        """The command of each member, in place of :meth:`begin`. Nothing is installed or started."""
+        with self.servers:
+            roles = (role for role in self._roles for _ in range(role.count))
+            for name, role in zip(self.members, roles, strict=True):
+                self.member[name] = Member(name, role, self.servers, None)
+                self.servers.make_folder(name)
+            await self._assign_ports()
+            members = self.member.items()
+            return [(name, each.role.program.command(each, each.role.options(self, each))) for name, each in members]
 
     def contacts(self) -> Contacts:
         """See :class:`.description.Started`."""

@@ -40,6 +40,7 @@ from ...workload.final import Order, Seen
 from ...workload.generator import split
 from ...workload.loads import REGISTER, kind_of, make_load
 from ..declared.description import Description, Started, Surroundings
+from ..declared.failures import keeping_logs
 from ..declared.wrapped import described
 from ..interface import System
 from ..processes.enclosure import enclosed
@@ -168,7 +169,8 @@ class SystemRun:
                 self.workers = self._in_thread(partial(whereabouts, self))
                 self.exits = Exits(self.group)
                 self.observer = Observer(self.group, self.now, self.layout.shards)
-                record = self._load()
+                with keeping_logs(self.system.name, self.group.logs):
+                    record = self._load()
             finally:
                 self._end()
         finally:

@@ -14,6 +14,7 @@ from typing import Any
 from ...errors import UsageError
 from .. import declared
 from ..declared import Cluster, Errors, Pool, Refused, Rule, Unsure
+from ..processes.environment import as_user
 from . import starting
 from .http import Client
 from .logs import LogWatch
@@ -22,11 +23,11 @@ from .program import ROLE, OwnProgram
 from .recipe import Function
 from .registers import Mismatch
 from .session import THREADS, Session
+from .strays import end_strays
 
 PATIENT_S = 2.0
 """The least timeout of calls outside the load, whose own timeout shrinks with its duration."""
 DISTINCT_ERRORS = 200
-REUSABLE = Errors(lambda: [Rule(Mismatch, "fail", stays=True)])
 
 
 class OwnCluster(Cluster[Any]):
@@ -34,6 +35,7 @@ class OwnCluster(Cluster[Any]):
 
     Attributes:
         control: The sessions for calls outside the load, which no fault cuts.
+        readers, writers: The members that served a read or a write before the load. Clients begin at these.
         leader_answers: What the function ``leader`` last returned or raised at each member, in words.
     """
 
@@ -44,6 +46,8 @@ class OwnCluster(Cluster[Any]):
         self.program, self.recipe = program, program.recipe
         self.control = self.pool(None)
         self.leader_answers: dict[str, str] = {}
+        self.readers: list[str] = []
+        self.writers: list[str] = []
         self._threads = Semaphore(THREADS)
         self._errors: Counter[str] = Counter()
         self._claims: list[str] = []
@@ -61,7 +65,10 @@ class OwnCluster(Cluster[Any]):
         """The sessions of the client with this number, or our own."""
         timeout_s = max(self.settings.request_timeout_s, PATIENT_S if number is None else 0)
         connect = partial(self._session, number, timeout_s)
-        return Pool(connect, Session.close, lambda session: True, REUSABLE, 2 * timeout_s)
+        # Our HTTP client reconnects by itself. Another connection may have refused because it is broken.
+        harmless = (Mismatch, Refused) if self.recipe.calls.connect is None else (Mismatch,)
+        errors = Errors(lambda: [Rule(harmless, "fail", stays=True)])
+        return Pool(connect, Session.close, lambda session: True, errors, 2 * timeout_s)
 
     async def _session(self, number: int | None, timeout_s: float, member: declared.Member) -> Session:
         loop = asyncio.get_running_loop()
@@ -70,8 +77,7 @@ class OwnCluster(Cluster[Any]):
             return asyncio.run_coroutine_threadsafe(self.reach(member, number), loop).result(timeout_s)
 
         client = Client(self.seen[member.name], await self.reach(member, number, once=False), timeout_s, reach)
-        on_loop = self.recipe.calls.on_loop and number is not None
-        session = Session(self.recipe, client, None if on_loop else self._threads)
+        session = Session(self.recipe, client, None if self.recipe.calls.on_loop else self._threads)
         try:
             await session.connect()
         except BaseException:
@@ -110,7 +116,9 @@ class OwnCluster(Cluster[Any]):
             watch.forget(member)
         one = self.member[member]
         command = self.program.command(one, {"member": replace(self.seen[member], restarted=True)})
-        await asyncio.to_thread(self.servers.start, member, command, self.program.environment(one))
+        await asyncio.to_thread(
+            self.servers.start, member, as_user(self.program.user, command), self.program.environment(one)
+        )
         await self._answering(one)
 
     def pause(self, member: str) -> None:
@@ -151,4 +159,9 @@ class OwnCluster(Cluster[Any]):
     async def close(self) -> None:
         """See :class:`..declared.cluster.Cluster`."""
         self.control.close()
-        await super().close()
+        try:
+            for name in self.member:
+                self.servers.stop(name, self.program.stop)
+            end_strays(self.servers.folder, self.program.path())
+        finally:
+            await super().close()

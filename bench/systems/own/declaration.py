@@ -6,7 +6,6 @@ import inspect
 import re
 import sys
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import replace
 from pathlib import Path
 from typing import Any, Literal
 
@@ -18,15 +17,15 @@ from ..declared.roles import CLIENT
 from . import arguments
 from .arguments import require
 from .cluster import OwnCluster
-from .dialects import redis
+from .dialects import calls_of
 from .member import Member
 from .mistakes import raised
 from .program import ROLE, program_type
-from .recipe import Calls, Function, Recipe
+from .recipe import Function, Recipe
 from .registers import RegisterClient
 from .settings import TIMEOUT, settings_type
 
-PROMISES = {"linearizable": "cas-register", "read-consistency": "read-consistency"}
+PROMISES = {"linearizable": "cas-register", "sequential": "sequential", "read-consistency": "read-consistency"}
 
 
 def server(
@@ -38,6 +37,7 @@ def server(
     environment: Callable[[Member], Mapping[str, object]] | None = None,
     ports: Sequence[str] = (),
     in_turn: bool = False,
+    user: str = "",
     settings: Mapping[str, object] | None = None,
     speaks: Literal["redis", "etcd", "postgres"] | None = None,
     read: Function | str | None = None,
@@ -46,6 +46,7 @@ def server(
     connect: Function | Mapping[str, Any] | None = None,
     setup: Function | str | None = None,
     refused: str | None = None,
+    read_at: Literal["any", "writer"] = "any",
     ready: Function | str | None = None,
     leader: Function | str | None = None,
     promises: str | Callable[[Any], str] = "linearizable",
@@ -65,6 +66,7 @@ def server(
         environment: ``(member)``. Environment variables.
         ports: The labels of the ports that a member needs beside ``client``.
         in_turn: Start each member when the one before it is up, and the second when the first leads.
+        user: The user that it runs as when quorumbench runs as root.
         settings: The default of each setting. A list of words is a choice whose first is the default.
         speaks: A protocol for which quorumbench has the functions.
         read: ``(client, key)``. Returns the value, or None for a missing key.
@@ -73,9 +75,10 @@ def server(
         connect: ``(client)``. Returns ``client.connection``. For PostgreSQL, the options of a connection.
         setup: ``(client)``. Tried at each member until it succeeds once, before the first write.
         refused: A pattern for the text of errors after which nothing has happened.
+        read_at: Whether a client reads at any member that serves it, or at the one that takes its writes.
         ready: ``(client)``, or a pattern in the log. Whether a member whose port accepts is up.
         leader: ``(client)``, whether this member leads; or a pattern that a member logs when it begins to lead.
-        promises: ``linearizable`` or another model of registers, or ``(settings)`` that returns one.
+        promises: ``linearizable``, ``sequential`` or ``read-consistency``, or ``(settings)`` that returns one.
         name: Its name in results. The default is the file's.
         nodes: The default number of members.
         start_s: The time that each step of the start may take.
@@ -95,6 +98,8 @@ def server(
     require(type(nodes) is int and nodes > 0, "nodes", nodes, "an integer above 0")
     require(isinstance(name, str), "name", name, "text")
     require(re.fullmatch(r"[\w.-]+", str(config_name)), "config_name", config_name, "a file name without a folder")
+    require(read_at in ("any", "writer"), "read_at", read_at, "'any' or 'writer'")
+    functions = {"read": read, "write": write, "cas": cas, "connect": connect, "setup": setup}
     file = Path(sys._getframe(1).f_globals.get("__file__", "server.py")).absolute()
     recipe = Recipe(
         name=name or re.sub(r"[^\w.+-]", "_", file.stem),
@@ -106,7 +111,9 @@ def server(
         environment=arguments.function("environment", environment),
         ports=tuple(dict.fromkeys([CLIENT, *ports])),
         in_turn=in_turn,
-        calls=_calls(speaks, {"read": read, "write": write, "cas": cas, "connect": connect, "setup": setup}),
+        calls=calls_of(speaks, functions, asks_more=callable(ready) or callable(leader)),
+        read_at=read_at,
+        user=user,
         refused=arguments.pattern("refused", refused),
         ready=arguments.function_or_pattern("ready", ready),
         leader=arguments.function_or_pattern("leader", leader),
@@ -114,18 +121,6 @@ def server(
     )
     model = _by_settings("promises", promises, _model)
     return _declared(recipe, settings or {}, nodes, model, _by_settings("failover_s", failover_s, arguments.seconds))
-
-
-def _calls(speaks: str | None, given: dict[str, Any]) -> Calls:
-    known = {"redis": redis.CALLS}
-    if speaks is not None and speaks not in known:
-        raise unknown_name("value of speaks", str(speaks), known)
-    calls = Calls() if speaks is None else known[speaks]
-    own = {name: arguments.function(name, each) for name, each in given.items() if each}
-    calls = replace(calls, **own, on_loop=calls.on_loop and own.keys() <= {"setup"})
-    if calls.read is None or calls.write is None:
-        raise UsageError("server needs both read and write, unless it has speaks='redis' or speaks='etcd'")
-    return replace(calls, cas=None) if given["cas"] is False else calls
 
 
 def _model(name: str, promise: Any) -> str:

@@ -35,7 +35,7 @@ class OwnProgram(declared.Program):
 
     def __init__(self, settings: Any) -> None:
         self._settings = settings
-        self._environments: dict[str, Mapping[str, str]] = {}
+        self.launches: dict[str, Launch] = {}  # the latest of each member
 
     def _places(self) -> list[Path]:
         """The file's own default is relative to the file, and a typed path to the current folder."""
@@ -106,17 +106,17 @@ class OwnProgram(declared.Program):
         """The command of the member in ``options``. Its configuration file is written now."""
         seen = options["member"]
         assert isinstance(seen, Member)
-        launch = self.launch(seen)
-        self._environments[member.name] = launch.environment
+        launch = self.launches[member.name] = self.launch(seen)
         # A server may keep state in that file, so a restart replaces it only by another declared text.
         first = seen.members[seen.number - 1]
         if launch.config is not None and (not seen.restarted or launch.config != self.launch(first).config):
             member.servers.put(member.name, seen.config.name, launch.config.encode())
+            member.servers.give(member.name, seen.config.name, self.user)
         return launch.command
 
     def environment(self, member: declared.Member) -> Mapping[str, str]:
         """The variables that belong to its latest command."""
-        return self._environments[member.name]
+        return self.launches[member.name].environment
 
     async def answers(self, member: declared.Member) -> bool:
         """Whether its port accepts."""
@@ -126,7 +126,9 @@ class OwnProgram(declared.Program):
 def program_type(recipe: Recipe) -> type[OwnProgram]:
     """The class of a file's programs."""
     fields = {"title": recipe.name, "binary": recipe.build, "package": "", "ports": recipe.ports}
-    return type("OwnProgram", (OwnProgram,), {"recipe": recipe, "start_s": recipe.start_s, **fields})
+    return type(
+        "OwnProgram", (OwnProgram,), {"recipe": recipe, "start_s": recipe.start_s, "user": recipe.user, **fields}
+    )
 
 
 def _result(what: str, function: Callable[[Member], Any], member: Member, kind: Any, wanted: str) -> Any:

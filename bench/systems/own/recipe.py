@@ -20,7 +20,7 @@ class Calls:
 
     Attributes:
         libraries: The modules that these functions need, each of which has a package of its name.
-        on_loop: Whether they are ours and never block, so that they need no thread.
+        on_loop: Whether all functions are ours, which never block and so need no thread.
     """
 
     read: Function | None = None
@@ -45,7 +45,9 @@ class Recipe:
     environment: Callable[[Member], Mapping[str, object]] | None
     ports: tuple[str, ...]
     in_turn: bool
+    user: str
     calls: Calls
+    read_at: str
     refused: re.Pattern[str] | None
     ready: Function | re.Pattern[str] | None
     leader: Function | re.Pattern[str] | None

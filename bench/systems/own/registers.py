@@ -65,20 +65,36 @@ class RegisterClient:
     def __init__(self, cluster: OwnCluster, number: int) -> None:
         self._cluster = cluster
         self._pool = cluster.pool(number)
-        self._router = Router(cluster, number, ROLE, Errors())
+        # If reads followed writes to the leader, stale reads at followers would go unseen.
+        self._reads = Router(cluster, self._first_turn(cluster.readers, number), ROLE, Errors())
+        self._writes = Router(cluster, self._first_turn(cluster.writers, number), ROLE, Errors())
+        self._wrote_at = self._writes.turn
+
+    def _first_turn(self, serving: list[str], number: int) -> int:
+        return self._cluster.members.index(serving[number % len(serving)])
 
     async def ask(self, request: Any) -> bytes | None:
         """Ask one member after the other while they refuse, each at most once."""
-        members, begin = self._cluster.of(ROLE), self._router.turn
-        for turn in range(begin, begin + len(members)):
+        cluster, reads = self._cluster, isinstance(request, Read)
+        router, members = self._reads if reads else self._writes, cluster.of(ROLE)
+        begin, attempts = router.turn, len(members)
+        if reads and cluster.load_over:  # the final read must not take a replica's lag for lost writes
+            begin = self._wrote_at
+        elif reads and cluster.recipe.read_at == "writer":
+            begin, attempts = self._wrote_at, 1
+        for turn in range(begin, begin + attempts):
             try:
-                return await self._at(members[turn % len(members)], request)
+                answer = await self._at(members[turn % len(members)], request)
             except Mismatch:
                 raise Refused("cas found another value") from None
             except (Refused, Unsure) as error:
-                outcome = self._router.meaning(error, turn, reads=isinstance(request, Read)) or error
-                if isinstance(error, Unsure):
+                outcome = router.meaning(error, turn, reads=reads) or error
+                if isinstance(error, Unsure) and not (reads and cluster.load_over):
                     break
+            else:
+                if isinstance(request, Write):
+                    self._wrote_at = turn
+                return answer
         raise outcome
 
     async def _at(self, member: Member, request: Any) -> bytes | None:

@@ -9,12 +9,13 @@ from __future__ import annotations
 
 import asyncio
 import inspect
+from _thread import start_new_thread
 from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from contextlib import closing, suppress
 from functools import partial
 from queue import SimpleQueue
-from threading import Semaphore, Thread
+from threading import Semaphore
 from typing import Any
 
 from ...errors import UsageError
@@ -25,6 +26,7 @@ from .recipe import Function, Recipe
 
 THREADS = 4096
 """The largest number of sessions with a thread in one trial, including those whose function has not returned."""
+_closing: set[asyncio.Future[Any]] = set()
 
 
 class Session:
@@ -42,7 +44,8 @@ class Session:
                     f"the functions of {recipe.name} occupy {THREADS:,} threads: lower the rate or the number of "
                     "clients, and pass client.timeout_s to the library that they use"
                 )
-            Thread(target=self._serve, args=(threads,), name=f"{recipe.name}-client", daemon=True).start()
+            # Thread.start would hold up the loop until the new thread runs, which takes long on a busy machine.
+            start_new_thread(self._serve, (threads,))
 
     async def connect(self) -> None:
         """Call the file's ``connect``, if it has one."""
@@ -102,5 +105,10 @@ class Session:
         """Close it, without waiting for a function that still runs."""
         if self._threads is not None:
             self._calls.put(None)
-        elif self._client.connection is not None:
-            self._client.connection.close()
+        elif (connection := self._client.connection) is not None:
+            # asyncpg's close would wait for a server that may be paused.
+            closed = getattr(connection, "terminate", connection.close)()
+            if inspect.isawaitable(closed):
+                task = asyncio.ensure_future(closed)
+                _closing.add(task)  # the loop itself holds only weak references
+                task.add_done_callback(_closing.discard)

@@ -6,18 +6,29 @@ Each step is a function that returns its obstacle in words, or nothing once ther
 from __future__ import annotations
 
 import asyncio
+import os
 import re
+import shlex
+import sys
 import time
 from collections.abc import Awaitable, Callable, Mapping
+from contextlib import suppress
 from functools import partial
+from ipaddress import ip_address
 from itertools import count
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from protocols.requests import Cas, Read, Write
 
-from ...errors import UsageError
+from ...errors import HarnessError
 from ..declared import Member, Refused, Unsure, listens
 from ..declared.cluster import POLL_S
+from ..existing.address import joined
+from ..processes.namespaces import EnclosedServers
+from ..processes.servers import TAIL
+from ..processes.sockets import descendants
+from .mistakes import LONGEST
 from .registers import Mismatch, carry_out
 
 if TYPE_CHECKING:
@@ -25,20 +36,29 @@ if TYPE_CHECKING:
 
 KEY = "quorumbench"
 """The start of the keys that are used before the load, whose own keys are ``k0``, ``k1`` and so on."""
+REWRITE_S = 2.0
+"""When a write that nobody finds is made again. A server that answers before it commits may lose its first."""
+HEAD = 3
+"""The first lines of a log that a message shows: a wrong flag is named there, above a long text on usage."""
+LISTEN = "0A"
+"""The state of a listening socket in ``/proc/net/tcp``."""
 VALUE, NEXT_VALUE = (number.to_bytes(8, "big") for number in (41, 42))
 
 
 async def member_up(cluster: OwnCluster, member: Member) -> None:
     """Wait until a member's port accepts, and the file's ``ready`` holds."""
     await _until(cluster, partial(_not_up, cluster, member), [member])
-    if cluster.recipe.in_turn and len(cluster.servers.logs()) == 1:  # the others can join only a leader
+    if (
+        cluster.recipe.in_turn and member.name == cluster.members[0] and not cluster.writers
+    ):  # the others can join only a leader
         await _until(cluster, partial(_no_leader, cluster), [member])
 
 
 async def cluster_ready(cluster: OwnCluster) -> None:
     """Wait until the cluster is set up, each of the file's functions has worked, and there is a leader."""
     probe = _Probe(cluster)
-    for step in (probe.set_up, probe.write, probe.read, probe.read_missing, probe.cas, partial(_no_leader, cluster)):
+    steps = (probe.set_up, probe.write, probe.read, probe.read_missing, probe.cas, probe.find_writers)
+    for step in (*steps, partial(_no_leader, cluster)):
         await _until(cluster, step, list(cluster.member.values()))
 
 
@@ -59,14 +79,36 @@ async def _until(cluster: OwnCluster, step: Callable[[], Awaitable[str]], member
         await asyncio.sleep(POLL_S)
 
 
-def _failure(cluster: OwnCluster, member: Member, sentence: str) -> UsageError:
-    return UsageError(f"{sentence}\nthe log of {member.name} ends:\n{cluster.servers.tail(member.name)}")
+def _failure(cluster: OwnCluster, member: Member, sentence: str) -> HarnessError:
+    lines = cluster.logs().get(member.name, b"").decode(errors="replace").splitlines()
+    if len(lines) > HEAD + TAIL:
+        lines[HEAD:-TAIL] = ["..."]
+    command = f"The command of {member.name} was: {shlex.join(cluster.program.launches[member.name].command)}"
+    log = ["Its log:", *(f"  {line[:LONGEST]}" for line in lines)] if lines else ["Its log is empty."]
+    return HarnessError("\n".join([sentence, command, *log]))
+
+
+def _listening(pid: int) -> list[str]:
+    """Where a process and its children listen. psutil would look only into our own network namespace."""
+    found = []
+    with suppress(OSError):
+        pids = [pid, *descendants(pid)]
+        held = {os.readlink(file) for each in pids for file in Path(f"/proc/{each}/fd").iterdir()}
+        for table in ("tcp", "tcp6"):
+            for row in map(str.split, Path(f"/proc/{pid}/net/{table}").read_text().splitlines()[1:]):
+                if row[3] == LISTEN and f"socket:[{row[9]}]" in held:
+                    words, port = row[1].split(":")
+                    packed = b"".join(int(word, 16).to_bytes(4, sys.byteorder) for word in re.findall(".{8}", words))
+                    found.append(joined(str(ip_address(packed)), int(port, 16)))
+    return sorted(found)
 
 
 async def _not_up(cluster: OwnCluster, member: Member) -> str:
     ready = cluster.recipe.ready
     if not await listens(member):
-        return f"{member.name} accepts no connection at {member.address}:{member.port}"
+        others = _listening(cluster.servers.pid(member.name))
+        instead = f"it listens at {', '.join(others)}" if others else "it listens nowhere"
+        return f"{member.name} accepts no connection at member.at(), which is {member.address}:{member.port}; {instead}"
     if isinstance(ready, re.Pattern):
         if member.name not in cluster.watch(ready).matched:
             return f"the pattern ready='{ready.pattern}' matches no line in the log of {member.name}"
@@ -103,6 +145,7 @@ class _Probe:
         # Each attempt has its own key, because one that seemed to fail may have had an effect.
         self._keys = (f"{KEY}{number}" for number in count())
         self._key = self._writer = ""
+        self._written = 0.0
 
     async def _ask(self, member: Member, request: Any) -> bytes | None:
         return await self._cluster.control.use(member, partial(carry_out, self._calls, request))
@@ -127,6 +170,7 @@ class _Probe:
         async def attempt(member: Member) -> None:
             self._key, self._writer = next(self._keys), member.name
             await self._ask(member, Write(self._key, VALUE))
+            self._written = time.monotonic()
 
         return await self._anywhere("no member takes a write", attempt)
 
@@ -140,10 +184,27 @@ class _Probe:
         if not found:
             return f"no member serves a read: {_by_member(errors)}"
         if VALUE not in found.values():
+            if time.monotonic() > self._written + REWRITE_S:
+                await self.write()
             return f"{self._writer} took a write, but read finds it nowhere: write must raise if the server rejects it"
         apart = "the servers have not formed one cluster"
         if behind := [name for name, value in found.items() if value != VALUE]:
             return f"{apart}: a write at {self._writer} never reached {', '.join(behind)}; check their peers"
+        servers = self._cluster.servers  # a member that serves no reads can be judged only by its traffic
+        if isinstance(servers, EnclosedServers) and (alone := [name for name in errors if not servers.talked(name)]):
+            return f"{apart}: {', '.join(alone)} exchanged no data with another member; check their peers"
+        self._cluster.readers = list(found)
+        return ""
+
+    async def find_writers(self) -> str:
+        async def attempt(member: Member) -> None:
+            with suppress(Refused, Unsure):
+                await self._ask(member, Write(next(self._keys), VALUE))
+                took.add(member.name)
+
+        took: set[str] = set()
+        await asyncio.gather(*map(attempt, self._cluster.member.values()))
+        self._cluster.writers = sorted(took) or [self._writer]
         return ""
 
     async def read_missing(self) -> str:

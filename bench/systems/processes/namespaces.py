@@ -38,6 +38,11 @@ FIRST_PORT = 7000
 _NEW_NETWORK, _IPV4, _ETHTOOL, _SET_TX_CHECKSUM = 0x40000000, 0x0800, 0x8946, 0x17
 
 
+def address_of(number: int) -> str:
+    """The address of the member with this number, from 1."""
+    return SUBNET.replace("0/24", str(number))
+
+
 def _ip(*lines: str) -> None:
     """Run commands of ``ip`` in the namespace of the calling thread."""
     command = [tool("ip"), "-batch", "-"]
@@ -76,6 +81,7 @@ class Namespaces:
     Attributes:
         addresses: of each member, for clients and members alike.
         wires: for each member, the socket that receives the frames it sends to members, and sends frames to it.
+        talked: the members that have sent data to another, or were sent some.
     """
 
     def __init__(self, members: Sequence[str]) -> None:
@@ -86,8 +92,9 @@ class Namespaces:
         """
         if not inside():
             raise HarnessError("packet-level links are set up only inside the network namespace of a run")
-        self.addresses = {member: SUBNET.replace("0/24", str(number)) for number, member in enumerate(members, 1)}
+        self.addresses = {member: address_of(number) for number, member in enumerate(members, 1)}
         self.wires: dict[str, socket.socket] = {}
+        self.talked: set[str] = set()
         self._held: dict[str, int] = {}
         try:
             _ip("link set lo up", f"address replace {DRIVER}/32 dev lo")
@@ -135,6 +142,10 @@ class EnclosedServers(Servers):
     def address(self, name: str) -> str:
         """The member's own."""
         return self._namespaces.addresses[name]
+
+    def talked(self, name: str) -> bool:
+        """Whether data has passed between a member and another."""
+        return name in self._namespaces.talked
 
     def ports(self, name: str, count: int) -> list[int]:
         """Ports that no other member has, so that a port still identifies its member."""

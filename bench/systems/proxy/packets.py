@@ -21,12 +21,21 @@ BATCH = 64
 """Packets of one member that are passed on before the event loop turns to something else."""
 
 
+def _has_data(frame: bytes) -> bool:
+    """Whether it is more than an attempt to connect, its refusal or an acknowledgement."""
+    protocol, start = frame[_ETHERNET + 9], _ETHERNET + 4 * (frame[_ETHERNET] & 15)
+    if protocol == socket.IPPROTO_TCP and len(frame) > start + 12:
+        return len(frame) > start + 4 * (frame[start + 12] >> 4)
+    return protocol == socket.IPPROTO_UDP
+
+
 class Relay:
     """Passes packets on while the event loop runs."""
 
     def __init__(self, loop: asyncio.AbstractEventLoop, namespaces: Namespaces, links: Links) -> None:
         self._loop = loop
         self._links = links
+        self._talked = namespaces.talked
         self._wires = dict(namespaces.wires)
         self._members = {socket.inet_aton(address): member for member, address in namespaces.addresses.items()}
         for member, wire in self._wires.items():
@@ -40,6 +49,8 @@ class Relay:
             except OSError:
                 return
             if (destination := self._members.get(frame[_DESTINATION])) is not None:
+                if len(self._talked) < len(self._wires) and _has_data(frame):
+                    self._talked.update((source, destination))
                 self._send((source, destination), frame)
 
     def _send(self, pair: Pair, frame: bytes) -> None:

@@ -41,4 +41,4 @@ async def _cas(client: Client, key: str, expected: str | None, value: str) -> An
     return await _command(client, "EVAL", CAS, 1, key, value, *(() if expected is None else (expected,)))
 
 
-CALLS = Calls(connect=_connect, read=_read, write=_write, cas=_cas, libraries=("hiredis",), on_loop=True)
+CALLS = Calls(connect=_connect, read=_read, write=_write, cas=_cas, libraries=("hiredis",))

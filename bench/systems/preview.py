@@ -1,0 +1,90 @@
+"""What can be known of a trial of a system from a user's file without starting it: its mistakes and its commands."""
+
+from __future__ import annotations
+
+import asyncio
+import shlex
+from collections.abc import Iterator
+from dataclasses import replace
+from itertools import count
+from pathlib import Path
+from typing import Any
+
+from ..bundle import systems
+from ..errors import UsageError
+from ..faults.load import injected
+from ..faults.notation import format_fault
+from ..faults.targets import aims_at_a_role
+from ..trial import Trial
+from ..trial.mutation import load_family
+from ..trial.params import build_configs
+from .declared import Declared
+from .declared.description import Surroundings
+from .driver.run import SystemRun
+from .own.mistakes import raised
+from .own.program import Launch, OwnProgram
+from .processes import enclosure
+from .processes.namespaces import FIRST_PORT, address_of
+from .processes.ports import LOOPBACK
+
+FOLDER = Path("DATA")
+"""It stands for the temporary folder of a trial."""
+
+
+def check(trial: Trial) -> None:
+    """Raise :class:`UsageError` if the trial cannot run here."""
+    system, settings = _configured(trial)
+    if reason := system.missing(settings, trial.nodes):
+        raise UsageError(reason)
+    run = SystemRun(trial, system, load_family(trial.protocol), settings, lambda text: None)
+    if run.between.packets and (reason := enclosure.missing()):
+        raise UsageError(f"{reason}. Without delays or cuts between members, crashes and pauses still work")
+    if system.leader is None and _short(system, settings, trial) is not None and trial.nodes > 1:
+        for fault in filter(aims_at_a_role, injected(trial.faults)):
+            raise UsageError(
+                f"fault '{format_fault(fault)}' needs to know who leads {system.name}: give server() a leader, "
+                "which is a function or a pattern in the log, or name a member such as n1"
+            )
+
+
+def commands(trial: Trial) -> list[str]:
+    """Each member's command line, for people. The folder and the ports of a real trial may differ."""
+    check(trial)
+    system, settings = _configured(trial)
+    if (program := _short(system, settings, trial)) is not None:
+        return list(_launches(program, trial.nodes))
+    cluster = system.cluster(system, settings, trial.nodes, Surroundings())
+    try:
+        found = asyncio.run(cluster.rehearse())
+    except Exception as error:  # a role may need what an earlier one has set up
+        return [f"The commands are not known before the start: {raised('building them', system.roles, error)}"]
+    return [f"{name}: {shlex.join(words)}".replace(str(cluster.servers.folder), str(FOLDER)) for name, words in found]
+
+
+def _configured(trial: Trial) -> tuple[Declared[Any, Any], Any]:
+    return systems.declared(trial.protocol), build_configs(load_family(trial.protocol), trial.params, trial.nodes)[0]
+
+
+def _short(system: Declared[Any, Any], settings: Any, trial: Trial) -> OwnProgram | None:
+    """The program of a system that :func:`.own.server` has declared."""
+    program = system.programs(settings, trial.nodes)[0]
+    return program if isinstance(program, OwnProgram) else None
+
+
+def _launches(program: OwnProgram, nodes: int) -> Iterator[str]:
+    ports, shared = count(FIRST_PORT), enclosure.missing() is not None
+    places = {
+        f"n{number}": (LOOPBACK if shared else address_of(number), {label: next(ports) for label in program.ports})
+        for number in range(1, nodes + 1)
+    }
+    for name, member in program.members(FOLDER, places).items():
+        first, again = program.launch(member), program.launch(replace(member, restarted=True))
+        yield from _shown(name, first)
+        if again != first:
+            yield from _shown(f"{name} after a crash", again)
+
+
+def _shown(title: str, launch: Launch) -> Iterator[str]:
+    variables = "".join(f"{name}={shlex.quote(value)} " for name, value in launch.environment.items())
+    yield f"{title}: {variables}{shlex.join(launch.command)}"
+    yield from (f"    | {line}" for line in (launch.config or "").splitlines())

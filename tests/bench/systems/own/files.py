@@ -1,0 +1,28 @@
+"""Variants of kv.py, and the command that runs them."""
+
+import shlex
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+HERE = Path(__file__).parent
+
+
+def write(folder: Path, changes: str = "", code: str = "", name: str = "kv") -> Path:
+    """kv.py with further code, and with these arguments of ``server`` in place of its own."""
+    folder.mkdir(exist_ok=True)
+    shutil.copy(HERE / "store.py", folder)
+    text = (HERE / "kv.py").read_text().replace("system = server(", "given = dict(")
+    path = folder / f"{name}.py"
+    path.write_text(f"{text}\n{code}\nsystem = server(**given | dict({changes}))\n")
+    return path
+
+
+def bench(line: str) -> tuple[int, str]:
+    """The exit code of a command, and its output on one line."""
+    done = subprocess.run(
+        [sys.executable, "-m", "bench", *shlex.split(line)], capture_output=True, text=True, check=False
+    )
+    assert "Traceback" not in done.stderr, done.stderr
+    return done.returncode, " ".join((done.stdout + done.stderr).split())
