@@ -76,6 +76,7 @@ def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **g
     from ..trial.programs import NOT_SIMULATED, is_program
     from .exploring import explore
     from .store import check_runs, check_writable
+    from .systems import is_system
 
     if is_program(protocol):
         raise UsageError(NOT_SIMULATED)
@@ -93,4 +94,6 @@ def command(protocol: str, json_to: str | None, no_store: bool, quiet: bool, **g
         check_writable(Path(json_to))
     if not no_store:
         check_runs()
-    return explore(protocol_of(protocol), given, json_to=json_to, store=not no_store, quiet=quiet)
+    if is_system(protocol := protocol_of(protocol)):
+        raise UsageError(f"{protocol} is a real server, whose states cannot be explored: use bench run --nemesis")
+    return explore(protocol, given, json_to=json_to, store=not no_store, quiet=quiet)

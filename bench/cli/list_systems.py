@@ -24,6 +24,7 @@ Examples:
 
 def systems() -> None:
     """Print those that run here, then those that do not, with the reason."""
+    from ..bundle.systems import KNOWN
     from ..errors import UsageError
     from ..plugins import origin
     from ..systems.registry import OURS, system_named, system_names
@@ -36,7 +37,7 @@ def systems() -> None:
         except UsageError as error:  # a broken plug-in
             lacks.append((name, f"BROKEN: {error}"))
             continue
-        about = system.about if name in OURS else f"{system.about} [{origin('systems', name)}]"
+        about = system.about if name in OURS or name in KNOWN else f"{system.about} [{origin('systems', name)}]"
         if missing := system.missing():
             lacks.append((name, f"{about}. {missing}."))
             absent.append(name)
@@ -76,6 +77,8 @@ def _offers(system: Description[Any]) -> list[tuple[str, str]]:
 
     can = system.capabilities
     packets = "yes, with --link packets" if can.member_links else "yes, whenever links between members need them"
+    if can.own_addresses:
+        packets = "yes, unless the machine forbids them"
     server = system.existing if isinstance(system, Declared) else None
     return [
         ("power loss", "yes, as root" if can.power_loss else "no"),
@@ -84,15 +87,17 @@ def _offers(system: Description[Any]) -> list[tuple[str, str]]:
     ]
 
 
-def _system(name: str) -> None:
+def print_system(name: str) -> None:
     """Print all about one."""
     from ..checkers.registry import model_named
+    from ..plugins import protocol_of
     from ..systems.driver.between import common_faults
     from ..systems.driver.family import family_of
     from ..systems.registry import description_of
     from ..trial.params import describe
     from .tables import table
 
+    name = protocol_of(name)
     system = description_of(name)
     missing = system.missing()
     click.echo(f"{name}{'' if missing else ' ' + system.version()}: {system.about}")
@@ -141,5 +146,5 @@ def command(names: tuple[str, ...], install: bool) -> int:
         systems()
     else:
         for name in names:
-            _system(name)
+            print_system(name)
     return 0

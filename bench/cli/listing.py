@@ -223,8 +223,10 @@ TOPICS: dict[str, tuple[str, Callable[[], None]]] = {
 @click.argument("what", required=False)
 def command(what: str | None) -> int:
     """Print one topic, one protocol, or the overview."""
+    from ..bundle.systems import KNOWN
     from ..errors import unknown_name
     from ..plugins import protocol_names, protocol_of
+    from .list_systems import print_system
 
     what = what and protocol_of(what)
     if what is None:
@@ -236,6 +238,8 @@ def command(what: str | None) -> int:
         TOPICS[what][1]()
     elif what in protocol_names() or what == "program":
         _protocol(what)
+    elif what in KNOWN:
+        print_system(what)
     else:
         raise unknown_name("thing to list", what, (*TOPICS, *protocol_names()))
     return 0

@@ -40,6 +40,7 @@ from .options import check as check
 from .options import resolve as resolve
 from .outcome import FILE, ObjectiveNote, StudyResult, tried
 from .progress import Progress, make_progress
+from .runtimes import corners
 from .sensitivity import sensitivity
 from .study import LONG_S, YOURS, Choice, Range, Study, shown_name
 from .sustained import Sustaining, rate_parameter
@@ -314,6 +315,12 @@ def dry_run(study: Study, options: TuneOptions) -> None:
         print(f"{name}: {study.described(default.point)}{outside}")
     for line in study.stated:
         print(line)
+    if study.command:
+        from ..run import own_commands
+
+        point = next(iter(study.under_each((points or corners(study))[0])))
+        if lines := own_commands(study.build(point, 1)):
+            print(f"commands of {study.described(point)}:", *lines, sep="\n  ")
     if study.runtime == "ray":
         where = "the Ray cluster" if options.address else "this machine"
         print(f"live trials on {where}, {'one at a time' if options.jobs == 1 else 'side by side where CPUs allow'}")

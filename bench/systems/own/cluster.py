@@ -68,7 +68,7 @@ class OwnCluster(Cluster[Any]):
         # Our HTTP client reconnects by itself. Another connection may have refused because it is broken.
         harmless = (Mismatch, Refused) if self.recipe.calls.connect is None else (Mismatch,)
         errors = Errors(lambda: [Rule(harmless, "fail", stays=True)])
-        return Pool(connect, Session.close, lambda session: True, errors, 2 * timeout_s)
+        return Pool(connect, Session.close, Session.usable, errors, 2 * timeout_s)
 
     async def _session(self, number: int | None, timeout_s: float, member: declared.Member) -> Session:
         loop = asyncio.get_running_loop()

@@ -101,6 +101,12 @@ class Session:
     def _finish(self, runner: asyncio.Runner, result: Any) -> Any:
         return runner.run(asyncio.wait_for(result, self._client.timeout_s)) if inspect.isawaitable(result) else result
 
+    def usable(self) -> bool:
+        """False if its connection says that it is closed, as ours for Redis and those of asyncpg do."""
+        connection = self._client.connection
+        closed = getattr(connection, "is_closed", None) or getattr(connection, "broken", False)
+        return (closed() if callable(closed) else closed) is not True
+
     def close(self) -> None:
         """Close it, without waiting for a function that still runs."""
         if self._threads is not None:

@@ -25,6 +25,7 @@ from ...errors import HarnessError
 from ..declared import Member, Refused, Unsure, listens
 from ..declared.cluster import POLL_S
 from ..existing.address import joined
+from ..processes.excerpt import excerpt
 from ..processes.namespaces import EnclosedServers
 from ..processes.servers import TAIL
 from ..processes.sockets import descendants
@@ -81,8 +82,8 @@ async def _until(cluster: OwnCluster, step: Callable[[], Awaitable[str]], member
 
 def _failure(cluster: OwnCluster, member: Member, sentence: str) -> HarnessError:
     lines = cluster.logs().get(member.name, b"").decode(errors="replace").splitlines()
-    if len(lines) > HEAD + TAIL:
-        lines[HEAD:-TAIL] = ["..."]
+    end = excerpt(lines[HEAD:], TAIL).splitlines()
+    lines[HEAD:] = end if len(end) >= len(lines[HEAD:]) else ["...", *end]
     command = f"The command of {member.name} was: {shlex.join(cluster.program.launches[member.name].command)}"
     log = ["Its log:", *(f"  {line[:LONGEST]}" for line in lines)] if lines else ["Its log is empty."]
     return HarnessError("\n".join([sentence, command, *log]))

@@ -4,21 +4,20 @@ from __future__ import annotations
 
 from typing import Any
 
-from ...existing.address import Endpoint
-from ...existing.credentials import Credentials
 from ...interface import Refused
 from ..http import Client
 from ..recipe import Calls
 
 
 async def _connect(client: Client) -> Any:
+    import aetcd
     from grpc import ChannelConnectivity  # type: ignore[import-untyped]
 
-    from ...etcd.channel import Channel
+    from ...etcd.channel import OPTIONS
 
-    where = client.host, client.port
-    endpoint = Endpoint(client.host, *where)
-    etcd = client.connection = Channel(endpoint, where, Credentials(), False, client.timeout_s)
+    # The session closes client.connection, also if the rest of this function fails.
+    etcd = client.connection = aetcd.Client(client.host, client.port, timeout=client.timeout_s, options=OPTIONS)
+    await etcd.connect()
     # gRPC would connect during the first request, whose failure could then not count as a refusal.
     while (state := etcd.channel.get_state(try_to_connect=True)) != ChannelConnectivity.READY:
         if state == ChannelConnectivity.TRANSIENT_FAILURE:
@@ -37,11 +36,12 @@ async def _write(client: Client, key: str, value: str) -> None:
 
 
 async def _cas(client: Client, key: str, expected: str | None, value: str) -> Any:
-    from aetcd.transactions import Get, Put, Value, Version
+    from aetcd import transactions
 
     name = key.encode()
-    holds = Version(name) == 0 if expected is None else Value(name) == expected.encode()
-    swapped, responses = await client.connection.transaction([holds], [Put(name, value.encode())], [Get(name)])
+    holds = transactions.Version(name) == 0 if expected is None else transactions.Value(name) == expected.encode()
+    put, get = transactions.Put(name, value.encode()), transactions.Get(name)
+    swapped, responses = await client.connection.transaction([holds], [put], [get])
     if swapped:
         return expected
     return responses[0][0][0] if responses[0] else None

@@ -84,12 +84,27 @@ def test_members_that_refuse_everything_and_never_joined(tmp_path: Path, namespa
 @pytest.mark.live
 def test_a_dry_run_prints_commands_whose_values_are_single_arguments(tmp_path: Path) -> None:
     write(tmp_path, "settings={'reads': 'a; b'}, environment=lambda m: {'ID': m.number}, config=lambda m: m.name")
-    for line in ("run kv.py --dry-run", "sweep kv.py nodes=2,3 --dry-run"):
+    for line in ("run kv.py --dry-run", "sweep kv.py nodes=2,3 --dry-run", "tune kv.py nodes=2,3 --dry-run"):
         code, output = bench(line)
         assert code == 0
         assert "DATA/n2 --reads 'a; b' --create | n2 n2 after a crash: ID=2" in output
     assert bench("sweep kv.py build=./store.py,./absent --dry-run")[0] == 2
     assert not list(tmp_path.glob("runs/*"))
+
+
+@pytest.mark.live
+def test_a_file_can_be_listed_but_not_explored(tmp_path: Path) -> None:
+    write(tmp_path)
+    assert "frozen" in bench("list kv.py")[1]
+    assert bench("explore kv.py")[0] == 2
+
+
+@pytest.mark.live
+def test_a_restart_that_fails_makes_the_trial_invalid(tmp_path: Path) -> None:
+    file = write(tmp_path, "command=lambda m: [*command(m), '--create']")
+    result = run_trial(file, rate=20, duration=3, fault="crash n2 at 200ms for 100ms").result
+    assert result.verdict == "invalid"
+    assert "FileExistsError" in str(result.violations)
 
 
 def test_a_file_may_have_the_name_of_a_built_in_system(tmp_path: Path) -> None:
