@@ -17,7 +17,8 @@ from tests.timing import Timing
 
 NEVER_QUICK = {"live", "alone"}
 LIVE_SWEEP = "tests/test_live_sweep.py"
-"""The only live test of ``make test``."""
+OWN_SERVER = "tests/bench/systems/own/test_end_to_end.py"
+"""These two are the only live tests of ``make test``."""
 NOTICE_S = 1.0
 
 
@@ -27,7 +28,7 @@ def markers(item: pytest.Item) -> set[str]:
 
 def is_slow(item: pytest.Item, *, listed: bool) -> bool:
     """Whether a test is left to ``make test-all``. The marker ``quick`` overrides the list, but no other marker."""
-    if item.nodeid.startswith(f"{LIVE_SWEEP}::"):
+    if item.nodeid.startswith((f"{LIVE_SWEEP}::", f"{OWN_SERVER}::")):
         return False
     own = markers(item)
     return bool(own & NEVER_QUICK) or (listed and "quick" not in own)

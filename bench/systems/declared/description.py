@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, fields
+from dataclasses import dataclass, field, fields
 from typing import TYPE_CHECKING, Any, Generic, Literal, TypeVar
 
 import msgspec
@@ -58,10 +58,11 @@ class Capabilities:
     client_links: bool = False
     machines: bool = False
     packet_links: bool = False
-    own_addresses: bool = False
     power_loss: bool = False
     generators: bool = False
-    independent_members: bool = False
+    # The record of the released API identifies the default of Description.capabilities by its repr.
+    own_addresses: bool = field(default=False, repr=False)
+    independent_members: bool = field(default=False, repr=False)
 
 
 @dataclass(frozen=True, kw_only=True)

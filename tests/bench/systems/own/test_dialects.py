@@ -8,7 +8,7 @@ from bench import run_trial
 from bench.systems.postgres.program import POSTGRES
 from bench.systems.registry import description_of
 
-pytestmark = pytest.mark.live
+pytestmark = [pytest.mark.live, pytest.mark.external]
 
 REDIS = """
 def config(m):

@@ -14,15 +14,6 @@ pytestmark = pytest.mark.live
 PATIENT = {"request_timeout_s": 5}
 
 
-@pytest.mark.quick
-def test_a_file_in_another_folder_survives_a_crash_of_its_leader(tmp_path: Path) -> None:
-    write(tmp_path / "a folder")
-    fault = "crash leader at 500ms for 100ms"  # the store exits if its restart has the first command line
-    run = run_trial("a folder/kv.py", clients=2, duration=1.5, fault=fault, param=PATIENT)
-    assert run.result.checks["linearizable"] == run.result.checks["liveness"] == "valid"
-    assert [each.targets for each in run.result.faults] == [("n1",)]
-
-
 def test_a_stale_read_is_a_violation_unless_less_is_promised(tmp_path: Path, no_namespaces: None) -> None:
     options = {"rate": 50, "liveness": 2, "duration": 1, "keys": 1, "param": {"reads": "frozen", **PATIENT}}
     assert run_trial(write(tmp_path, "cas=None"), **options).result.verdict == "invalid"  # type: ignore[arg-type]
