@@ -189,7 +189,7 @@ def compare(
             f"{_unmatched(before, after)}"
         )
     if before.code == after.code:
-        notes.append(f"Both sides ran the same code ({before.code}).")
+        notes.append(f"Both sides ran the same code of quorumbench ({before.code}).")
     notes += _identical(before, after, common)
     notes += versions_differ(each for side in (before, after) for cell in common for each in side.cells[cell])
     pairs = [
