@@ -23,7 +23,7 @@ RANGE = re.compile(r"\(?-?\d[\d,.]*(?: ?[a-zµ%/]{1,2})?(?:-| to )-?\d[\d,.]*(?:
 UNTOUCHED = re.compile(r"(`[^`]*`|\]\([^)]*\)|<[^>]*>)")
 """Code, the target of a link, or a tag."""
 CONTENTS = Path("docs/README.md")
-SHOWN_AS_TEXT = (".py", ".toml", ".csv")
+SHOWN_AS_TEXT = (".py", ".go", ".toml", ".csv")
 """A browser would download these files instead of showing them."""
 
 

@@ -251,12 +251,12 @@ class Description(ABC, Generic[S]):
     single_threaded: bool = False
 
     def __post_init__(self) -> None:
-        for field in fields(self):
-            value = getattr(self, field.name)
-            left_out = value is None and field.default is None
-            if str(field.type).startswith("Callable") and not callable(value) and not left_out:
-                example = f", such as lambda settings: {value!r}" * str(field.type).startswith("Callable[[S],")
-                raise UsageError(f"{field.name} {value!r} of {self.name} is invalid: it must be a function{example}")
+        for each in fields(self):
+            value = getattr(self, each.name)
+            left_out = value is None and each.default is None
+            if str(each.type).startswith("Callable") and not callable(value) and not left_out:
+                example = f", such as lambda settings: {value!r}" * str(each.type).startswith("Callable[[S],")
+                raise UsageError(f"{each.name} {value!r} of {self.name} is invalid: it must be a function{example}")
 
     @property
     @abstractmethod
