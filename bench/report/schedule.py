@@ -10,7 +10,6 @@ from ..errors import UsageError
 from ..faults.load import Rates
 from ..faults.notation import exact_duration, format_fault
 from ..faults.spec import Ramp
-from ..faults.targets import NO_LEADER
 from ..metrics.longest_outage import had_fault
 from ..plugins import protocol_names
 from ..trial import Result
@@ -32,13 +31,13 @@ def remarks(results: Sequence[Result]) -> list[str]:
     return [sentence for kind in kinds for sentence in kind(results)]
 
 
-def without_leader(results: Sequence[Result]) -> list[str]:
-    """What became of the scheduled faults that were aimed at a role while nobody led, over several trials."""
+def fault_notes(results: Sequence[Result]) -> list[str]:
+    """The most frequent ways in which faults did not go as scheduled, such as finding no leader, over some trials."""
     trials: Counter[str] = Counter()
     for result in results:
-        notes = {fault.note.partition(";")[0] for fault in result.faults if fault.note.startswith(NO_LEADER)}
-        trials.update(notes if result.spec.nemesis is None else ())
-    return [f"When a fault was due in {plural(count, 'trial')}, {note}." for note, count in sorted(trials.items())]
+        notes = {fault.note for fault in result.faults if fault.note}
+        trials.update(sorted(notes) if result.spec.nemesis is None else ())
+    return [f"When a fault was due in {plural(count, 'trial')}, {note}." for note, count in trials.most_common(3)]
 
 
 def _clients_cut_off(results: Sequence[Result]) -> Iterable[str]:

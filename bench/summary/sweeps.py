@@ -156,7 +156,7 @@ def measures_of(groups: Sequence[Group], more: Sequence[str] = ()) -> tuple[Meas
         outages = [found for group in groups if (found := group.estimate(measure(OUTAGE)))]
         names += [OUTAGE] * (any(map(had_fault, trials)) or any(each.best for e in outages for each in e.readings))
         names += [name for name in PARTIAL_OUTAGES if any(_hides_outage(group, name) for group in groups)]
-        surged = any(fault.kind in LOAD_CHANGES for each in trials for fault in each.faults)
+        surged = any(each.faults and all(fault.kind in LOAD_CHANGES for fault in each.faults) for each in trials)
         names += [f"during_{THROUGHPUT}", "during_p99_s"] * surged
         names += [FELL_BEHIND] * any(FELL_BEHIND in each.metrics for each in trials)
         names += [LOSS, "during_p50_s"] * any(map(_loses_throughput, groups))

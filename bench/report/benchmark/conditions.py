@@ -20,7 +20,7 @@ from ...units import plural
 from ...workload.spec import Workload
 from .. import live, model, sharing, single_trial
 from ..differences import differences
-from ..schedule import remarks, without_leader
+from ..schedule import fault_notes, remarks
 from ..setup import client_delay_text, differing_loads, faults_text, network_parts, operations_text, placements
 from ..skipped import skipped_text
 from . import disturbance
@@ -84,7 +84,7 @@ def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Meas
         said.append(f"In {plural(kept, 'trial')}, {KEPT_CONNECTING}.")
     if unproven := [each.unproven for each in counted if each.unproven]:
         said.append(f"The verdict of {plural(len(unproven), 'trial')} is unknown: {unproven[0]}.")
-    said += [*remarks(counted), *without_leader(counted)]
+    said += [*remarks(counted), *fault_notes(counted)]
     said += versions_differ(row.result for row in result.rows)
     return said + [f"{kind}: {plural(len(cases), 'trial')}. For {cases[0]}." for kind, cases in kinds.items()]
 

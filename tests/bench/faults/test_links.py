@@ -14,7 +14,7 @@ from bench.faults.placeholders import split_faults
 from bench.faults.repeats import parse_faults
 from bench.faults.targets import clients_cut_off, named_links, partition_groups
 from bench.hunt.shrink.explicit import explicit_faults
-from bench.report.schedule import remarks, without_leader
+from bench.report.schedule import fault_notes, remarks
 from bench.run import run_trial
 from bench.trial import Recovery
 
@@ -81,7 +81,7 @@ def test_of_two_servers_the_target_is_the_side_that_is_cut_off():
 
 def test_a_sweep_counts_the_trials_in_which_a_fault_found_no_leader():
     results = [run("crash leader at 100ms", f"crash leader at {at}", nodes=5, duration=1) for at in ("150ms", "900ms")]
-    (said,) = without_leader(results)
+    (said,) = fault_notes(results)
     assert "in 1 trial, no leader was found" in said
 
 
