@@ -18,7 +18,8 @@ def test_only_the_partition_that_cut_nothing_is_marked() -> None:
     )
     assert [fault.cut_a_message for fault in result.faults] == [True, False, None]
     table = fault_table(result)
-    assert table is not None and [row[-1].text for row in table.rows] == ["", "it cut no message", ""]
+    assert table is not None
+    assert [row[-1].text for row in table.rows] == ["it cut off 7 clients", "it cut no message", ""]
 
 
 def test_a_run_and_a_sweep_say_so(tmp_path) -> None:
