@@ -26,7 +26,7 @@ class Block:
 
     Attributes:
         saved: the file that the page tells the reader to save it as.
-        note: the comment before it, ``not run: REASON`` or ``needs ray``.
+        note: the comment before it, ``not run: REASON``, ``needs ray`` or ``needs go``.
     """
 
     language: str

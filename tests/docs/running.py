@@ -103,7 +103,7 @@ class Shell:
         programs = f"{folder / '.bin'}{os.pathsep}{os.environ['PATH']}"
         # In what it takes for a worker of xdist, a page's pytest would disable its benchmarks.
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("PYTEST_XDIST")}
-        self.env = {**inherited, "PATH": programs, "PYTHONPATH": path, "COLUMNS": "100"}
+        self.env = {**inherited, "PATH": programs, "PYTHONPATH": path, "COLUMNS": "100", "CHECKOUT": str(ROOT)}
         self.ray: Raylets | None = None
 
     def start_ray(self) -> None:
@@ -185,6 +185,8 @@ def _run(page: Path, shell: Shell, until: str) -> str:
             continue
         if block.note == "needs ray":
             shell.start_ray()
+        if block.note == "needs go" and not shutil.which("go"):
+            pytest.skip("Go is not installed")
         if block.saved:
             (folder / block.saved).parent.mkdir(parents=True, exist_ok=True)
             (folder / block.saved).write_text(block.text)
