@@ -53,7 +53,7 @@ def kinds(*names: str, **given: Any) -> list[tuple[str, ...]]:
 def test_random_faults_are_those_that_all_can_be_given() -> None:
     links = ("partition", "slow-link", "lossy-link", "retry-storm")
     assert kinds("etcd", "raft", "redis", nemesis="general") == [("crash", "pause", *links)] * 3
-    assert kinds("etcd", "raft", "serf", nemesis="general") == [("crash", "pause")] * 3
+    assert kinds("etcd", "raft", "pgoutbox", nemesis="general") == [("crash", "pause")] * 3
     assert kinds("redis", "raft", nemesis="pause") == [("pause",)] * 2
     assert kinds("redis", "raft") == [()] * 2
 
