@@ -37,6 +37,7 @@ def server(
     environment: Callable[[Member], Mapping[str, object]] | None = None,
     ports: Sequence[str] = (),
     in_turn: bool = False,
+    independent_members: bool = False,
     user: str = "",
     settings: Mapping[str, object] | None = None,
     speaks: Literal["redis", "etcd", "postgres"] | None = None,
@@ -66,6 +67,7 @@ def server(
         environment: ``(member)``. Environment variables.
         ports: The labels of the ports that a member needs beside ``client``.
         in_turn: Start each member when the one before it is up, and the second when the first leads.
+        independent_members: They never talk to each other, so links without their traffic make no trial void.
         user: The user that it runs as when quorumbench runs as root.
         settings: The default of each setting. A list of words is a choice whose first is the default.
         speaks: A protocol for which quorumbench has the functions.
@@ -111,6 +113,7 @@ def server(
         environment=arguments.function("environment", environment),
         ports=tuple(dict.fromkeys([CLIENT, *ports])),
         in_turn=in_turn,
+        independent_members=independent_members,
         calls=calls_of(speaks, functions, asks_more=callable(ready) or callable(leader)),
         read_at=read_at,
         user=user,
@@ -173,7 +176,13 @@ def _declared(
         failover_s=failover_s,
         background=tuple(name for name in defaults if name.endswith("_s") and name != TIMEOUT),
         values="numbers",
-        capabilities=Capabilities(client_links=True, packet_links=True, own_addresses=True, power_loss=True),
+        capabilities=Capabilities(
+            client_links=True,
+            packet_links=True,
+            own_addresses=True,
+            power_loss=True,
+            independent_members=recipe.independent_members,
+        ),
         cluster=OwnCluster,
         roles=lambda settings, nodes: [Role(ROLE, program(settings), nodes, _options, in_turn=recipe.in_turn)],
         client=_client,

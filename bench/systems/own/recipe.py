@@ -45,6 +45,7 @@ class Recipe:
     environment: Callable[[Member], Mapping[str, object]] | None
     ports: tuple[str, ...]
     in_turn: bool
+    independent_members: bool
     user: str
     calls: Calls
     read_at: str

@@ -9,6 +9,7 @@ from bench import make_trial, run_trial
 from bench.errors import UsageError
 from bench.plugins import protocol_of
 from bench.run import own_commands
+from bench.systems.own import server
 
 from .files import bench, write
 
@@ -110,3 +111,9 @@ def test_a_restart_that_fails_makes_the_trial_invalid(tmp_path: Path) -> None:
 def test_a_file_may_have_the_name_of_a_built_in_system(tmp_path: Path) -> None:
     file = write(tmp_path, name="etcd")
     assert protocol_of(file) == protocol_of(file) == "my-etcd"
+
+
+def test_a_file_can_declare_the_independent_members_that_a_void_trial_suggests() -> None:
+    given = {"build": "kv", "command": lambda m: [], "read": lambda c, k: None, "write": lambda c, k, v: None}
+    assert server(**given, independent_members=True).capabilities.independent_members
+    assert not server(**given).capabilities.independent_members
