@@ -305,7 +305,7 @@ def _caveats(decisions: Sequence[Decision], summary: Summary) -> list[str]:
     """The leader's own bad outcomes, and what was not measured for it."""
     which = "chosen" if all(each.form == DECIDED for each in decisions) else "leading"
     harmed = [(each.winner, each.unavoidable) for each in decisions if each.winner and each.unavoidable]
-    who = "The chosen setting" if which == "chosen" else "Like the others, the leading setting"
+    who = "The chosen setting" if which == "chosen" else "Even the leading setting"
     said = [f"{who} {what_it_did(group, names, summary)}." for group, names in harmed[:1]]
     if unmeasured := [*dict.fromkeys(axis_title(name) for each in decisions for name in each.unmeasured)]:
         said.append(f"For the {which} setting, {listed(unmeasured)} were not measured.")

@@ -110,6 +110,12 @@ def test_open_requests_at_the_end_that_are_no_overload(faults: list[str]) -> Non
     assert why_not_sustained(queue(50, *faults)) == ""
 
 
+def test_a_stall_of_a_busy_queue_is_no_overload() -> None:
+    """The waits may have been rising by chance when the pause began."""
+    trials = (queue(80, "pause n1 at 2s for 1500ms", arrival="poisson", seed=seed, keys=16) for seed in range(20))
+    assert not any(each.overloaded for each in trials)
+
+
 def test_unserved_requests_count_unless_a_failure_was_in_their_way() -> None:
     hasty = {"param": {"retry_s": 0.02, "operation_timeout_s": 0.04}, "rate": 200, "duration": 2}
     crashed = SIMULATED.run(fault="crash n1 at 500ms for 500ms", **hasty)
