@@ -224,7 +224,7 @@ class SystemRun:
         return interruptible(self._loop, coroutine)
 
     def _in_thread(self, work: Callable[[], T]) -> T:
-        """Do blocking work while the loop runs, because the links stand still whenever it does not."""
+        """Do blocking work while the loop runs, because the links stall whenever it does not."""
         return self._wait(asyncio.to_thread(work))
 
     def now(self) -> int:
