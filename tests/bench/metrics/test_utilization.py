@@ -33,7 +33,9 @@ def limit(result):
 
 @pytest.mark.parametrize("runtime", RUNTIMES)
 def test_a_link_is_as_busy_as_the_bytes_of_the_load_make_it(run, runtime):
-    result = run("raft", runtime, rate=25, write_share=1, value_bytes=20_000, bandwidth=1e6, preload=True)
+    # Heartbeats queue behind the preloaded values, which must not depose the leader.
+    load = {"rate": 25, "write_share": 1, "value_bytes": 20_000, "preload": True}
+    result = run("raft", runtime, bandwidth=1e6, param={"election_timeout_s": (1, 2)}, **load)
     assert result.utilization["link"].share == pytest.approx(25 * 20_000 / 1e6, abs=0.06)
     assert result.utilization["link"].name.startswith(f"{result.leaders[0].node}>n")
 
