@@ -35,7 +35,8 @@ class Growth(NamedTuple):
         backlog: by how many requests the backlog grew that was not worked off again.
         gradual: the same, as far as one jump does not explain it.
         wait: by how many ns the wait grew, as far as one jump does not explain it.
-        queued: the requests that arrive in that time. By Little's law, the wait explains no more of the backlog.
+        queued: the requests that arrive in that time, and at most all up to the peak. By Little's law, the wait
+            explains no more of the backlog.
     """
 
     start: int
@@ -110,7 +111,7 @@ class Backlog:
                 in_order = np.count_nonzero(answers[begun + count :] < until) <= count
                 # Waits also rise steeply at the edge of an outage, but later requests overtake those.
                 if in_order or wait <= (peak - since) / 2:
-                    queued = wait * self.arrivals(since, peak + 1) / (peak - since)
+                    queued = self.arrivals(since, peak + 1) * min(1, wait / (peak - since))
                     yield Growth(since, peak, until, float(sizes[-1] - sizes[0]), _gradual(sizes), wait, queued)
 
 

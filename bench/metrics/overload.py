@@ -149,7 +149,10 @@ class Overload:
         # A failure that lasts may change how long a request is on its way, so no comparison reaches across its start.
         once = [each.periods[0] for each in self.series if each.is_failure and not each.cycle]
         for since, until in pairwise(sorted({0, end, *(start for start, stop in once if stop >= end)})):
-            yield from ((growth, since, until) for growth in self.backlog.growths(since, until, until))
+            # The last rate is also judged by itself, because a stall before it may have caused longer waits.
+            changes = [at for each in self.series if not each.is_failure for at in each.periods[-1] if at < until]
+            for start in sorted({since, max([since, *changes])}):
+                yield from ((growth, start, until) for growth in self.backlog.growths(start, until, until))
 
     def _is_clear(self, growth: Growth, start: int, end: int) -> bool:
         """Whether a growth within this period is more than chance."""

@@ -127,5 +127,6 @@ def schedules(
         arrival=draw(st.sampled_from(["constant", "poisson"])),
         pauses=draw(_pauses(duration, shapes)),
         change=change,
-        seed=draw(st.integers(1, 1000)),
+        # With integers(), the draws would depend on the constants in the modules that other tests have imported.
+        seed=draw(st.sampled_from(range(1, 101))),
     )

@@ -89,7 +89,9 @@ def test_a_search_finds_the_capacity_or_says_why_not(schedule: Schedule) -> None
     if found is None:
         assert "No rate held" in said and paused[0][1] + 2 * schedule.delay > schedule.duration
     else:
-        assert found == pytest.approx(right, rel=0.1) or "too short" in said
+        # One seed offers more or fewer random arrivals than its rate says.
+        chance = (right * schedule.duration) ** -0.5 * (schedule.arrival == "poisson")
+        assert found == pytest.approx(right, rel=0.1 + chance) or "too short" in said
 
 
 LINKS = {"value_bytes": 10_000, "bandwidth": 1e6, "workload": "write-only", "arrival": "constant", "duration": 3}
