@@ -111,7 +111,9 @@ class Comparison:
                 most = max(most, end - start)
                 if end - start > 15 * spacing + model.unloaded:
                     first = next(due for due, answer in model.requests if answer > start)
-                    least = max(least, end - max(start, first + model.unloaded) - 2 * spacing)
+                    # The longest silence may be another one, at a lower rate, from which a longer mean gap is taken.
+                    mean_gap = max(spacing, 1 / self.schedule.rate)
+                    least = max(least, end - max(start, first + model.unloaded) - 2 * mean_gap)
         if self.result.unavailable_s > most and model.silences()[-1][0] < model.duration - most + self.slack:
             most += model.unloaded  # the last silence is followed to its end
         yield from _between("outage", self.result.unavailable_s, least, most, self.slack)
