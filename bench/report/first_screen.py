@@ -13,7 +13,7 @@ import msgspec
 from ..literal import one_line
 from ..results.answer import Comparison, sentences
 from ..results.decision import Ruling
-from ..results.grid import same
+from ..results.grid import frozen, same
 from ..results.mirror import shown
 from ..results.result import SweepResult
 from ..results.table import GAP, Table
@@ -162,7 +162,8 @@ def _deciding_command(result: SweepResult) -> str:
 
 
 def _leaders(ruling: Ruling, groups: Sequence[Group]) -> list[Group]:
-    points = [each.leader for each in ruling.decisions if each.leader is not None]
+    leaders = [each.leader for each in ruling.decisions if each.leader is not None]
+    points = [{axis: frozen(value) for axis, value in each.items()} for each in leaders]  # a stored range is a list
     return [each for each in groups if each.runtime == ruling.runtime and any(same(each.point, at) for at in points)]
 
 

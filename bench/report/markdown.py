@@ -53,7 +53,8 @@ def text(result: SweepResult, kept: Kept, figures: Sequence[tuple[str, str, str]
     if trial is not None and (headline := harm.headline(trial)) is not None:
         parts.append(f"**{headline.word}**{plain(headline.caveat)}")
     top = kept.opening(result)
-    parts += first_screen(top)
+    lead, *below = first_screen(top)
+    parts += [lead, f"To decide: {_code(top.command)}" * bool(top.command), *below]
     parts += [f"⚠️ {plain(line)}" for line in top.warnings if trial is None]
     parts += plots(figures[:1])
     parts.append(" · ".join(plain(words) for words, _ in model.totals(result)))

@@ -7,15 +7,17 @@ from dataclasses import replace
 import msgspec
 import pytest
 
+from bench.report import markdown
 from bench.report.capacity import limit_text
 from bench.report.conclusions import concluded
 from bench.report.latex import tabular
 from bench.report.render import Kept
 from bench.report.table_files import as_csv
 from bench.results.decision import Value
+from bench.results.store import Row
 from bench.trial.capacity import Capacity
 
-from ..summary.made import by_nodes, cell
+from ..summary.made import by_nodes, cell, swept
 
 UNDECIDED = by_nodes(cell(0.5, n=2), cell(0.1, n=2), resume="bench sweep raft")
 
@@ -29,6 +31,22 @@ def test_other_words_keep_the_mark_and_the_command() -> None:
     top = stored("Too early to say.").opening(UNDECIDED)
     assert (top.lead, top.scores.recommended, top.scores.mark) == ("Too early to say.", (1,), "leads so far")
     assert top.command.endswith("--decide")
+
+
+def test_a_stored_leader_whose_value_is_a_range_keeps_its_mark() -> None:
+    result = swept(({"election_timeout_s": (low, 2 * low)}, cell(low)) for low in (0.5, 0.1))
+    result = replace(result, rows=tuple(map(_with_its_parameters, result.rows)))
+    kept = Kept("Take the second.", (), (), None, concluded(result, None)[0].ruling)
+    assert msgspec.json.decode(msgspec.json.encode(kept), type=Kept).opening(result).scores.recommended == (1,)
+
+
+def _with_its_parameters(row: Row) -> Row:
+    spec = msgspec.structs.replace(row.result.spec, params=row.point)
+    return msgspec.structs.replace(row, result=msgspec.structs.replace(row.result, spec=spec, params=row.point))
+
+
+def test_the_markdown_of_an_undecided_sweep_has_the_command() -> None:
+    assert "To decide: `bench sweep raft --out nowhere --decide`" in markdown.text(UNDECIDED, stored("Too early."))
 
 
 def test_a_run_without_a_decision_or_with_more_trials_is_judged_when_it_is_opened() -> None:
