@@ -273,7 +273,7 @@ def _worse_but_left(decision: Decision, ruled_out: Sequence[Group], metric: Meas
     if not (worse := [group for group in decision.tied if best.leads(sample_of(group, metric))]):
         return []
     varies = all(decision.doubts.get(group) == metric for group in worse)
-    why = "those trials vary too much to show that" if varies else "something that counts more is still open"
+    why = "it takes more trials to show that" if varies else "something that counts more is still open"
     return [f"With {_names(worse, decision)} it seems {_WORSE[better_word(metric)]} still, but {why}."]
 
 

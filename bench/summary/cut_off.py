@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 
-from ..metrics.longest_outage import longest_outage
+from ..metrics.longest_outage import longer_outages, longest_outage
 from ..trial import Result
 from ..units import seconds
 from .metrics import counts
@@ -20,12 +20,17 @@ def only_cut_off(settings: Iterable[Sequence[Result]]) -> bool:
 
 
 def _mostly_cut_off(trials: Sequence[Result]) -> bool:
-    longer = [each for each in trials if counts(each) and longest_outage(each)[0] != each.unavailable_s]
+    longer = [each for each in trials if counts(each) and _longest_wait_s(each) > (each.unavailable_s or 0.0)]
     return 2 * sum(map(_waited_for_the_heal, longer)) > len(longer)
 
 
+def _longest_wait_s(trial: Result) -> float:
+    """The longest outage omits a client's wait if the fault raised the median so far that it passes for a response."""
+    return max([longest_outage(trial)[0] or 0.0, *(each.length_s for each in longer_outages(trial).values())])
+
+
 def _waited_for_the_heal(trial: Result) -> bool:
-    waited_s = longest_outage(trial)[0] or 0.0
+    waited_s = _longest_wait_s(trial)
     clients = {each.client for each in (trial.write_outage, trial.read_outage) if each is not None}
     for fault in trial.faults:
         # The links of a large partition are not stored.

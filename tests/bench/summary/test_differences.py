@@ -15,14 +15,15 @@ from bench.report.conclusions import answer
 from bench.stats.significance import paired_p_value
 from bench.stats.spread import ALIKE, shared_spread
 from bench.summary import summarize
-from bench.trial import ClientOutage, Harm, Result
+from bench.trial import ClientOutage, Harm, Latency, Result
 
 from .made import CLOSED, OPEN, by_nodes, cell, swept, told, with_outages
 
 
-def cut_off(outage: float, waited: float = 3.0) -> list[Result]:
+def cut_off(outage: float, waited: float = 3.0, p50: float = 0.002) -> list[Result]:
     fault = FaultRecord(kind="partition", targets=("n1",), start=10**9, end=4 * 10**9, links=(("c1", "n2"),))
-    return cell(outage, faults=(fault,), write_outage=ClientOutage(length_s=waited, at_s=1.0, client="c1"))
+    client = ClientOutage(length_s=waited, at_s=1.0, client="c1")
+    return cell(outage, faults=(fault,), write_outage=client, served_s=Latency(p50=p50))
 
 
 def test_a_large_gain_outweighs_a_noisy_outage_unless_the_user_gave_the_order() -> None:
@@ -98,6 +99,11 @@ def test_a_client_that_was_cut_off_in_every_setting_ranks_nothing(want: str) -> 
     assert told(cut_off(2.1, waited=0.1), cut_off(0.6), want=want).startswith("Choose nodes 1")
 
 
+def test_a_setting_does_not_win_because_its_slow_median_hides_the_client_that_was_cut_off() -> None:
+    # Beside a median of 0.5 s, a wait of 3 s counts as a slow response, so that the longest outage is only 2.1 s.
+    assert told(cut_off(2.1, p50=0.5), cut_off(0.6)).startswith("Choose nodes 2: it has the shortest outage (600 ms)")
+
+
 def test_the_answer_names_the_outage_that_a_goal_means() -> None:
     assert told(cut_off(0.6), cell(), want="outage <= 1s").endswith('"outage" is the column "longest outage".')
     assert "column" not in told(cell(0.6), cell(), want="outage <= 1s")
@@ -112,7 +118,7 @@ def test_among_equal_settings_the_faster_one_leads() -> None:
 def test_the_answer_says_why_a_slower_setting_is_not_ruled_out() -> None:
     assert told(cell(0.2), cell(0.4), with_outages(0.15, 0.9, 3)).endswith(
         "The trials rule out nodes 2, because its outage is longer (400 ms). "
-        "With nodes 3 it seems longer still, but those trials vary too much to show that."
+        "With nodes 3 it seems longer still, but it takes more trials to show that."
     )
 
 
