@@ -13,6 +13,7 @@ from ..report import wording
 from ..report.model import number_text, seconds_text
 from ..report.recommendation import outcome_noun, outcome_text
 from ..results.decision import Judgement
+from ..results.figure import LATENCIES
 from ..results.grid import listed as in_a_list
 from ..results.harmed import UNCHECKED, harm_in
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED
@@ -157,7 +158,8 @@ def beside_its_rival(contest: Contest, found: Sequence[Finalist], best: Finalist
             objective = next(each for each in contest.ranked if each.name == difference.metric)
             estimates = (Estimate.stored(metrics.estimate(row.found, objective)) for row in rows)
             own, theirs = (value_text(each, objective.unit) for each in estimates)
-            parts.append(wording.difference(difference, objective.title, own, theirs, length=objective.unit == "s"))
+            length = objective.unit == "s" and objective.figure not in LATENCIES
+            parts.append(wording.difference(difference, objective.title, own, theirs, length=length))
         said += wording.compared("this setting", _named(rival), parts)
     if (risk := judged.risk) is not None:
         said.append(wording.risk(risk, _named(at(risk.setting)), _named(at(risk.rival))))

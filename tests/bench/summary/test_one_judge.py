@@ -84,3 +84,9 @@ def test_a_study_does_not_rank_by_a_client_that_was_cut_off() -> None:
     found = contest.finalists()
     said = " ".join(advice.beside_its_rival(contest, found, found[1]))
     assert "a 71% shorter outage of all requests (600 ms against 2.10 s)" in said
+
+
+def test_a_study_calls_a_latency_lower_as_a_sweep_does() -> None:
+    contest = as_study(by_nodes(cell(p99=0.2), cell(p99=0.1), want="p99"))
+    found = contest.finalists()
+    assert "a 50% lower p99" in " ".join(advice.beside_its_rival(contest, found, found[1]))
