@@ -19,6 +19,7 @@ from ..metrics.fault_end import after_fault_text
 from ..metrics.longest_outage import outages_text
 from ..metrics.sustained import lacked_clients
 from ..metrics.terms import KEPT_CONNECTING
+from ..metrics.utilization import LINK, WORK
 from ..report import sharing
 from ..report.logs import LOGS
 from ..report.protocol_metrics import beyond_clock_bound, matters
@@ -407,8 +408,8 @@ def verdict_line(result: Result) -> Text:
         only_liveness = {name for name, word in result.checks.items() if word == "unknown"} <= {*LIVENESS, "catch_up"}
         if only_liveness and result.overloaded:
             return Text.assemble(word, f": {_overloaded(result)}")
-        if only_liveness and result.spec.workload.closed and result.spec.network.bandwidth:
-            return Text.assemble(word, ": a link was overloaded, and had not drained in time; try fewer --clients")
+        if only_liveness and result.utilization.keys() & {LINK, WORK}:
+            return Text.assemble(word, ": the system was overloaded when all clients sent at once; try fewer --clients")
         if undecided == "liveness" and result.spec.existing is not None:
             return Text.assemble(
                 word, ": the server had not recovered after the load; a longer --liveness waits for it"

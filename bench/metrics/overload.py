@@ -58,6 +58,21 @@ def link_is_full(record: RunRecord) -> bool:
     return max(record.links_busy.values(), default=0) > BUSY * record.load_end
 
 
+def swamped_by_clients(trial: Trial, record: RunRecord) -> bool:
+    """Whether a closed loop saturated a link, or a link or a stated service time stayed saturated after the load.
+
+    The liveness phase has all clients send at once, which may be far more than an open loop asked for. A system that is
+    stuck is idle instead. Under a nemesis, a storm of retries may be the bug that it found.
+    """
+    if trial.nemesis is not None:
+        return False
+    if trial.workload.closed and link_is_full(record):
+        return True
+    work = utilization(record, record.load_end, record.run_end).get(WORK)
+    link = max(record.links_busy_later.values(), default=0) / max(1, record.run_end - record.load_end)
+    return max(link, work.share if work else 0.0) >= BUSY
+
+
 def least_excess(trial: Trial, series: Sequence[Series], end: int, latency: int) -> float:
     """The share by which a load must exceed the capacity for this trial to show it; infinite if none would."""
     lengths = [each.periods[-1][0] - each.periods[0][0] for each in series if each.repeats_until(end)]

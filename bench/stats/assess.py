@@ -20,7 +20,7 @@ from ..metrics.fault_end import until_fault_end
 from ..metrics.fault_phases import fault_phases
 from ..metrics.histograms import histograms
 from ..metrics.latency import latencies
-from ..metrics.overload import link_is_full, overloaded
+from ..metrics.overload import overloaded, swamped_by_clients
 from ..metrics.ramps import fell_behind
 from ..metrics.requests import from_the_load, requests_of
 from ..metrics.stages import stages
@@ -291,11 +291,12 @@ def _unless_overloaded(verdict: Verdict, trial: Trial, record: RunRecord) -> Ver
         return verdict
     if trial.liveness <= 1:
         return inapplicable(verdict.name, "the trial has no liveness phase")
-    swamped = trial.workload.closed and trial.nemesis is None and link_is_full(record)
-    if not swamped and not overloaded(trial, record):
+    if overloaded(trial, record):
+        reason = "the system was overloaded, and had not worked off its backlog in time; lower --rate"
+    elif swamped_by_clients(trial, record):
+        reason = "the system was overloaded when all clients sent at once, and had not recovered; lower --clients"
+    else:
         return verdict
-    reason = "the system was overloaded, and had not worked off its backlog in time; lower "
-    reason += "--clients" if swamped else "--rate"
     return msgspec.structs.replace(verdict, verdict="unknown", reason=reason)
 
 

@@ -10,6 +10,7 @@ from click.testing import CliRunner
 
 import bench
 from bench.cli import main
+from bench.cli.summary import verdict_line
 from bench.metrics.catalog import FELL_BEHIND
 from bench.metrics.sustained import why_not_sustained
 from bench.report.first_screen import opening
@@ -20,6 +21,8 @@ from .systems import SIMULATED, run
 
 BRIEF = "pause n1 at 200ms for 5ms every 500ms"
 SEARCH = {"seeds": 1, "runtime": "sim", "jobs": 1, "nodes": 1, "arrival": "constant", "invariants": False}
+NARROW = {"bandwidth": 500_000, "value_bytes": 10_000, "workload": "write-only"}
+"""Each link carries 50 writes per second."""
 
 
 def queue(rate: float, *faults: str, service_s: float = 0.01, **options: Any) -> Result:
@@ -74,6 +77,33 @@ def test_a_link_that_retransmissions_swamp_is_overload(rate: int, bandwidth: int
 def test_a_closed_loop_that_swamps_a_link_is_no_violation() -> None:
     result, _ = run("paxos", clients=64, bandwidth=500_000, value_bytes=10_000, workload="write-only", duration=3)
     assert result.checks["liveness"] == "unknown"
+
+
+def test_a_liveness_phase_that_swamps_a_link_is_no_violation() -> None:
+    """The load takes a quarter of the link. Then all clients write at once, and retransmissions do the rest."""
+    result, _ = run("paxos", rate=12, clients=32, arrival="constant", duration=3, **NARROW)
+    assert result.utilization["link"].share == pytest.approx(0.25, abs=0.05)
+    assert (why_not_sustained(result), result.checks["liveness"]) == ("", "unknown")
+    assert verdict_line(result).plain.endswith("try fewer --clients")
+
+
+@pytest.mark.parametrize("rate", [2, None], ids=["open loop", "closed loop"])
+def test_clients_that_swamp_a_slow_server_are_no_violation(rate: int | None) -> None:
+    """Their 64 requests take 13 s, and each is repeated after half a second."""
+    impatient = {"replicas": 1, "work_s": 0.2, "retry_s": 0.5}
+    result, _ = run("ring", nodes=1, clients=64, rate=rate, param=impatient, duration=20)
+    assert result.checks["liveness"] == "unknown"
+
+
+def test_a_narrow_link_that_is_not_full_excuses_nothing() -> None:
+    result, _ = run("paxos", rate=12, clients=2, arrival="constant", duration=3, liveness="10ms", **NARROW)
+    assert result.checks["liveness"] == "invalid"
+
+
+def test_a_search_behind_a_narrow_link_finds_a_capacity(tmp_path: Path) -> None:
+    result = bench.run_sweep("paxos", {"rate": "max"}, seeds=1, runtime="sim", jobs=1, out=tmp_path, **NARROW)
+    (row,) = result.judged.rows
+    assert row.result.verdict != "invalid" and row.result.capacity.limit.startswith("bandwidth")
 
 
 @pytest.mark.parametrize("delay_s", [0.001, 0.2])

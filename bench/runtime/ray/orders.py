@@ -237,6 +237,7 @@ class HostReport(msgspec.Struct, frozen=True):
         machine: measurements of its machine during the load.
         messages: what each of its incarnations has recorded; ``recording``: what that cost the last one in the load.
         links_busy: as in a run's record, of the links that end here; empty if the process missed the load's start.
+        links_busy_later: likewise.
     """
 
     host: str
@@ -252,6 +253,7 @@ class HostReport(msgspec.Struct, frozen=True):
     messages: tuple[bytes, ...] = ()
     recording: int = 0
     links_busy: dict[str, int] = {}
+    links_busy_later: dict[str, int] = {}
 
 
 class LoadReport(msgspec.Struct, frozen=True):

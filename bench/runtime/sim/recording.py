@@ -130,6 +130,7 @@ def record_of(run: Simulation, load_end: int, dead: str, equal: Verdict | None, 
             for machine in world.servers
         },
         links_busy=dict(busy.links) if busy else {},
+        links_busy_later=dict(busy_so_far(world).links - run.links_at_load_end) if busy else {},
         figures=figures,
         discarded=next((each.discarded() for each in world.invariants if hasattr(each, "discarded")), None),
         warnings=tuple(run.checking.warnings.values()),

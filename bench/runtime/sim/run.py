@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import gc
 import time
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from functools import partial
@@ -66,6 +67,7 @@ class Simulation:
         self.models = family.models(server_config, client_config, trial.nodes, kind_of(trial.workload, family).name)
         self.timing = timing_of(trial, family)
         self.busy: Busy | None = None  # during the load
+        self.links_at_load_end: Counter[str] = Counter()
         self.started = 0
         most = in_flight(trial, family).most
         self.load = make_load(trial.workload, trial.seed, trial.duration, family, max_open=most, faults=trial.faults)
@@ -145,7 +147,8 @@ class Simulation:
         world.weighing = self.family.weighs
         before = busy_so_far(world)
         world.run(start + trial.duration)
-        self.busy = busy_so_far(world).since(before)
+        after = busy_so_far(world)
+        self.busy, self.links_at_load_end = after.since(before), after.links
         if world.weighing:
             self.figures["load.bytes"] = float(world.weighed)
             world.weighing, world.weighed = False, 0

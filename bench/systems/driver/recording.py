@@ -74,6 +74,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport]) -> RunRecord:
             **({} if early is None else {"system.terms_before_crash": float(early)}),
         },
         links_busy=run.links_busy,
+        links_busy_later=run.links_busy_later,
         workers=run.workers,
         warnings=run.warnings,
         logs=run.group.logs(),

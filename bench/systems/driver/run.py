@@ -134,6 +134,7 @@ class SystemRun:
         self.dead = ""  # why the system is not live
         self.cpu_s: dict[str, float] = {}  # of each server during the load
         self.links_busy: dict[str, int] = {}
+        self.links_busy_later: dict[str, int] = {}
         self.bypass: Bypass | None = None  # only if links between members are delayed or cut
         self.audited: Sequence[Verdict] = ()
         self.hosts: tuple[MachineBias, ...] = ()  # only on a cluster
@@ -279,7 +280,9 @@ class SystemRun:
             self.pulse.stop()
             self._look_for_bypass()
             self.say("liveness")
+            links_before = self._links_busy()
             self.dead = liveness(self, self.trial, self.family, self.settings)
+            self.links_busy_later = dict(self._links_busy() - links_before)
             self.audited = self._wait(self.group.audit())
         except Exception as error:
             self.injector.stop()

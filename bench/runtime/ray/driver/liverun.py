@@ -364,6 +364,7 @@ class LiveRun:
             messages_overflowed=sum(node.overflowed for node in nodes.values()),
             events=sum(node.turns for node in nodes.values()),
             links_busy={link: busy for report in reports.values() for link, busy in report.links_busy.items()},
+            links_busy_later={link: busy for each in reports.values() for link, busy in each.links_busy_later.items()},
             costs=node_costs(servers, acknowledged(history, load_end), load_end),
             bias=msgspec.structs.replace(bias_of(load, reports, load_end), generator_cpus=generator_cpus),
             clock=clock_report(list(supervisor.placements.values()), supervisor.clocks, supervisor.recorders, load_end),

@@ -306,7 +306,8 @@ class Host:
     def _load_ends(self, stage: Stage, sensor: Sensor, links_before: Counter[str]) -> None:
         if self._stage is stage:
             sensor.end()
-            stage.wires.load_busy = dict(stage.wires.busy() - links_before)
+            stage.wires.busy_at_load_end = stage.wires.busy()
+            stage.wires.load_busy = dict(stage.wires.busy_at_load_end - links_before)
             self._watch_load(stage)
 
     def _watch_load(self, stage: Stage) -> None:
@@ -372,6 +373,7 @@ class Host:
                 generates=stage.generator is not None,
                 machine=(self._sensor or Sensor()).report(self._machine, self._ip, Path(stage.plan.folder)),
                 links_busy=stage.wires.load_busy,
+                links_busy_later=dict(stage.wires.busy() - stage.wires.busy_at_load_end),
                 recording=stage.wires.tap.cost,
                 messages=stage.wires.tap.recorded(),
             )

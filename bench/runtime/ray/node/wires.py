@@ -127,6 +127,7 @@ class Wires:
         self._injectors: dict[tuple[int, int], Injector] = {}
         self._replays = Replays(plan.trial.network, plan.trial.seed)
         self.load_busy: dict[str, int] = {}  # what the load added to busy(), once it has ended
+        self.busy_at_load_end: Counter[str] = Counter()
         self._inject = False
         self._bandwidth = plan.trial.network.bandwidth
         self._peers = Peers(0, ())
