@@ -114,10 +114,15 @@ def real_system(name: str) -> System | None:
     return system_named(name) if name in system_names() else None
 
 
+def starts_servers(trial: Trial) -> bool:
+    """Return whether the trial starts real servers."""
+    return trial.existing is None and not is_program(trial.protocol) and real_system(trial.protocol) is not None
+
+
 def binaries_of(trial: Trial) -> Sequence[str]:
     """Return the files that the trial's real servers run, or nothing if it starts none."""
     try:
-        if trial.existing is not None or is_program(trial.protocol) or real_system(trial.protocol) is None:
+        if not starts_servers(trial):
             return ()
         from .systems.registry import description_of
 
@@ -345,8 +350,8 @@ def run_trial(
                 lambda drawn, system: run_system(drawn, system, family, server_config, progress, history=history)
             )
             return collected(judge(record)), record
+        check_own_system(trial)
         if address is None and session is None:
-            check_own_system(trial)
             record = run_system(trial, real, family, server_config, progress, None, history)
         else:
             with _session_with_cpus(trial, session, address, wait) as (used, cpus):

@@ -42,6 +42,7 @@ class Packed(msgspec.Struct, frozen=True):
         points: the kind, name and value of each entry point.
         functions: name -> its pickle.
         programs: see :class:`Bundle`.
+        systems: the same as ``protocols``, for the real systems of the user's files.
     """
 
     version: str
@@ -50,6 +51,7 @@ class Packed(msgspec.Struct, frozen=True):
     points: list[tuple[plugins.Kind, str, str]]
     functions: dict[str, bytes]
     programs: dict[str, str] = {}
+    systems: dict[str, tuple[str, str]] = {}
 
 
 def version_of(files: Iterable[tuple[str, bytes]], functions: Iterable[str]) -> str:
@@ -70,7 +72,7 @@ class Bundle:
         points: the plug-ins that are used, by kind and name.
         functions: names from :func:`.functions.name_of`.
         programs: each program with its files, as they were typed -> their digest. Their trials send the files.
-            The binaries of real servers are among them, but are not sent.
+            The binaries of real servers are among them.
     """
 
     texts: dict[Source, bytes]
@@ -100,13 +102,14 @@ class Bundle:
             name: (pickling.remote_name(MODULES[name]), ATTRIBUTES.get(name, "family")) for name in self.protocols
         }
         points = [(kind, name, point.value) for (kind, name), point in self.points.items()]
-        points += [
-            ("systems", name, f"{pickling.remote_name(source.module)}:{attribute}")
+        own = {
+            name: (pickling.remote_name(source.module), attribute)
             for name, (source, attribute) in systems.KNOWN.items()
             if source in self.texts
-        ]
+        }
         functions = {name: pickling.dumps(find(name), self.texts) for name in self.functions}
-        return msgspec.msgpack.encode(Packed(self.version, folders, protocols, points, functions, dict(self.programs)))
+        packed = Packed(self.version, folders, protocols, points, functions, dict(self.programs), own)
+        return msgspec.msgpack.encode(packed)
 
     def needs(self) -> list[str]:
         """The modules that its code imports only during a trial."""

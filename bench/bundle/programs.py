@@ -69,7 +69,7 @@ def manifest_of(params: Mapping[str, Any]) -> Manifest:
     program, more = params.get("bin", ""), shlex.split(params.get("files", ""))
     own = _program(program)
     scripts = list(filter(os.path.isfile, shlex.split(params.get("args", ""))))
-    paths = [*filter(None, [own]), *(path for each in (*scripts, *more) for path in _files_in(each))]
+    paths = [*filter(None, [own]), *(path for each in (*scripts, *more) for path in files_in(each))]
     limits.PROGRAM_BYTES.check_total(sum(path.stat().st_size for path in paths), f"{program} with its files")
     root = os.path.commonpath([path.parent for path in paths]) if paths else os.sep
     files = {os.path.relpath(path, root): _hash(path) for path in paths}
@@ -79,8 +79,20 @@ def manifest_of(params: Mapping[str, Any]) -> Manifest:
     return found
 
 
+def manifest_of_files(files: Iterable[str]) -> Manifest:
+    """The manifest of a real server's files.
+
+    Raises:
+        UsageError: one is unreadable, or they are too large.
+    """
+    paths = sorted(set(map(Path, files)))
+    limits.PROGRAM_BYTES.check_total(sum(path.stat().st_size for path in paths), f"{paths[0]} with its files")
+    root = os.path.commonpath([path.parent for path in paths])
+    return Manifest("", root, {os.path.relpath(path, root): _hash(path) for path in paths}, "")
+
+
 def digests_of(binaries: Iterable[str]) -> dict[str, str]:
-    """The digest of each of these files of real servers that can be read. They are not sent to other machines.
+    """The digest of each of these files of real servers that can be read.
 
     Raises:
         UsageError: one has changed within :func:`unchanged`.
@@ -116,7 +128,12 @@ def _program(typed: str) -> Path | None:
     return path
 
 
-def _files_in(typed: str) -> Iterator[Path]:
+def files_in(typed: str) -> Iterator[Path]:
+    """A file, or all files below a folder.
+
+    Raises:
+        UsageError: there is neither.
+    """
     path = Path(os.path.abspath(os.path.expanduser(typed)))
     if os.path.isfile(path):
         yield path

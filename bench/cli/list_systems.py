@@ -9,7 +9,7 @@ import click
 from ..options import verb
 
 if TYPE_CHECKING:
-    from ..systems.declared.description import Description
+    from ..systems.declared.description import Capabilities, Description
 
 HELP = """List the real servers: which run on this machine, and what to install for the others; or show one.
 
@@ -83,8 +83,15 @@ def _offers(system: Description[Any]) -> list[tuple[str, str]]:
     return [
         ("power loss", "yes, as root" if can.power_loss else "no"),
         ("packet-level links", packets if can.packet_links else "no"),
+        ("several machines", _machines(can)),
         ("--connect", "no" if server is None else f"yes, such as {server.syntax.example}"),
     ]
+
+
+def _machines(can: Capabilities) -> str:
+    if can.machines and can.spans_privately:
+        return "yes; in a private network if links between members are delayed or cut"
+    return "yes, in a private network" if can.spans_privately else "yes" if can.machines else "no"
 
 
 def print_system(name: str) -> None:

@@ -271,8 +271,8 @@ DISTRIBUTION = (
     "Cluster",
     "--link",
     metavar="tcp|ray|packets",
-    help="Transport between actors. With packets, each member of a real system runs in a network "
-    "namespace.  [default: tcp]",
+    help="Transport between actors. With packets, the members of a real system run in a private network, which they "
+    "also get whenever a trial needs it.  [default: tcp]",
 )
 @option(
     "Cluster",

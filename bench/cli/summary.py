@@ -288,6 +288,8 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
             f"null protocol {number(floor.null_over(result.spec.link, clients))} messages/s, "
             f"bare log {number(floor.log_ops_s)} ops/s{other}{bound}",
         )
+    if result.server_links:
+        yield "links", result.server_links
     if result.clock is not None:
         yield "clocks", _clocks(result.clock)
     if result.bias is not None:
@@ -296,6 +298,8 @@ def _rows(result: Result) -> Iterable[tuple[str, str]]:
         timed = f"timers late p99 {duration(bias.timer_lateness_p99_s)}"
         if bias.link_lateness_max_s:
             timed = f"links late p99 {duration(bias.link_lateness_p99_s)}"
+        if bias.relays:
+            timed += f", relay CPU {max(each.cpu for each in bias.relays):.0%}"
         yield (
             "bias",
             f"generator {late}CPU {bias.generator_cpu:.0%}, {bias.shed} shed, "

@@ -20,7 +20,14 @@ from .sides import Side
 Path = tuple[str, ...]
 """The names that lead to a field of a trial, such as ``("workload", "rate")``."""
 
-CONDITIONS = {"workload": "load", "duration": "duration", "network": "network", "faults": "faults", "nemesis": "faults"}
+CONDITIONS = {
+    "workload": "load",
+    "duration": "duration",
+    "network": "network",
+    "server_links": "network",
+    "faults": "faults",
+    "nemesis": "faults",
+}
 """The fields of a trial that say what the system was exposed to. Any other is a change to the system."""
 NANOSECONDS = frozenset({
     "duration", "warmup", "liveness", "default_liveness", "clock_offset", "service.message", "service.fsync",
@@ -63,7 +70,8 @@ def differences(before: Side, after: Side, cells: Mapping[str, str]) -> list[Dif
                 found.setdefault(("want", before.bounds or "none", after.bounds or "none", "load"), []).append(cell)
         else:
             fields = _of_trials(before.cells[cell], after.cells[other])
-        for path, (old, new) in _with_processes(fields, before.cells[cell], after.cells[other]).items():
+        fields = _with_processes(fields, before.cells[cell], after.cells[other])
+        for path, (old, new) in _with_server_links(fields, before.cells[cell], after.cells[other]).items():
             field = ".".join(path)
             key = field, _text(field, old), _text(field, new), CONDITIONS.get(path[0], "")
             found.setdefault(key, []).append(cell)
@@ -91,6 +99,17 @@ def _with_processes(
     )
     others = {path: values for path, values in fields.items() if path not in old}
     return others | {path: (old[path], new[path]) for path in old if old[path] != new[path]}
+
+
+def _with_server_links(
+    fields: dict[Path, tuple[Any, Any]], before: Sequence[Result], after: Sequence[Result]
+) -> dict[Path, tuple[Any, Any]]:
+    """These differences, with the links that real servers got in place of those that were asked for."""
+    old, new = (listed(sorted({each.server_links for each in side} - {""})) for side in (before, after))
+    if not old or not new:
+        return fields
+    others = {path: values for path, values in fields.items() if path != ("link",)}
+    return others if old == new else others | {("server_links",): (old, new)}
 
 
 def _of_trials(before: Sequence[Result], after: Sequence[Result]) -> dict[Path, tuple[Any, Any]]:

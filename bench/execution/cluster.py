@@ -89,9 +89,19 @@ def check_simulation(sender: Sender) -> None:
 
 def check_live(address: str | None, trials: Iterable[Trial]) -> None:
     """Raise :class:`UsageError` if a machine cannot run the nodes of these trials, which the driver measures."""
+    from .. import run
+
+    trials = list(trials)
     protocols = {trial.protocol for trial in trials}.intersection(protocol_names())
     if protocols and has_cluster(address):
         bundle = collect(protocols)
         built_in = [MODULES[name] for name in protocols if name not in bundle.protocols]
         with connected(address):
             Sender(bundle).check(modules=["bench.runtime.ray.node.host", *built_in])
+    real = [trial for trial in trials if run.starts_servers(trial)]
+    if real and (address is not None or (protocols and has_cluster(None))):
+        from ..systems.driver.ahead import check_cluster
+
+        with connected(address):
+            for warning in check_cluster(real):
+                print(f"warning: {warning}", file=sys.stderr)

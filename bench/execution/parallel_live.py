@@ -437,8 +437,17 @@ def choose_live(
     floor: bool = True,
     progress: Callable[[str], None] = lambda text: None,
 ) -> Executor:
-    """The executor for live trials such as these: Ray, or this process for real systems on this machine."""
+    """The executor for live trials such as these: Ray, or this process for real systems on this machine.
+
+    Raises:
+        UsageError: the cluster has too few machines for one of them.
+    """
     if not needs_ray(address, samples):
         return Here(entry)
     trials = LiveTrials(address, entry, name=name, wait_s=wait_s, floor=floor, progress=progress)
+    if apart := [trial for trial in samples if trial.machine_per_server]:
+        with ExitStack() as failing:  # find out now, and not when the largest cell has its turn
+            failing.callback(trials.close)
+            with trials.session.holding(trials.session.demand(max(apart, key=lambda trial: trial.nodes))):
+                failing.pop_all()
     return Live(trials, jobs, bundle, samples)

@@ -35,7 +35,7 @@ SHARED = (
 NODE = re.compile(r"\b[a-z_]+\d+(?:>[a-z_]+\d+)?\b")
 """A node or a link in the name of a limit."""
 UNIDENTIFIED = (
-    f'A limit is "{UNKNOWN}" if no CPU, disk, link, lock, stated service time or load generator was measured as '
+    f'A limit is "{UNKNOWN}" if no CPU, disk, link, lock, stated service time, relay or load generator was measured as '
     f"saturated ({BUSY:.0%} busy). A timeout, or a bound of the protocol on what is in flight, may be the cause."
 )
 

@@ -176,6 +176,8 @@ def setup(result: SweepResult) -> list[tuple[str, str]]:
     ran = any(spec.protocol for spec in specs)  # else each cell is the value of a function
     for name, text in FIELDS if ran else ():
         found = {text(spec) for spec in specs} - ({""} if name == "links" else set())
+        if name == "links":  # a real system's trial may get another link than it asked for
+            found = {row.result.server_links for row in result.rows} - {""} or found
         if len(found) == 1:
             listed.append((name, found.pop()))
     if specs[0].existing is not None and all(spec.existing == specs[0].existing for spec in specs):

@@ -250,24 +250,29 @@ def same(one: Mapping[str, Any], other: Mapping[str, Any]) -> bool:
 
 def calibrated(cells: Iterable[Cell], calibration: Calibration | None) -> list[Cell]:
     """The cells with service times from a floor, where they simulate; unchanged without one."""
-    if calibration is None:
-        return list(cells)
-    return [
-        replace(
-            cell,
-            template=_calibrated(calibration, cell.template),
-            seeded=cell.seeded and functools.partial(_calibrated_seed, calibration, cell.seeded),
-        )
-        for cell in cells
-    ]
+    return changed(cells, None if calibration is None else functools.partial(_calibrated, calibration))
 
 
 def _calibrated(calibration: Calibration, trial: Trial) -> Trial:
     return msgspec.structs.replace(trial, service=calibration.apply(trial.service))
 
 
-def _calibrated_seed(calibration: Calibration, seeded: Callable[[int], Trial], seed: int) -> Trial:
-    return _calibrated(calibration, seeded(seed))
+def changed(cells: Iterable[Cell], change: Callable[[Trial], Trial] | None) -> list[Cell]:
+    """The cells with a change to each of their trials, if there is one."""
+    if change is None:
+        return list(cells)
+    return [
+        replace(
+            cell,
+            template=change(cell.template),
+            seeded=cell.seeded and functools.partial(_changed_seed, change, cell.seeded),
+        )
+        for cell in cells
+    ]
+
+
+def _changed_seed(change: Callable[[Trial], Trial], seeded: Callable[[int], Trial], seed: int) -> Trial:
+    return change(seeded(seed))
 
 
 # --- values as people write and read them ---------------------------------------------------------------------------

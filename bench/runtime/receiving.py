@@ -13,7 +13,7 @@ import msgspec
 from protocols.registry import ATTRIBUTES, MODULES, load
 
 from .. import plugins
-from ..bundle import families, functions, loading, pickling, programs, sources
+from ..bundle import families, functions, loading, pickling, programs, sources, systems
 from ..bundle.contents import File, Packed, version_of
 from ..bundle.sources import Source
 from ..errors import HarnessError
@@ -62,6 +62,8 @@ def _load(bundle: Packed) -> str:
         MODULES[name], ATTRIBUTES[name] = module, attribute
         if name not in plugins.names("protocols"):
             families.FILES.update((name, source) for source in sent if source.module == module)
+    for name, (module, attribute) in bundle.systems.items():
+        systems.KNOWN.update((name, systems.Entry(source, attribute)) for source in sent if source.module == module)
     for name in bundle.protocols:
         load(name)
     functions.KNOWN.update({name: pickling.loads(content) for name, content in bundle.functions.items()})

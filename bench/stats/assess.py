@@ -221,6 +221,7 @@ def assess(
         slowest=troubles.slowest(requests),
         leaders=tuple(LeaderChange(at_s=seconds(at), node=node) for at, node in record.leaders),
         member_hosts={each["nodes"]: each["machine"] for each in record.workers if {"system", "machine"} <= set(each)},
+        server_links=record.server_links,
         took_s=record.took_s,
         spec=trial,
         provenance=provenance,

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from typing import NamedTuple
 
 from ..metrics.sustained import lacked_clients as lacked_clients
 from ..trial import Bias, MachineBias, NodeCost, Projection, Result
-from ..trial.harness import GENERATOR_BUSY
+from ..trial.harness import GENERATOR_BUSY, RelayBias
 from ..units import plural, were
 
 GENERATOR_CPU = 0.7
 """Share of one core: beyond it the generator begins to wait for itself."""
+RELAY_CPU = 0.7
+"""The same for a relay of the private network."""
 LATE_SHARE = 0.1
 """Share of the median response time by which operations may be sent late."""
 STEAL = 0.02
@@ -80,6 +82,20 @@ def _of_bias(result: Result, bias: Bias) -> Iterator[Doubt]:
         )
     if bias.link_lateness_p99_s > TIMER_S or bias.link_lateness_max_s > STALL_S:
         yield Doubt("link_lateness", f"the links were up to {bias.link_lateness_max_s * 1e3:.0f} ms late")
+    yield from _of_relays(bias.relays)
+
+
+def _of_relays(relays: Sequence[RelayBias]) -> Iterator[Doubt]:
+    if relays and (busiest := max(relays, key=lambda each: each.cpu)).cpu > RELAY_CPU:
+        text = f"{_relay_name(busiest)} used {busiest.cpu:.0%} of a core"
+        yield Doubt("relay_cpu", f"{text}, so it may have been the limit, not the system")
+    if relays and (worst := max(relays, key=lambda each: each.dropped)).dropped:
+        text = f"{_relay_name(worst)} dropped {plural(worst.dropped, 'packet')} that the trial did not ask it to"
+        yield Doubt("relay_dropped", f"{text}: lower the load, or raise net.core.rmem_max there")
+
+
+def _relay_name(relay: RelayBias) -> str:
+    return f"the relay at {relay.machine}" if relay.machine else "the relay"
 
 
 def _of_machines(result: Result, bias: Bias) -> Iterator[Doubt]:
@@ -93,7 +109,8 @@ def _of_machines(result: Result, bias: Bias) -> Iterator[Doubt]:
             means = "is not durable there" if machine.durable is False else "is only as durable as the layer below"
             yield Doubt("durable", f"the logs of {machine.name} are on {machine.file_system}: a sync {means}")
     if (busiest := fullest(bias, result.costs)) is not None and busiest.share > SATURATED:
-        yield Doubt("cpu", f"nodes and generator together used {busiest.text}: the machine was the limit")
+        who = "nodes, relays and generator" if bias.relays else "nodes and generator"
+        yield Doubt("cpu", f"{who} together used {busiest.text}: the machine was the limit")
 
 
 class Usage(NamedTuple):
@@ -114,11 +131,12 @@ def fullest(bias: Bias, costs: Mapping[str, NodeCost]) -> Usage | None:
 
 
 def cpu_on(machine: MachineBias, bias: Bias, costs: Mapping[str, NodeCost]) -> float:
-    """Cores that nodes and generators used on a machine during the load. One that names none of them had them all."""
+    """Cores that the trial used on a machine during the load. One that names no nodes had them all."""
     cpu = {name: cost.load_cpu or 0.0 for name, cost in costs.items()}
     cpu |= {f"g{number}": share for number, share in enumerate(bias.generator_cpus or [bias.generator_cpu], 1)}
     # Older results have only the CPU time of the busiest generator.
-    return sum(cpu.get(name, bias.generator_cpu * name.startswith("g")) for name in machine.nodes or cpu)
+    used = sum(cpu.get(name, bias.generator_cpu * name.startswith("g")) for name in machine.nodes or cpu)
+    return used + sum(each.cpu for each in bias.relays if each.machine == machine.name)
 
 
 def project(costs: dict[str, NodeCost]) -> Projection | None:

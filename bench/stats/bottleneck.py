@@ -12,12 +12,13 @@ from ..trial.mutation import load_family
 from ..trial.programs import is_program
 from ..trial.timing import ROUND_TRIPS
 from ..units import nanoseconds
-from .bias import GENERATOR_CPU, SATURATED, TIMER_S, cpu_on
+from .bias import GENERATOR_CPU, RELAY_CPU, SATURATED, TIMER_S, cpu_on
 
 GENERATOR, SHARED_CORES, ROUND_TRIP, UNKNOWN = "load generator", "shared cores", "round trip", "not identified"
 IN_FLIGHT, SERVICE_TIME = "requests in flight", "service time of the busiest node"
 LOCK_HELD = "contention for a lock"
-OF_THE_LOAD = (GENERATOR, IN_FLIGHT)
+RELAY = "relay of the private network"
+OF_THE_LOAD = (GENERATOR, IN_FLIGHT, RELAY)
 """Limits that say nothing about the system, which may sustain any higher rate."""
 ONE_CORE = 1.15
 """A server that used more cores than this has more than one busy thread."""
@@ -41,6 +42,8 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
         return GENERATOR
     if (trial.workload.rate or 0.0) * (held.served_s.p50 or 0.0) >= BUSY * in_flight(trial, family).most:
         return IN_FLIGHT
+    if failed.bias is not None and any(each.cpu > RELAY_CPU or each.dropped for each in failed.bias.relays):
+        return RELAY
     saturated = {kind: each.name for kind, each in failed.utilization.items() if each.share >= BUSY}
     if WORK in saturated:
         return SERVICE_TIME

@@ -21,10 +21,11 @@ from ..errors import (
     UsageError,
     unknown_name,
 )
+from ..execution.server_links import same_links
 from ..execution.worker import COMPUTED, ENTRY, THEN
 from ..results import mirror
 from ..results.evidence import limit_in_bytes
-from ..results.grid import Build, Cell, Point, calibrated, check_names, expand, override, resolve
+from ..results.grid import Build, Cell, Point, calibrated, changed, check_names, expand, override, resolve
 from ..results.result import Conclusion, Options, SweepResult, check_metric
 from ..results.store import Description, RunFolder, Skipped
 from ..runtime.calibration import Calibration, Service, check_service, kept
@@ -357,9 +358,11 @@ class Sweep:
         if not options.seeds:
             check_installed(cells)
             check_rights(cells)
+        live = [cell.trial("ray", seed) for cell in cells if options.live and cell.lives for seed in (1, 2)]
+        links = same_links(live, options.address)
 
         def calibrated_cell_at(point: Point) -> Cell:
-            return calibrated([with_faults.cell_at(point, options.overrides)], calibration)[0]
+            return changed(calibrated([with_faults.cell_at(point, options.overrides)], calibration), links)[0]
 
         description = Description(
             name=self.name,
@@ -393,7 +396,7 @@ class Sweep:
             find_cluster(options.address)  # fail before anything is written
         return Phases(
             description,
-            cells,
+            changed(cells, links),
             options,
             entry=self.runs,
             at=calibrated_cell_at,

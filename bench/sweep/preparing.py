@@ -113,9 +113,9 @@ def check_rights(cells: Sequence[Cell]) -> None:
         kinds = {*map(tag_of, trial.faults), *(trial.nemesis.kinds if trial.nemesis else ())}
         power, packets = not kinds.isdisjoint(("power-loss", "zone-loss")), trial.link == "packets"
         if (power or packets) and real_system(trial.protocol) is not None:
-            from ..systems.processes import disks, enclosure
+            from ..systems.processes import disks, namespaces
 
-            if reason := (power and disks.missing()) or (packets and enclosure.missing()):
+            if reason := (power and disks.missing()) or (packets and namespaces.missing()):
                 raise UsageError(f"cell {cell.label}: {reason}")
 
 

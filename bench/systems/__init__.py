@@ -9,7 +9,7 @@ The products share the other folders::
     declared/    how a system is declared; interface.py is the first interface, which plug-ins may still use
     driver/      runs one trial, from the first server to the record
     processes/   starts, signals and ends servers on any machine
-    proxy/       delays and cuts the links between them
+    proxy/       delays and cuts the links between them, as a TCP proxy or as the relay of a private network
     clients/     connections, and the short path for frequent requests
     locks/       the processes that hold locks
     programs/    servers in a JVM, message brokers, and our own applications

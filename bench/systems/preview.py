@@ -22,8 +22,8 @@ from .declared import Declared
 from .declared.description import Surroundings
 from .driver.run import SystemRun
 from .own.mistakes import raised
-from .own.program import Launch, OwnProgram
-from .processes import enclosure
+from .own.program import Launch, OwnProgram, Site
+from .processes import namespaces
 from .processes.namespaces import FIRST_PORT, address_of
 from .processes.ports import LOOPBACK
 
@@ -37,7 +37,7 @@ def check(trial: Trial) -> None:
     if reason := system.missing(settings, trial.nodes):
         raise UsageError(reason)
     run = SystemRun(trial, system, load_family(trial.protocol), settings, lambda text: None)
-    if run.between.packets and (reason := enclosure.missing()):
+    if run.between.packets and (reason := namespaces.missing()):
         raise UsageError(f"{reason}. Without delays or cuts between members, crashes and pauses still work")
     if system.leader is None and _short(system, settings, trial) is not None and trial.nodes > 1:
         for fault in filter(aims_at_a_role, injected(trial.faults)):
@@ -72,12 +72,17 @@ def _short(system: Declared[Any, Any], settings: Any, trial: Trial) -> OwnProgra
 
 
 def _launches(program: OwnProgram, nodes: int) -> Iterator[str]:
-    ports, shared = count(FIRST_PORT), enclosure.missing() is not None
+    ports, shared = count(FIRST_PORT), namespaces.missing() is not None
     places = {
-        f"n{number}": (LOOPBACK if shared else address_of(number), {label: next(ports) for label in program.ports})
+        f"n{number}": Site(
+            LOOPBACK if shared else address_of(number),
+            {label: next(ports) for label in program.ports},
+            FOLDER,
+            program.path(),
+        )
         for number in range(1, nodes + 1)
     }
-    for name, member in program.members(FOLDER, places).items():
+    for name, member in program.members(places).items():
         first, again = program.launch(member), program.launch(replace(member, restarted=True))
         yield from _shown(name, first)
         if again != first:

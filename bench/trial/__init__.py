@@ -377,6 +377,8 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
         slowest: the ten slowest operations of ``latency_s``, the slowest first.
         leaders: each time that a server began to lead, the first leader included.
         member_hosts: the address of each member of a real system that ran on a cluster. For actors, see ``bias``.
+        server_links: what carried the traffic of real servers: ``direct connections``, ``a TCP proxy`` or ``a private
+            network``. It is empty for protocols, and in results up to release 0.4.0.
         cpus: what Ray reserved for it; None if it was simulated, or ran without Ray.
         reruns: how often a sweep started it again because its host or its worker process was lost.
         history: path of the Parquet file, relative to the run's folder; empty if not stored.
@@ -458,6 +460,7 @@ class Result(msgspec.Struct, frozen=True, kw_only=True):
     slowest: tuple[SlowOperation, ...] = ()
     leaders: tuple[LeaderChange, ...] = ()
     member_hosts: dict[str, str] = {}
+    server_links: str = ""
     cpus: Cpus | None = None
     reruns: int = 0
     took_s: float = 0.0

@@ -180,6 +180,24 @@ class MachineBias(msgspec.Struct, frozen=True, kw_only=True):
     durable: bool | None = None
 
 
+DIRECT, PROXY, PRIVATE_NETWORK = "direct connections", "a TCP proxy", "a private network"
+"""The kinds of links of real servers."""
+
+
+class RelayBias(msgspec.Struct, frozen=True, kw_only=True):
+    """What one relay of a trial's private network did to it.
+
+    Attributes:
+        machine: its address; empty if the trial had only one machine.
+        cpu: share of one core that its process used during the load.
+        dropped: packets that it lost although the trial did not ask for that.
+    """
+
+    machine: str
+    cpu: float
+    dropped: int
+
+
 class Bias(msgspec.Struct, frozen=True, kw_only=True):
     """What could have distorted a live run. Times in seconds; :mod:`bench.stats.bias` says when to look twice.
 
@@ -201,8 +219,9 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
             for the one that it answers or that answers it, as in the rate of the null protocol.
         multithreaded: whether each server can keep several cores busy, as most real servers can.
         one_generator: why the load of this real system cannot have several generators; empty if it can.
-        link_lateness_p50_s, link_lateness_p99_s, link_lateness_max_s: the delay that the driver added to the links of
-            real servers, from the moment they were ready to the end of the load; 0 if it carried no link.
+        link_lateness_p50_s, link_lateness_p99_s, link_lateness_max_s: the delay that the proxy or the worst relay added
+            to the links of real servers, from the moment they were ready to the end of the load; 0 without either.
+        relays: those of the private network, if the trial had one.
     """
 
     generator_lateness_p50_s: float = 0.0
@@ -228,6 +247,7 @@ class Bias(msgspec.Struct, frozen=True, kw_only=True):
     link_lateness_p50_s: float = 0.0
     link_lateness_p99_s: float = 0.0
     link_lateness_max_s: float = 0.0
+    relays: tuple[RelayBias, ...] = ()
 
 
 class Cpus(msgspec.Struct, frozen=True, kw_only=True):

@@ -97,6 +97,7 @@ class RunRecord:
         failures: for each reason that clients gave, the ns at which operations ended as ``fail`` or ``info``.
         links_busy: for each link with a bandwidth, as ``n1>n2``, the ns that it needs to send what the load gave it.
         links_busy_later: the same for what it was given after the load.
+        server_links: see :class:`bench.trial.Result`.
         recorded: (ray) returns the recorded messages that are nearest to some moments. Once the run is judged,
             ``recording`` takes its place; see :mod:`.messages`.
     """
@@ -143,6 +144,7 @@ class RunRecord:
     links_busy: dict[str, int] = field(default_factory=dict)
     bypassed: str = ""
     links_busy_later: dict[str, int] = field(default_factory=dict)
+    server_links: str = ""
 
 
 QUIET = 500_000_000

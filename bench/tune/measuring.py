@@ -18,6 +18,7 @@ from ..execution.plan import Job, Listed, Plan
 from ..execution.pools import choose, on_cluster
 from ..execution.recorder import Recorder
 from ..execution.runner import Budget, Runner
+from ..execution.server_links import same_links
 from ..execution.worker import THEN
 from ..platforms import usable_cores
 from ..provenance import code_version
@@ -75,6 +76,7 @@ class Measuring:
         self._floor, self._remark = floor, remark
         self._repeats_live = repeats_live
         self.bundle = bundle_for(study)
+        self._links = same_links(list(samples(study)), address)
         loading.hold(self.bundle.texts)
         programs.expect(self.bundle.programs)
         # The names from the bundle, since a function that keeps state gets another name once it has run.
@@ -117,7 +119,7 @@ class Measuring:
             raise UsageError(
                 f"only some candidates use the protocol {trial.protocol}: select it by a Choice of its own"
             )
-        return Job(trial, point)
+        return Job(trial if self._links is None else self._links(trial), point)
 
     def _jobs(self, wanted: Sequence[Wanted]) -> list[Job]:
         return [self._job(point | each, seed) for each in self.study.across or [{}] for point, seed in wanted]

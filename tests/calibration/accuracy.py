@@ -1,21 +1,24 @@
-"""Prints the manual's table of accuracy: ``python -m tests.calibration.accuracy``. It takes about six minutes."""
+"""Prints the manual's table of accuracy: ``python -m tests.calibration.accuracy``. It takes about ten minutes."""
 
 from __future__ import annotations
 
 import contextlib
+import json
 import statistics
 import sys
 import tempfile
 from collections import defaultdict
+from pathlib import Path
 from typing import Any
 
 import bench
 from bench.metrics.catalog import METRICS
 from bench.run import open_session, real_system
+from tests.hosts import three_hosts, why_not
 
-from .known import CASES, DELAY_S, LOAD_S, readings
+from .known import CASES, DELAY_S, LOAD_S, REPLICATED_S, readings
 from .schedules import PATIENT
-from .systems import ACTORS, PROGRAM, REDIS, SIMULATED, System
+from .systems import ACTORS, PRIVATE, PROGRAM, REDIS, SIMULATED, System
 
 TRIALS = 3
 ROWS = {
@@ -49,12 +52,21 @@ def capacity(runtime: str, faults: list[str]) -> float:
         return found.frame()["capacity_ops_s"].median()
 
 
+def errors_across_hosts() -> dict[tuple[str, str], float]:
+    """The same as :func:`errors`, in a private network."""
+    with tempfile.TemporaryDirectory() as folder, three_hosts(Path(folder)) as hosts:
+        told = hosts.head.output("python", "-m", "tests.calibration.across", "errors")
+    return {tuple(row): error for row, error in json.loads(told)}
+
+
 def main() -> None:
     columns = {SIMULATED.title: errors(SIMULATED, None)}
     with open_session() as session:
         columns |= {each.title: errors(each, session) for each in (ACTORS, PROGRAM)}
     if not real_system(REDIS.protocol).missing():
         columns[REDIS.title] = errors(REDIS, None)
+        if not why_not():
+            columns[PRIVATE.title] = errors_across_hosts()
     print(f"| case | metric | right | {' | '.join(columns)} |\n|---|---|{'--:|' * (len(columns) + 1)}")
     for case, metrics in ROWS.items():
         for metric in metrics:
@@ -62,6 +74,9 @@ def main() -> None:
             right = CASES[case].known(0.0, 0.0)[metric].value
             cells = [f"{round(scale * each[case, metric], 1) + 0:+.1f}{unit}" for each in columns.values()]
             print(f"| {case} | {METRICS[metric].title} | {scale * right:.3g}{unit} | {' | '.join(cells)} |")
+    if PRIVATE.title in columns:
+        error = 1e3 * columns[PRIVATE.title]["replicated write", "p50_s"]
+        print(f"| replicated write | p50 | {1e3 * REPLICATED_S:.3g} ms |{' |' * (len(columns) - 1)} {error:+.1f} ms |")
     for case, (faults, right) in CAPACITIES.items():
         cells = [f"{capacity(runtime, faults) - right:+.1f}/s" for runtime in ("sim", "ray")]
         print(f"| {case} | capacity | {right}/s | {' | '.join(cells)} |{' |' * (len(columns) - 2)}")

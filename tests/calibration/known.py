@@ -13,6 +13,8 @@ from .systems import System
 
 DELAY_S, RATE, CLIENTS = 0.02, 100, 8
 ROUND_TRIP_S, SPACING_S = 2 * DELAY_S, 1 / RATE
+REPLICATED_S = 3 * ROUND_TRIP_S
+"""Redis takes a round trip for a write, one for ``WAIT``, and within that one to its replicas."""
 OPEN = {"latency": DELAY_S, "rate": RATE, "arrival": "constant"}
 CLOSED = {"latency": DELAY_S, "clients": CLIENTS}
 

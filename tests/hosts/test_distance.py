@@ -141,3 +141,21 @@ def test_faults_of_etcd_are_on_time(distant: Hosts, tmp_path: Path) -> None:
     crash = record.faults.pop()  # It ends only when the members serve again.
     assert abs(crash.start - 4000 * MS) < TOLERANCE
     assert_on_time(make_trial("etcd", runtime="ray", fault=faults[:3]), record, [200, 20, 1000])
+
+
+@pytest.mark.alone
+@pytest.mark.external
+@pytest.mark.skipif(not (shutil.which("etcd") and importlib.util.find_spec("aetcd")), reason="etcd is not installed")
+def test_faults_of_a_private_network_are_on_time(distant: Hosts, tmp_path: Path) -> None:
+    """The short ones end before the answers to their start are back."""
+    faults = {
+        "isolate n1 at 1s": 300,
+        "slow-link n2 by 5ms at 1100ms": 20,
+        "cut n2-n3 at 2s": 50,
+        "isolate leader at 3s": 200,
+    }
+    schedule = [f"{fault} for {ms}ms" for fault, ms in faults.items()]
+    hosts, trial = apart(distant, 100), make_trial("etcd", runtime="ray", clients=2, duration=4, fault=schedule)
+    ((result, record),) = trials.run(hosts, tmp_path, [trial], on=[hosts.head, *hosts.workers])
+    assert (result.verdict, result.server_links) == ("valid", "a private network")
+    assert_on_time(trial, record, list(faults.values()))

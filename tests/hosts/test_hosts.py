@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 from pathlib import Path
 
 import pytest
 
 from bench.sweep import SweepResult
+from tests.bench.systems.own import files
 
 from . import Hosts
 from .cluster import ROOT
@@ -48,3 +50,19 @@ def test_a_users_sweep_runs_live_with_a_crash_on_another_host_and_simulated(host
     (live,) = frame[frame["runtime"] == "ray"].itertuples()
     assert live.crashed_on == 2
     assert set(frame[frame["runtime"] == "sim"]["measured_on"]) & {2, 3}
+
+
+def test_a_users_server_runs_on_workers_that_lack_it(hosts: Hosts, tmp_path: Path) -> None:
+    """A write takes ten hops: two of the client, and for each backup two to connect and two to copy."""
+    files.write(tmp_path)
+    load = "--clients 1 --write-share 1 --latency 10ms --duration 3 --param request_timeout_s=5"
+    faults = ("--fault", "cut n1-n2 at 2s for 200ms", "--fault", "crash n3 at 2500ms for 100ms")
+    words = ("run", "kv.py", *load.split(), *faults, "--address", "auto", "--wait", "0", "--json", "out.json")
+    hosts.head.output("python", "-m", "bench", *words, cwd=tmp_path)
+    found = json.loads((tmp_path / "out.json").read_text())
+    assert (found["verdict"], found["server_links"]) == ("valid", "a private network")
+    assert len(set(found["member_hosts"].values())) == 3
+    assert [fault["kind"] for fault in found["faults"]] == ["cut", "crash"]
+    assert found["latency_s"]["p50"] >= 0.1
+    for worker in hosts.workers:
+        assert len(worker.output("sh", "-c", "ls /tmp/quorumbench-*/*/store.py").split()) == 1, "it is cached there"

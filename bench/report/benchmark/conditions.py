@@ -97,12 +97,27 @@ def facts(result: SweepResult, groups: Sequence[Group]) -> list[str]:
             each = " to ".join(map(str, dict.fromkeys((sizes[0], sizes[-1]))))
             count = plural(sum(sizes), f"{model.world(runtime)} trial") + f" ({each} per cell)" * (len(sizes) > 1)
             said.append(f"{count} {_where(result)}" if runtime == "ray" else f"{count} ran in virtual time.")
+    said += _server_links(groups)
     # Two trials of a cell show whether a script varies it by the seed.
     trials = [each.spec for group in groups for each in group.trials[:2] if each.protocol]
     labels = [group.variant for group in groups for each in group.trials[:2] if each.protocol]
     said += [*_common(trials), *placements(trials), *_load(trials), *_schedule(trials), *differences(trials, labels)]
     said += differing_loads(trials) if result.description.command else []  # a script explains its own cells
     return [*said, *result.description.stated, *skipped_text(result.description.skipped)]
+
+
+def _server_links(groups: Sequence[Group]) -> list[str]:
+    """What carried the traffic of real servers, and in which cells if that differs."""
+    cells: dict[str, dict[str, None]] = {}
+    for group in groups:
+        for kind in filter(None, (each.server_links for each in group.trials)):
+            cells.setdefault(kind, {})[group.name] = None
+    if len(cells) <= 1:
+        return [f"The servers' traffic went over {kind}." for kind in cells]
+    parts = []
+    for kind, (first, *others) in cells.items():
+        parts.append(f"over {kind} for {first}" + f" and {plural(len(others), 'other cell')}" * bool(others))
+    return [f"The servers' traffic went {', and '.join(parts)}. These links differ in their cost."]
 
 
 def _schedule(trials: Sequence[Trial]) -> list[str]:

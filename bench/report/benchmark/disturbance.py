@@ -17,6 +17,8 @@ from .. import model
 CAUSES = {
     "timer_lateness_p99_s": "late timers",
     "link_lateness": "late links",
+    "relay_cpu": "a saturated relay",
+    "relay_dropped": "packets that a relay dropped",
     "generator_lateness_p99_s": "requests sent late",
     "generator_cpu": "a saturated load generator",
     "harness_bound": "the message rate of the harness",
@@ -28,7 +30,7 @@ CAUSES = {
     "gc_pause_total_s": "garbage collection",
 }
 """Those of :func:`bench.stats.bias.doubts` that distort a trial's throughput or latency."""
-LIMITS = ("generator_cpu", "harness_bound", "cpu", "unreserved")
+LIMITS = ("generator_cpu", "harness_bound", "cpu", "unreserved", "relay_cpu", "relay_dropped")
 """Those of them that are no delay, but a lack of resources throughout the trial."""
 
 

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Mapping, Sequence
 from contextlib import closing
 from functools import partial
@@ -94,13 +93,15 @@ class CassandraCluster(Cluster[CassandraSettings]):
 
     def opinions(self) -> Sequence[tuple[int, str, str, bool]]:
         """Those that members have logged. No table shows them, and JMX is off."""
-        offset = time.monotonic_ns() - time.time_ns()
-        return sorted(
-            (at + offset, observer, subject.name, up)
-            for observer in self.members
-            for at, port, up in opinions_in(self.servers.log(observer).read_text(errors="replace"))
-            if (subject := self.at(port)) is not None and subject.name != observer
-        )
+        return sorted(opinion for observer in self.of(MEMBER) for opinion in self._opinions_of(observer))
+
+    def _opinions_of(self, observer: Member) -> list[tuple[int, str, str, bool]]:
+        ahead = self.servers.wall_clock(observer.name)
+        return [
+            (at - ahead, observer.name, subject.name, up)
+            for at, port, up in opinions_in(observer.log())
+            if (subject := self.at(port)) is not None and subject is not observer
+        ]
 
     async def query(self, member: Member, statement: str, level: str = "ONE") -> Rows:
         """The rows of a statement, over a connection that no fault cuts. It raises :data:`.connection.UNANSWERED`."""
@@ -131,10 +132,11 @@ class CassandraCluster(Cluster[CassandraSettings]):
         await asyncio.gather(
             *(self.servers.ready(each.name, partial(self._warms_up, each), SCHEMA_S) for each in self.of(MEMBER))
         )
-        await asyncio.to_thread(CASSANDRA.archive_classes, first)
+        for member in self.of(MEMBER):
+            await asyncio.to_thread(CASSANDRA.archive_classes, member)
 
     async def _sees_all(self, name: str) -> bool:
-        states = {subject: up for _, observer, subject, up in self.opinions() if observer == name}
+        states = {subject: up for _, _, subject, up in self._opinions_of(self.member[name])}
         return sum(states.values()) == len(self.members) - 1
 
     async def _has_table(self, member: Member) -> bool:

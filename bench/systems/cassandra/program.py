@@ -67,8 +67,8 @@ class CassandraDaemon(JavaProgram):
         return ClassArchive(self.path(), jars)
 
     def archive_classes(self, member: Member) -> None:
-        """Let later members start faster, with the classes that this one has loaded."""
-        self._archive().create(member.path / "classes")
+        """Let later members on its machine start faster, with the classes that this one has loaded."""
+        member.evaluate(member.evaluate(self._archive).create, member.path / "classes")
 
     def command(self, member: Member, options: Options) -> list[str]:
         """See :class:`..declared.Program`."""
@@ -89,17 +89,17 @@ class CassandraDaemon(JavaProgram):
             "cassandra.config": (member.path / "cassandra.yaml").as_uri(),
             "cassandra.storagedir": member.path,
             "chronicle.analytics.disable": "true",  # these libraries would report their use to their maker
-            "java.io.tmpdir": member.servers.folder,
+            "java.io.tmpdir": member.path.parent,
             # With this file, Java asks no name server.
-            "jdk.net.hosts.file": member.put("hosts", f"127.0.0.1 localhost {socket.gethostname()}\n"),
+            "jdk.net.hosts.file": member.put("hosts", f"127.0.0.1 localhost {member.evaluate(socket.gethostname)}\n"),
             "logback.configurationFile": member.put("logback.xml", LOGBACK),
         }
-        archive = self._archive()
+        archive = member.evaluate(self._archive)
         return [
-            self.path(),
+            self.executable(member),
             *SMALL,
             *MEMORY,
-            *archive.flags(member.path / "classes"),
+            *member.evaluate(archive.flags, member.path / "classes"),
             *(f"--add-opens=java.base/{package}=ALL-UNNAMED" for package in OPENED),
             *(f"-D{key}={value}" for key, value in properties.items()),
             *("-cp", archive.class_path, "org.apache.cassandra.service.CassandraDaemon"),

@@ -49,7 +49,9 @@ DECLARED: Declared[CassandraSettings, CassandraCluster] = Declared(
     settles=settles,
     background=("clock_skew_s", "max_hint_window_s", "commitlog_sync_period_s"),
     values="bytes",
-    capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),
+    capabilities=Capabilities(
+        member_links=True, client_links=True, packet_links=True, private_network=True, power_loss=True
+    ),
     cluster=CassandraCluster,
     roles=_roles,
     client=CassandraCluster.new_client,

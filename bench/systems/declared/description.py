@@ -24,7 +24,6 @@ if TYPE_CHECKING:
     from ...history import History
     from ..interface import Asked
     from ..processes.machines import Machines
-    from ..processes.namespaces import Namespaces
     from ..processes.servers import Servers
     from ..proxy.links import Links
 
@@ -45,6 +44,8 @@ class Capabilities:
         packet_links: Members and clients use :attr:`.roles.Member.address` and never assume the loopback, so each
             member can have a network namespace. A trial gets these if it asks for them, or if it has troubles between
             members and ``member_links`` is false.
+        private_network: With ``packet_links``, members may run on several machines, inside the trial's private network.
+            The system reaches their files only through :class:`.roles.Member`. ``machines`` implies it.
         own_addresses: Every trial gets packet-level links, unless the machine forbids them.
         power_loss: Each member keeps all its data in its data folder, which can then be a disk that loses power.
         generators: Clients need nothing of the cluster but its settings and the members' addresses, ports and secrets,
@@ -63,6 +64,12 @@ class Capabilities:
     # The record of the released API identifies the default of Description.capabilities by its repr.
     own_addresses: bool = field(default=False, repr=False)
     independent_members: bool = field(default=False, repr=False)
+    private_network: bool = field(default=False, repr=False)
+
+    @property
+    def spans_privately(self) -> bool:
+        """Whether a trial's private network can hold its members on several machines."""
+        return self.packet_links and (self.private_network or self.machines)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -72,15 +79,13 @@ class Surroundings:
     Attributes:
         links: the proxy between members, if the trial needs one.
         front: the proxy between clients and members, if the trial needs one.
-        machines: where members run; None: all on this machine.
-        namespaces: of the members, if the trial has packet-level links; it then has no ``links``.
+        machines: where members run; None: in this machine's network. A trial with a private network has no ``links``.
         disks: true if data folders must be able to lose power.
     """
 
     links: Links | None = None
     front: Links | None = None
     machines: Machines | None = None
-    namespaces: Namespaces | None = None
     disks: bool = False
 
 

@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from ..processes.certificates import Authority, Identity
     from .cluster import Cluster
 
+T = TypeVar("T")
 C = TypeVar("C", bound="Cluster[Any]")
 Options = Mapping[str, object]
 """Configuration in a program's own keys."""
@@ -103,8 +104,8 @@ class Member:
 
     @property
     def path(self) -> Path:
-        """The absolute path of its data folder. Programs that may run on other machines use :attr:`name` instead."""
-        return self.servers.folder / self.name
+        """The absolute path of its data folder on its machine, which may not be this one."""
+        return self.servers.folder_of(self.name) / self.name
 
     @property
     def alive(self) -> bool:
@@ -117,6 +118,14 @@ class Member:
         self.servers.put(self.name, path, content.encode() if isinstance(content, str) else content)
         self.servers.give(self.name, path, self.role.program.user)
         return path
+
+    def log(self) -> str:
+        """Its output so far."""
+        return self.servers.read_log(self.name).content.decode(errors="replace")
+
+    def evaluate(self, function: Callable[..., T], *arguments: Any) -> T:
+        """The result of a call on its machine. Function, arguments and result must be picklable."""
+        return self.servers.evaluate(self.name, function, *arguments)
 
     def run(self, command: Sequence[str]) -> str:
         """The output of a command, run on its machine as the user of its program.
@@ -151,6 +160,7 @@ class Program(ABC):
         user: The user that it runs as when we are root, or ``nobody`` if there is no such user; empty: as we do.
         start_s: The time after which a member that does not answer never will.
         stop: The signal that makes it release what SIGKILL would leave behind. It has a second for that.
+        sends_binaries: Whether :meth:`binaries` are sent to other machines. Otherwise it must be installed there.
     """
 
     title: ClassVar[str]
@@ -162,6 +172,7 @@ class Program(ABC):
     user: ClassVar[str] = ""
     start_s: ClassVar[float] = START_S
     stop: ClassVar[Signals] = SIGKILL
+    sends_binaries: ClassVar[bool] = False
 
     def path(self) -> str:
         """Where its binary is; empty if it is not installed."""
@@ -172,8 +183,8 @@ class Program(ABC):
         return (self.path(),)
 
     def executable(self, member: Member) -> str:
-        """How a member's command names the binary: another machine may keep it elsewhere on its own PATH."""
-        return self.binary if member.servers.exposed else self.path()
+        """How a member's command names the binary: another machine may keep it elsewhere."""
+        return member.servers.locate(member.name, self.path())
 
     def missing(self) -> str | None:
         """Why it cannot run here and what to install, in a sentence; None if it can."""

@@ -6,6 +6,7 @@ Elsewhere there is none, because it would cost throughput.
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import partial
 from random import Random
 from statistics import median
 from typing import Any, NamedTuple
@@ -18,16 +19,16 @@ from ...network.latency import Constant, Latency, sampler
 from ...network.spec import latency_between
 from ...runtime.ray.machine.alarm import Alarm
 from ...trial import Trial
+from ...trial.harness import DIRECT, PRIVATE_NETWORK, PROXY
 from ..declared.description import Description
 from ..declared.layout import Layout
 from ..declared.wrapped import described
 from ..interface import System
-from ..processes import enclosure
+from ..processes import namespaces
 from ..proxy.links import Links, Pair
 from .linkfaults import LinkFault, hits_clients, hits_members, is_client
 from .power import Outage
 
-FAR = "members on several machines can be given crashes and pauses"
 DRAWS = 101
 """Delays of a link of which the median is taken for the usual one."""
 
@@ -47,7 +48,7 @@ def common_faults(adapters: Sequence[System | Description[Any]]) -> tuple[str, .
 
 def _can_be_parted(system: Description[Any]) -> bool:
     can = system.capabilities
-    return can.member_links or (can.packet_links and enclosure.missing() is None)
+    return can.member_links or (can.packet_links and namespaces.missing() is None)
 
 
 def _single(system: Description[Any]) -> bool:
@@ -59,12 +60,22 @@ class Between(NamedTuple):
     """Whether anything stands between members, and a proxy between members and clients.
 
     Attributes:
-        packets: what stands between members is the relay of packets, and not the proxy.
+        packets: what stands between members is the private network, and not the proxy.
     """
 
     members: bool
     clients: bool
     packets: bool = False
+
+    @property
+    def proxies_members(self) -> bool:
+        """Whether the proxy stands between members."""
+        return self.members and not self.packets
+
+    @property
+    def kind(self) -> str:
+        """See ``server_links`` of :class:`bench.trial.Result`."""
+        return PRIVATE_NETWORK if self.packets else PROXY if self.members or self.clients else DIRECT
 
 
 def check_fault(
@@ -85,12 +96,16 @@ def check_fault(
     """
     system, told = described(adapter), format_fault(fault)
     can = system.capabilities
+    parted = can.spans_privately if far else can.member_links or can.packet_links
     if isinstance(fault, LinkFault) and not isinstance(fault, SIM_ONLY):
         members = hits_members(fault, len(servers))
         if members and not (can.member_links or can.packet_links):
             raise UsageError(f"members of {_with_reason(system, ',')} cannot be parted: give it crashes and pauses")
-        if members and far:
-            raise UsageError(f"{FAR}, not {told}; or leave --address out")
+        if members and not parted:
+            raise UsageError(
+                f"members of {system.name} on several machines can be given crashes and pauses, not {told}; "
+                "or leave --address out"
+            )
         if not members and not can.client_links:
             raise UsageError(f"clients of {system.name} cannot be cut off: give it crashes and pauses")
     elif isinstance(fault, Action):
@@ -107,12 +122,12 @@ def check_fault(
             raise UsageError(f"the clock of {fault.target} cannot jump: only those of the servers of {system.name} can")
     elif isinstance(fault, Outage):
         if far:
-            raise UsageError(f"{FAR}, not {told}; or leave --address out")
+            raise UsageError(f"fault '{told}' needs all members on this machine: leave --address out")
         if not can.power_loss:
             raise UsageError(f"the data of {system.name} cannot be put on disks that lose power: give it crashes")
     elif not isinstance(fault, Crash | Pause):
         more = ", power losses" if can.power_loss and not far else ""
-        more += ", partitions, and slow or lossy links" if (can.member_links or can.packet_links) and not far else ""
+        more += ", partitions, and slow or lossy links" if parted else ""
         raise UsageError(f"members of {system.name} can be given crashes and pauses{more}, not {told}")
     else:
         check_target(fault.target, servers, clients, roles=targets)
@@ -125,29 +140,43 @@ def _with_reason(system: Description[Any], end: str = "") -> str:
     return f"{system.name}, {reason}{end}" if reason else system.name
 
 
-def between(trial: Trial, faults: Sequence[Possible], adapter: System | Description[Any], *, far: bool) -> Between:
-    """Where a trial needs a proxy or the relay; ``far``: its members are on several machines.
+def between(
+    trial: Trial, faults: Sequence[Possible], adapter: System | Description[Any], *, far: bool, inside: bool = False
+) -> Between:
+    """Where a trial needs a proxy or a private network.
+
+    ``far``: its members are on several machines. ``inside``: this process is in its private network already.
 
     Raises:
         UsageError: there can be none.
     """
     system = described(adapter)
     can = system.capabilities
+    if far and not (can.machines or can.spans_privately):
+        raise UsageError(
+            f"{system.name} runs on one machine only, because it has neither passwords (the capability machines) nor a "
+            "private network across machines (private_network): leave --address out"
+        )
     links, front = can.member_links or can.packet_links, can.client_links
     others = [name for name in ("loss", "bandwidth") if getattr(trial.network, name)]
     members, clients = _slowed(trial, clients=False), _slowed(trial, clients=True)
     given = " and ".join(others) or "latency"
-    if members and (far or not links):
+    if members and not (can.spans_privately if far else links):
         whose = "on several machines" if links else f"of {_with_reason(system)}"
         instead = ", or delay clients only (--client-latency)" if front and not others else ""
         raise UsageError(f"nothing can be put between members {whose}: leave the {given} out{instead}")
     if clients and not front and not links:
         raise UsageError(f"nothing can be put before clients of {system.name}: leave the {given} out")
     members = hinders_members(trial, faults)
-    packets = trial.link == "packets" or (members and not can.member_links)
-    packets = packets or (can.own_addresses and not far and enclosure.missing() is None)
-    if packets:
-        _check_packets(system, far=far)
+    if inside:
+        needed = True
+    elif far:  # the proxy would pass the members' traffic through the driver
+        needed = members or not can.machines
+    else:
+        needed = (members and not can.member_links) or (can.own_addresses and namespaces.missing() is None)
+    packets = needed or trial.link == "packets"
+    if packets and not can.packet_links:
+        raise UsageError(f"members of {system.name} cannot have packet-level links: leave --link out")
     return Between(
         members=members or packets,
         # some adapters know a proxy between members only: their clients reach everybody at once
@@ -165,13 +194,6 @@ def _slowed(trial: Trial, *, clients: bool) -> bool:
     """Whether its network holds up the links between members, or those between members and clients."""
     limited = bool(trial.network.loss or trial.network.bandwidth)
     return any(limited or latency != Constant(0) for latency in _latencies(trial, clients=clients))
-
-
-def _check_packets(system: Description[Any], *, far: bool) -> None:
-    if not system.capabilities.packet_links:
-        raise UsageError(f"members of {system.name} cannot have packet-level links: leave --link out")
-    if far:
-        raise UsageError("packet-level links exist on one machine only: leave --link or --address out")
 
 
 def _latencies(trial: Trial, *, clients: bool) -> list[Latency]:
@@ -195,18 +217,20 @@ def round_trip_s(trial: Trial) -> float:
     return (2 * max(median(draw() for _ in range(DRAWS)) for draw in draws) + trial.distance) / 1e9
 
 
-def proxy(trial: Trial, alarm: Alarm, layout: Layout) -> Links:
-    """The links of a trial, each as slow as its network has it."""
+def latency_of(trial: Trial, layout: Layout, pair: Pair) -> Latency:
+    """The latency of one link, as the trial's network has it."""
 
     def place(node: str) -> int:
         return int(node[1:]) - 1 + trial.nodes if is_client(node) else layout.hosts.index(layout.host_of(node))
 
-    def latency(pair: Pair) -> Latency:
-        if "" in pair:
-            return Constant(0)  # whoever connected is gone: nothing will be said
-        source, target = pair
-        if source != target and layout.host_of(source) == layout.host_of(target):
-            return Constant(0)
-        return latency_between(trial.network, place(source), place(target), is_client(source) or is_client(target))
+    if "" in pair:
+        return Constant(0)  # whoever connected is gone: nothing will be said
+    source, target = pair
+    if source != target and layout.host_of(source) == layout.host_of(target):
+        return Constant(0)
+    return latency_between(trial.network, place(source), place(target), is_client(source) or is_client(target))
 
-    return Links(alarm, latency, trial.seed, trial.network)
+
+def proxy(trial: Trial, alarm: Alarm, layout: Layout) -> Links:
+    """The links of a trial, each as slow as its network has it."""
+    return Links(alarm, partial(latency_of, trial, layout), trial.seed, trial.network)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 
 from ..declared.description import Started
 from ..declared.layout import Layout
-from ..proxy.links import Links, Pair
+from ..proxy.links import Pair
 
 MISSED = "so the trial's delays and cuts"
 ADVERTISE = "let members reach each other at their advertised ports"
@@ -15,10 +15,9 @@ ADVERTISE = "let members reach each other at their advertised ports"
 class Bypass:
     """The evidence that members reach each other past the links; ``packets``: these are packet-level links."""
 
-    def __init__(self, group: Started, layout: Layout, links: Links, *, packets: bool) -> None:
+    def __init__(self, group: Started, layout: Layout, *, packets: bool) -> None:
         self._servers = group.own_servers()
         self._layout = layout
-        self._links = links
         self._packets = packets
         self._direct: set[Pair] = set()
 
@@ -27,12 +26,12 @@ class Bypass:
         if self._servers is not None and not self._packets:  # the relay carries direct connections too
             self._direct |= self._servers.connected()
 
-    def why_void(self, *, independent: bool) -> str:
-        """The reason, or nothing if the links were used. ``independent`` members need not have used them."""
+    def why_void(self, carried: Collection[Pair], *, independent: bool) -> str:
+        """The reason, or nothing if links have ``carried`` traffic. ``independent`` members need not have any."""
         if direct := self._between_hosts(self._direct):
             one, other = min(direct)
             return f"{one} and {other} were connected directly, bypassing the proxy, {MISSED} missed them: {ADVERTISE}"
-        if independent or len(self._layout.hosts) == 1 or self._between_hosts(self._links.carried):
+        if independent or len(self._layout.hosts) == 1 or self._between_hosts(carried):
             return ""
         way, remedy = ("their links", "check that they form one cluster") if self._packets else ("the proxy", ADVERTISE)
         return (

@@ -1,6 +1,6 @@
 """Injection of faults into a real system: signals to its members, power losses, and troubles on links.
 
-Signals for distant members leave early and name their time (:mod:`..processes.timed`); their answers date the record.
+Orders for distant machines leave early and name their time (:mod:`..processes.timed`); their answers date the record.
 """
 
 from __future__ import annotations
@@ -99,9 +99,10 @@ class Injector:
         return self._leader_takes if asks else 0
 
     def _ahead(self, fault: Possible) -> int:
-        """ns by which its orders leave early. All but signals to distant members take effect in this process."""
+        """ns by which its orders leave early. Only signals to members and the troubles of relays leave this process."""
         signals = isinstance(fault, Crash | Pause) and not is_client(fault.target)
-        return ahead_of(self._round_trip) if signals else 0
+        relayed = isinstance(fault, LinkFault) and self._run.between.packets
+        return ahead_of(self._round_trip) if signals or relayed else 0
 
     async def _until(self, at: int) -> None:
         if (left := at - self._run.now()) > 0:
@@ -135,15 +136,17 @@ class Injector:
         self.stop()
         hindering = list(self._troubles)
         self._troubles.clear()
-        await self._impose()
+        healed = await self._impose(0)
+        end = await healed()
         for number in hindering:
-            self._end(self.records[number])
+            self.records[number]["end"] = end
         await self._mend(self._nodes, self._due(0))
         while self._starting or self._acting or self._dating:  # the work of faults that have not ended yet
             await asyncio.sleep(0.01)
         for record in self.records:
             if record["end"] is None:
                 self._end(record)
+            record["start"] = min(record["start"], record["end"])  # the heal may have overtaken its first answer
 
     def results(self) -> list[FaultRecord]:
         """The faults as a record has them."""
@@ -182,7 +185,10 @@ class Injector:
         members = [name for name in targets if isinstance(self._nodes[name], Member)]
         machines = self._run.machines
         receipts = [machines.receipt(name) for name in members] if due and machines is not None else []
-        known = 0 if receipts else await self._took_effect(targets, ordered)
+        return self._latest(receipts, 0 if receipts else await self._took_effect(targets, ordered))
+
+    def _latest(self, receipts: Sequence[Callable[[], int]], known: int) -> Callable[[], Awaitable[int]]:
+        """A function that waits for the receipts of orders, and returns the last of their times, or else ``known``."""
 
         async def hit() -> int:
             times = await asyncio.gather(*map(asyncio.to_thread, receipts))
@@ -237,6 +243,8 @@ class Injector:
             if isinstance(fault, Partition):
                 cut_off = clients_cut_off(between_hosts, hosts, layout.hosts)
             troubles = of_hosts(between_hosts, layout)
+        ahead = self._ahead(fault)
+        await self._until(fault.at - ahead)
         if self._over:
             return
         cut = tuple(pair for pair, trouble in troubles.items() if trouble.cut)
@@ -244,16 +252,17 @@ class Injector:
         record = self._record(fault, targets, links=cut if len(cut) <= MOST_LINKS else (), roles=roles_of(found))
         record["clients_cut_off"] = cut_off
         self._troubles[number] = troubles
-        await self._impose()
-        if number in self._troubles:  # else it was healed meanwhile, and has its end
-            record["start"] = self._run.now()
-        await asyncio.sleep(fault.length / 1e9)
+        due = ahead and self._due(fault.at)
+        await self._date_start(record, await self._impose(due), due)
+        end = record["start"] + fault.length
+        await self._until(end - ahead)
         if self._troubles.pop(number, None) is not None:
-            await self._impose()
-            record["end"] = self._run.now()
+            self._dating += 1
+            await self._date(record, "end", await self._impose(ahead and self._due(end)))
 
-    async def _impose(self) -> None:
-        await self._run.impose(together(self._troubles.values()))
+    async def _impose(self, due: int) -> Callable[[], Awaitable[int]]:
+        """Give the links their present troubles, at ``due`` if that is not 0. The result tells when all had them."""
+        return self._latest(await self._run.impose(together(self._troubles.values()), due), self._run.now())
 
     # --- processes ---------------------------------------------------------------------------------------------------
 
@@ -277,12 +286,7 @@ class Injector:
             hit = await self._signal("kill" if isinstance(fault, Crash) else "pause", targets, due)
             for target in targets:
                 self._held[target].add(number)
-            if due:
-                record["start"] = due - self._run.started
-                self._dating += 1
-                self._run.go(self._date(record, hit))
-            else:
-                record["start"] = await hit()
+            await self._date_start(record, hit, due)
         if length is None or not targets:
             return
         end = record["start"] + length
@@ -296,9 +300,18 @@ class Injector:
         for name in nodes:
             self._held[name].clear()
 
-    async def _date(self, record: dict[str, Any], hit: Callable[[], Awaitable[int]]) -> None:
+    async def _date_start(self, record: dict[str, Any], hit: Callable[[], Awaitable[int]], due: int) -> None:
+        """The answers of distant machines are not waited for, because the fault's end may have to be ordered first."""
+        self._dating += 1
+        if due:
+            record["start"] = due - self._run.started
+            self._run.go(self._date(record, "start", hit))
+        else:
+            await self._date(record, "start", hit)
+
+    async def _date(self, record: dict[str, Any], field: str, hit: Callable[[], Awaitable[int]]) -> None:
         try:
-            record["start"] = await hit()
+            record[field] = await hit()
         finally:
             self._dating -= 1
 

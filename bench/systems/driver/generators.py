@@ -39,7 +39,7 @@ def why_one(trial: Trial, system: Description[Any], between: Between, *, far: bo
     if trial.workload.kind == "lock":
         return "the driver keeps what the locks guard"
     if between.packets:
-        return "the driver relays the packets of clients"
+        return "only one process of clients is inside the private network"
     if isinstance(system, Declared):  # an adapter's ``for_generator`` gets nothing but ports
         return ""
     if between.clients:

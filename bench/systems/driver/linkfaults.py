@@ -76,6 +76,11 @@ def of_hosts(troubles: Troubles, layout: Layout) -> Troubles:
     }
 
 
+def cuts_of(troubles: Troubles) -> set[Pair]:
+    """The links that are cut."""
+    return {pair for pair, trouble in troubles.items() if trouble.cut}
+
+
 def together(troubles: Iterable[Troubles]) -> dict[Pair, LinkTrouble]:
     """What several faults do to each link: delays add up, of losses the highest counts."""
     found: dict[Pair, LinkTrouble] = {}

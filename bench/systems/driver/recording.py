@@ -18,7 +18,7 @@ from ...history.emitted import Emitted, described
 from ...metrics.waits import writes_back
 from ...runtime.phases import liveness_verdict
 from ...runtime.ray.driver.liverun import bound_by_generator, whole_load
-from ...runtime.ray.driver.measured import bias_of, quantile
+from ...runtime.ray.driver.measured import bias_of
 from ...runtime.ray.orders import LoadReport
 from ...trial import Bias, NodeCost
 from ...trial.record import KILLS, RunRecord
@@ -50,7 +50,7 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport]) -> RunRecord:
         faults=faults,
         verdicts=_verdicts(run, history),
         cut_short=run.cut_short,
-        bypassed="" if run.bypass is None else run.bypass.why_void(independent=independent),
+        bypassed="" if run.bypass is None else run.bypass.why_void(run.network.carried, independent=independent),
         leaders=run.observer.leaders,
         suspected=_risks(run, faults),
         offered=load.offered,
@@ -73,8 +73,9 @@ def record_of(run: SystemRun, loads: Sequence[LoadReport]) -> RunRecord:
             **({} if needless is None else {"system.needless_terms": float(needless)}),
             **({} if early is None else {"system.terms_before_crash": float(early)}),
         },
-        links_busy=run.links_busy,
-        links_busy_later=run.links_busy_later,
+        links_busy=run.network.busy,
+        links_busy_later=run.network.busy_later,
+        server_links=run.between.kind,
         workers=run.workers,
         warnings=run.warnings,
         logs=run.group.logs(),
@@ -99,9 +100,10 @@ def _bias(run: SystemRun, load: LoadReport, cpus: tuple[float, ...]) -> Bias:
     return msgspec.structs.replace(
         bias_of(load, {}),
         generator_cpus=cpus,
-        link_lateness_p50_s=quantile(run.pulse.lateness, 0.5),
-        link_lateness_p99_s=quantile(run.pulse.lateness, 0.99),
-        link_lateness_max_s=quantile(run.pulse.lateness, 1.0),
+        link_lateness_p50_s=run.network.lateness_s(0.5),
+        link_lateness_p99_s=run.network.lateness_s(0.99),
+        link_lateness_max_s=run.network.lateness_s(1.0),
+        relays=run.network.relays,
         machines=run.hosts,
         steal=max((host.steal or 0.0 for host in run.hosts), default=0.0),
         multithreaded=not run.system.single_threaded,
@@ -133,10 +135,10 @@ def _costs(cpu_s: Mapping[str, float], length_s: float, done: int) -> dict[str, 
 def whereabouts(run: SystemRun) -> list[dict[str, Any]]:
     """The system's version, and the machine of each member if there were several."""
     system, machines = run.system, run.machines
-    if machines is None:
+    if machines is None or not machines.far:
         return [{"system": f"{system.name} {system.version_with(run.settings, run.trial.nodes)}"}]
-    there = machines.where
+    versions = {node: f"{system.name} {each.version}" for node, each in machines.supplied.items()}
     return [
-        {"system": f"{system.name} {version}", "nodes": node, "machine": there[node].ip, "ray_node": there[node].node}
-        for node, version in machines.versions(system.name).items()
+        {"system": versions[place.node], "nodes": member, "machine": place.ip, "ray_node": place.node}
+        for member, place in sorted(machines.where.items(), key=lambda each: run.servers.index(each[0]))
     ]

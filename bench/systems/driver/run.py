@@ -6,12 +6,11 @@ import asyncio
 import gc
 import importlib
 import time
-from collections import Counter
 from collections.abc import Callable, Coroutine, Sequence
 from contextlib import ExitStack, closing
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any, TypeVar
 
 import msgspec
 import uvloop
@@ -43,28 +42,27 @@ from ..declared.description import Description, Started, Surroundings
 from ..declared.failures import keeping_logs
 from ..declared.wrapped import described
 from ..interface import System
-from ..processes.enclosure import enclosed
+from ..processes.enclosure import Enclosure
 from ..processes.environment import allow_open_files
-from ..processes.namespaces import Namespaces
-from ..proxy.packets import Relay
-from ..proxy.pulse import Pulse
+from ..processes.keepers import HERE, Call
+from ..processes.machines import Machines
+from ..proxy.packets import CLIENTS
 from .beliefs import all_trusted
-from .between import between, check_fault, hinders_members, proxy, round_trip_s
+from .between import between, check_fault, hinders_members, round_trip_s
 from .bypass import Bypass
 from .exits import Exits, Stopped
 from .faults import Injector
 from .generators import Remote, why_one
 from .interrupts import interruptible
-from .linkfaults import Troubles
+from .linkfaults import Troubles, cuts_of
+from .network import TrialNetwork
 from .nodes import Connection, connect_all
 from .observing import Observer
+from .occupying import occupied
 from .patience import patient
 from .power import needs_disks
 from .recording import record_of, whereabouts
 from .saving import Saver, load_libraries
-
-if TYPE_CHECKING:
-    from ..processes.machines import Machines
 
 T = TypeVar("T")
 LEAD = 15_000_000
@@ -113,12 +111,13 @@ class SystemRun:
         faults = injected(trial.faults)
         if trial.nemesis is not None:
             faults += generate(trial.nemesis, trial.seed, trial.duration, self.servers, "ray")
-        far = machines is not None
+        far = machines is not None and machines.far
         targets = self.layout.targets
         self.faults = [
             check_fault(each, system, self.servers, self.clients, far=far, targets=targets) for each in faults
         ]
-        self.between = between(trial, self.faults, system, far=far)
+        inside = machines is not None and bool(machines.addresses)
+        self.between = between(trial, self.faults, system, far=far, inside=inside)
         self._disks = needs_disks(self.faults, self.servers, zones_of(trial.network, self.servers, self.clients))
         wanted = trial.generators or 1
         self.one_generator = why_one(trial, system, self.between, far=far)
@@ -133,8 +132,6 @@ class SystemRun:
         self.cut_short = ""  # why the trial ended early
         self.dead = ""  # why the system is not live
         self.cpu_s: dict[str, float] = {}  # of each server during the load
-        self.links_busy: dict[str, int] = {}
-        self.links_busy_later: dict[str, int] = {}
         self.bypass: Bypass | None = None  # only if links between members are delayed or cut
         self.audited: Sequence[Verdict] = ()
         self.hosts: tuple[MachineBias, ...] = ()  # only on a cluster
@@ -156,14 +153,15 @@ class SystemRun:
         self.say(f"{verb} {self.trial.nodes} server{'s' * (self.trial.nodes > 1)} of {self.system.name}")
         self._loop = uvloop.new_event_loop()
         self._alarm = Alarm(self._loop)
-        self.links = proxy(self.trial, self._alarm, self.layout) if any(self.between) else None
-        self.pulse = Pulse(self._alarm)
-        network = ExitStack()
+        self.network = TrialNetwork(self.trial, self.layout, self.between, self._alarm, self.machines)
+        frozen = ExitStack()
         try:
             if not gc.get_freeze_count():  # a collection of all that was imported would stop the links for 0.1 s
                 gc.freeze()
-                network.callback(gc.unfreeze)
-            surroundings = self._surroundings(network)
+                frozen.callback(gc.unfreeze)
+            if self.machines is not None:
+                self.machines.compare_clocks()
+            surroundings = self._surroundings()
             self.group: Started = self._wait(self.system.start(self._given(), self.trial.nodes, surroundings))
             try:
                 self._watch_links()
@@ -175,36 +173,27 @@ class SystemRun:
             finally:
                 self._end()
         finally:
-            network.close()
-            if self.links is not None:
-                self.links.close()
+            frozen.close()
+            self.network.close()
             self._alarm.close()
             self._cancel()  # a fault may have come due while the servers were stopped
             self._loop.close()
         record.took_s = time.monotonic() - began
         return record
 
-    def _surroundings(self, network: ExitStack) -> Surroundings:
-        namespaces = None
-        if self.between.packets:
-            assert self.links is not None
-            namespaces = network.enter_context(closing(Namespaces(self.servers)))
-            network.enter_context(closing(Relay(self._loop, namespaces, self.links)))
+    def _surroundings(self) -> Surroundings:
         return Surroundings(
-            links=self.links if self.between.members and not self.between.packets else None,
-            front=self.links if self.between.clients else None,
+            links=self.network.proxy if self.between.proxies_members else None,
+            front=self.network.proxy if self.between.clients else None,
             machines=self.machines,
-            namespaces=namespaces,
             disks=self._disks,
         )
 
     def _watch_links(self) -> None:
         """Begin before the load, because a stall at that time can depose a leader too."""
-        if self.links is None:
-            return
-        self.pulse.start()
+        self._wait(self.network.watch())
         if hinders_members(self.trial, self.faults):
-            self.bypass = Bypass(self.group, self.layout, self.links, packets=self.between.packets)
+            self.bypass = Bypass(self.group, self.layout, packets=self.between.packets)
 
     def _look_for_bypass(self) -> None:
         if self.bypass is not None:
@@ -261,6 +250,7 @@ class SystemRun:
                 self.go(saver.follow())
             self.injector = Injector(self, [*connections, *(each for other in self._others for each in other.clients)])
             self._run_phases()
+            self._wait(self.network.end())
             return record_of(self, [self.generator.report(), *self._wait(self._of_others("report"))])
         finally:
             for other in self._others:
@@ -277,12 +267,9 @@ class SystemRun:
             self._prepare_load()
             self._look_for_bypass()
             self._measure()
-            self.pulse.stop()
             self._look_for_bypass()
             self.say("liveness")
-            links_before = self._links_busy()
             self.dead = liveness(self, self.trial, self.family, self.settings)
-            self.links_busy_later = dict(self._links_busy() - links_before)
             self.audited = self._wait(self.group.audit())
         except Exception as error:
             self.injector.stop()
@@ -308,11 +295,11 @@ class SystemRun:
         duration = self.trial.duration
         if self.machines is not None:
             self._in_thread(self.machines.begin_load)
-        before, links_before = self._in_thread(self.group.cpu_s), self._links_busy()
+        before = self._in_thread(self.group.cpu_s)
+        self._wait(self.network.before_load())
         early = max([0, *(self.injector.notice(fault) - fault.at for fault in self.faults)])
         self.started = monotonic_ns() + LEAD + early
-        if self.links is not None:
-            self.links.begin(self.started, duration)
+        self.network.replay(self.started)
         self.generator.start(self.started)
         self._wait(self._of_others("start", self.started))
         self.go(self.observer.watch())
@@ -321,16 +308,13 @@ class SystemRun:
             self._alarm.at(begins, lambda fault=fault: self.go(self.injector.fire(fault)))
         self.say(f"load, {duration / 1e9:g} s")
         self.rest(duration + LEAD + early)
+        self._wait(self.network.after_load())
         self._wait(self.observer.end_calm())
-        self.links_busy = dict(self._links_busy() - links_before)
         after = self._in_thread(self.group.cpu_s)
         self.cpu_s = {name: after[name] - before[name] for name in before if name in after}
         if self.machines is not None:
             generators = [f"g{part.number + 1}" for part in self._parts]
             self.hosts = self._in_thread(partial(self.machines.end_load, generators))
-
-    def _links_busy(self) -> Counter[str]:
-        return Counter() if self.links is None else self.links.busy()
 
     def write_keys(self, limit: int) -> int:
         """See :class:`bench.runtime.preloading.Loader`."""
@@ -349,13 +333,12 @@ class SystemRun:
             known = self.trial, msgspec.structs.asdict(self._given()), self.group.contacts()
             await asyncio.gather(*(other.call("prepare", *known, other.part, proxied) for other in self._others))
 
-    async def impose(self, troubles: Troubles) -> None:
-        """Give links these troubles and no others; returns once the proxies of all generators have them."""
-        if self.links is not None:
-            cut = {pair for pair, trouble in troubles.items() if trouble.cut}
-            self.links.impose(cut, troubles)
-            if self.between.clients:
-                await self._of_others("impose", cut, troubles)
+    async def impose(self, troubles: Troubles, due: int) -> list[Callable[[], int]]:
+        """See :meth:`.network.TrialNetwork.impose`; returns once the proxies of further generators have them too."""
+        receipts = self.network.impose(troubles, due)
+        if self.between.clients:
+            await self._of_others("impose", cuts_of(troubles), troubles)
+        return receipts
 
     async def _of_others(self, method: str, *arguments: Any, waits_s: float = 0.0) -> list[Any]:
         """The answers of the further generators to a call."""
@@ -481,22 +464,34 @@ def run_system(
     make_load(trial.workload, trial.seed, trial.duration, family)
     if reason := system.missing(settings, trial.nodes):
         raise UsageError(reason)
-    if machines is not None and not system.capabilities.machines:
-        raise UsageError(
-            f"{system.name} would let in everybody who reaches its machines: it runs on one only, without --address"
-        )
     run = SystemRun(trial, system, family, settings, progress or (lambda text: None), machines, history)
-    if run.between.packets:
-        parcel = Parcel.of(trial.protocol)
-        return enclosed(partial(_run_enclosed, parcel, trial, msgspec.structs.asdict(settings), history), run.say)
-    return run.run()
+    if machines is None and not run.between.packets:
+        return run.run()
+    machines, began = machines or Machines(), time.monotonic()
+    with occupied(machines, run) as warnings:
+        if run.between.packets:
+            given = Parcel.of(trial.protocol), trial, msgspec.structs.asdict(settings), machines, history
+            with closing(Enclosure(machines.ask(HERE, "entrance", CLIENTS))) as enclosure:
+                record = enclosure.run(partial(_run_enclosed, *given), machines.call, run.say)
+        else:
+            record = run.run()
+    record.warnings += warnings
+    record.took_s = time.monotonic() - began
+    return record
 
 
 def _run_enclosed(
-    parcel: Parcel, trial: Trial, given: dict[str, Any], history: Path | None, say: Callable[[str], None]
+    parcel: Parcel,
+    trial: Trial,
+    given: dict[str, Any],
+    machines: Machines,
+    history: Path | None,
+    call: Call,
+    say: Callable[[str], None],
 ) -> RunRecord:
-    """Run a trial in the child that has the network namespace, which finds the system by its name."""
+    """Run a trial in the child inside its private network, which finds the system by its name."""
     parcel.unpack()
+    machines.call = call
     systems = importlib.import_module("bench.systems.registry")  # by its name, as it imports this module
     system, family = systems.description_of(trial.protocol), load_family(trial.protocol, None)
-    return SystemRun(trial, system, family, family.server_config(**given), say, None, history).run()
+    return SystemRun(trial, system, family, family.server_config(**given), say, machines, history).run()

@@ -74,7 +74,7 @@ class EtcdProgram(Program):
 
     def environment(self, member: Member) -> Mapping[str, str]:
         """See :class:`..declared.roles.Program`, here and below."""
-        return self.architecture()
+        return member.evaluate(self.architecture)
 
     def version(self) -> str:
         """Its version."""

@@ -255,7 +255,7 @@ async def _client(cluster: EtcdCluster, number: int) -> Asked:
 
 async def _holder(cluster: EtcdCluster, number: int) -> Asked:
     if cluster.servers.exposed:
-        raise UsageError("the workload lock of etcd runs on one machine only: leave --address out")
+        raise UsageError("the workload lock of etcd needs --link packets on several machines; or leave --address out")
     return await cluster.process(number, Library("etcd", "Service"), cluster.of(MEMBER))
 
 

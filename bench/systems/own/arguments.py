@@ -4,8 +4,10 @@ from __future__ import annotations
 
 import inspect
 import math
+import os
 import re
 import reprlib
+from pathlib import Path
 from typing import Any
 
 from ...errors import UsageError
@@ -38,6 +40,17 @@ def function(name: str, given: Any) -> Any:
         except TypeError:
             raise UsageError(f"{name} takes ({', '.join(signature.parameters)}), but must be {wanted}") from None
     return given
+
+
+def paths(name: str, given: Any, home: Path) -> tuple[Path, ...]:
+    """The absolute paths of a list of existing files or folders, which may be relative to ``home``."""
+    is_list = isinstance(given, list | tuple) and all(isinstance(each, str | Path) for each in given)
+    require(is_list, name, given, "a list of paths, such as ['./lib']")
+    found = tuple(Path(os.path.abspath(home / os.path.expanduser(each))) for each in given)
+    for path in found:
+        if not path.exists():
+            raise UsageError(f"{name} names {path}, but there is no such file or folder")
+    return found
 
 
 def pattern(name: str, given: Any) -> re.Pattern[str] | None:

@@ -6,12 +6,13 @@ import asyncio
 import re
 import reprlib
 from collections import Counter
+from contextlib import suppress
 from dataclasses import replace
 from functools import cached_property, partial
 from threading import Semaphore
 from typing import Any
 
-from ...errors import UsageError
+from ...errors import HarnessError, UsageError
 from .. import declared
 from ..declared import Cluster, Errors, Pool, Refused, Rule, Unsure
 from ..processes.environment import as_user
@@ -19,7 +20,7 @@ from . import starting
 from .http import Client
 from .logs import LogWatch
 from .member import Member
-from .program import ROLE, OwnProgram
+from .program import ROLE, OwnProgram, Site
 from .recipe import Function
 from .registers import Mismatch
 from .session import THREADS, Session
@@ -58,8 +59,11 @@ class OwnCluster(Cluster[Any]):
     @cached_property
     def seen(self) -> dict[str, Member]:
         """The members as the file sees them."""
-        places = {name: (each.address, each.ports) for name, each in self.member.items()}
-        return self.program.members(self.servers.folder, places)
+        sites = {
+            name: Site(each.address, each.ports, self.servers.folder_of(name), self.program.executable(each))
+            for name, each in self.member.items()
+        }
+        return self.program.members(sites)
 
     def pool(self, number: int | None) -> Pool[Session]:
         """The sessions of the client with this number, or our own."""
@@ -98,9 +102,9 @@ class OwnCluster(Cluster[Any]):
         errors = "".join(f"{count:7} {text}\n" for text, count in self._errors.most_common())
         return super().logs() | ({"clients": errors.encode(errors="replace")} if errors else {})
 
-    def watch(self, pattern: re.Pattern[str]) -> LogWatch:
+    async def watch(self, pattern: re.Pattern[str]) -> LogWatch:
         """What has matched one of the file's patterns so far."""
-        self._watches[pattern].look(self.members)
+        await self._watches[pattern].look(self.members)
         return self._watches[pattern]
 
     async def _answering(self, member: declared.Member) -> None:
@@ -113,9 +117,10 @@ class OwnCluster(Cluster[Any]):
         """Start a member with the command for a restart."""
         self._paused.discard(member)
         for watch in self._watches.values():
-            watch.forget(member)
+            await watch.forget(member)
         one = self.member[member]
-        command = self.program.command(one, {"member": replace(self.seen[member], restarted=True)})
+        options = {"member": replace(self.seen[member], restarted=True)}
+        command = await asyncio.to_thread(self.program.command, one, options)  # it may write a file on another machine
         await asyncio.to_thread(
             self.servers.start, member, as_user(self.program.user, command), self.program.environment(one)
         )
@@ -136,7 +141,7 @@ class OwnCluster(Cluster[Any]):
         how = self.recipe.leader
         assert how is not None
         if isinstance(how, re.Pattern):
-            watch = self.watch(how)
+            watch = await self.watch(how)
             name = watch.latest or ""
             return self.member[name] if name in watch.matched and self.member[name].alive else None
         members = [each for each in self.of(ROLE) if each.alive and each.name not in self._paused]
@@ -162,6 +167,8 @@ class OwnCluster(Cluster[Any]):
         try:
             for name in self.member:
                 self.servers.stop(name, self.program.stop)
-            end_strays(self.servers.folder, self.program.path())
+            for member in {each.path.parent: each for each in self.member.values()}.values():  # one per machine
+                with suppress(HarnessError):  # the janitor of a machine that is out of reach does it
+                    member.evaluate(end_strays, member.path.parent, self.program.executable(member))
         finally:
             await super().close()

@@ -31,6 +31,7 @@ PROMISES = {"linearizable": "cas-register", "sequential": "sequential", "read-co
 def server(
     *,
     build: str | Path = "",
+    files: Sequence[str | Path] = (),
     command: Callable[[Member], Sequence[object]] | None = None,
     config: Callable[[Member], str] | None = None,
     config_name: str = "server.conf",
@@ -61,6 +62,7 @@ def server(
 
     Args:
         build: The default binary: a path relative to the file, or a name on the PATH.
+        files: Further files or folders that the build needs on other machines, relative to the file.
         command: ``(member)``. The command line, as a list that begins with ``member.build``.
         config: ``(member)``. The text of the file at ``member.config``.
         config_name: The end of that file's name.
@@ -107,6 +109,7 @@ def server(
         name=name or re.sub(r"[^\w.+-]", "_", file.stem),
         home=file.parent,
         build=str(build),
+        files=arguments.paths("files", files, file.parent),
         command=arguments.function("command", command),
         config=arguments.function("config", config),
         config_name=config_name,
@@ -179,6 +182,7 @@ def _declared(
         capabilities=Capabilities(
             client_links=True,
             packet_links=True,
+            private_network=True,
             own_addresses=True,
             power_loss=True,
             independent_members=recipe.independent_members,

@@ -5,12 +5,14 @@ from __future__ import annotations
 import os
 import reprlib
 import sys
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
 import xxhash
 
+from ...bundle.programs import files_in
+from ...bundle.sources import Source, closure
 from ...errors import UsageError
 from .. import declared
 from .member import Member
@@ -28,10 +30,20 @@ class Launch(NamedTuple):
     config: str | None
 
 
+class Site(NamedTuple):
+    """Where a member runs. The folder of the trial and the build are paths on its machine."""
+
+    address: str
+    ports: Mapping[str, int]
+    folder: Path
+    build: str
+
+
 class OwnProgram(declared.Program):
     """One build of a server. :func:`program_type` makes the subclass of a file."""
 
     recipe: Recipe
+    sends_binaries = True
 
     def __init__(self, settings: Any) -> None:
         self._settings = settings
@@ -50,6 +62,14 @@ class OwnProgram(declared.Program):
         local = next((str(each) for each in self._places() if os.path.isfile(each)), "")
         return local or (os.sep not in build and declared.found(build)) or ""
 
+    def binaries(self) -> Sequence[str]:
+        """The build, the user's modules that it imports, and the declared ``files``."""
+        if not (path := self.path()):
+            return ()
+        modules = closure([Source.at(Path(path).parent, Path(path))]) if path.endswith(".py") else ()
+        declared_files = (file for each in self.recipe.files for file in files_in(str(each)))
+        return list(dict.fromkeys([path, *(str(each.path) for each in modules), *map(str, declared_files)]))
+
     def missing(self) -> str | None:
         """Why the build cannot run."""
         build, path = self._settings.build, self.path()
@@ -65,17 +85,17 @@ class OwnProgram(declared.Program):
         """The start of the binary's hash, since no flag is known that would print a version."""
         return xxhash.xxh3_64_hexdigest(Path(self.path()).read_bytes())[:8] if self.path() else ""
 
-    def members(self, folder: Path, places: Mapping[str, tuple[str, Mapping[str, int]]]) -> dict[str, Member]:
-        """The members as the file sees them, from the address and the ports of each."""
+    def members(self, sites: Mapping[str, Site]) -> dict[str, Member]:
+        """The members as the file sees them."""
         members: list[Member] = []
-        for name, (address, ports) in places.items():
+        for name, (address, ports, folder, build) in sites.items():
             member = Member(
                 name=name,
                 address=address,
                 ports=ports,
                 folder=folder / name,
                 config=folder / f"{name}-{self.recipe.config_name}",  # some servers insist on an empty data folder
-                build=self.path(),
+                build=build,
                 settings=self._settings,
                 members=members,
             )

@@ -39,6 +39,7 @@ class Recipe:
     name: str
     home: Path
     build: str
+    files: tuple[Path, ...]
     command: Callable[[Member], Sequence[object]]
     config: Callable[[Member], str] | None
     config_name: str

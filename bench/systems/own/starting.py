@@ -26,7 +26,6 @@ from ..declared import Member, Refused, Unsure, listens
 from ..declared.cluster import POLL_S
 from ..existing.address import joined
 from ..processes.excerpt import excerpt
-from ..processes.namespaces import EnclosedServers
 from ..processes.servers import TAIL
 from ..processes.sockets import descendants
 from .mistakes import LONGEST
@@ -69,7 +68,7 @@ async def _until(cluster: OwnCluster, step: Callable[[], Awaitable[str]], member
     while True:
         obstacle = await step()
         for member in members:
-            if (code := cluster.servers.code(member.name)) is not None:
+            if (code := await asyncio.to_thread(cluster.servers.code, member.name)) is not None:
                 hint = ": if it forks into the background, give it the flag that keeps it in the foreground"
                 sentence = f"{name} {member.name} exited with code {code} while it started{hint * (code == 0)}"
                 raise _failure(cluster, member, sentence)
@@ -107,11 +106,11 @@ def _listening(pid: int) -> list[str]:
 async def _not_up(cluster: OwnCluster, member: Member) -> str:
     ready = cluster.recipe.ready
     if not await listens(member):
-        others = _listening(cluster.servers.pid(member.name))
+        others = await asyncio.to_thread(lambda: member.evaluate(_listening, cluster.servers.pid(member.name)))
         instead = f"it listens at {', '.join(others)}" if others else "it listens nowhere"
         return f"{member.name} accepts no connection at member.at(), which is {member.address}:{member.port}; {instead}"
     if isinstance(ready, re.Pattern):
-        if member.name not in cluster.watch(ready).matched:
+        if member.name not in (await cluster.watch(ready)).matched:
             return f"the pattern ready='{ready.pattern}' matches no line in the log of {member.name}"
     elif ready is not None:
         try:
@@ -192,7 +191,7 @@ class _Probe:
         if behind := [name for name, value in found.items() if value != VALUE]:
             return f"{apart}: a write at {self._writer} never reached {', '.join(behind)}; check their peers"
         servers = self._cluster.servers  # a member that serves no reads can be judged only by its traffic
-        if isinstance(servers, EnclosedServers) and (alone := [name for name in errors if not servers.talked(name)]):
+        if alone := [name for name in errors if not servers.talked(name)]:
             return f"{apart}: {', '.join(alone)} exchanged no data with another member; check their peers"
         self._cluster.readers = list(found)
         return ""

@@ -193,7 +193,7 @@ DECLARED: Declared[PostgresSettings, PostgresCluster] = Declared(
     allows=allows,
     in_run=in_run,
     values="numbers",
-    capabilities=Capabilities(client_links=True, machines=True, power_loss=True, generators=True),
+    capabilities=Capabilities(client_links=True, machines=True, packet_links=True, power_loss=True, generators=True),
     cluster=Cluster,
     roles=lambda settings, nodes: [Role(SERVER, POSTGRES, options=_options, setup=_create_tables)],
     client=_client,

@@ -1,162 +1,143 @@
-"""A call in a child process that has a network namespace of its own, with no way out.
+"""A call in a child process that lives in the clients' namespace of a private network, with no way out.
 
-A process with threads cannot enter a user namespace, and an ordinary user has no other way to get a network namespace.
-So a trial with packet-level links runs in this child as a whole, with its clients. The child keeps the user's id. It
-kills itself when its parent dies, and the janitor of its servers then cleans up as after any killed driver.
+Clients must reach the addresses that servers announce, and a process with threads cannot enter a user namespace. So a
+trial with packet-level links runs in this child as a whole. Its parent stays in the machine's network, and passes the
+child's calls on to the keepers of the servers. The child kills itself when its parent dies.
 """
 
 from __future__ import annotations
 
 import os
-import shutil
 import signal
 import subprocess
-import sys
-import threading
 import traceback
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
 from contextlib import suppress
-from functools import cache
-from multiprocessing.connection import Connection, Pipe
+from functools import partial
+from itertools import count
+from multiprocessing.connection import Connection
+from queue import SimpleQueue
+from threading import Lock, Thread
 from typing import Any, TypeVar, cast
 
 from ...errors import HarnessError, UsageError
+from .children import start_child
+from .keepers import Call
 
 T = TypeVar("T")
 Say = Callable[[str], None]
 
-TOOLS = {"unshare": "util-linux", "nsenter": "util-linux", "ip": "iproute2"}
-"""The programs that are needed, with Debian's package of each."""
-WAYS = (("--net",), ("--net", "--user", "--map-current-user", "--keep-caps"))
-"""Options of ``unshare``: those that need root, and those that do not."""
 END_S = 30.0
 """Seconds that an interrupted child may take to end its servers."""
 
-_inside = False
+
+class _Channel:
+    """One end of the pipe, to which several threads write."""
+
+    def __init__(self, pipe: Connection) -> None:
+        self.pipe = pipe
+        self._lock = Lock()
+
+    def send(self, *message: Any) -> None:
+        with self._lock, suppress(OSError):  # the reader notices that the other process has ended
+            self.pipe.send(message)
 
 
-def tool(name: str) -> str:
-    """The path of one of :data:`TOOLS`, which an ordinary user may not have on the PATH; empty if it is missing."""
-    return shutil.which(name) or shutil.which(name, path="/usr/sbin:/sbin") or ""
+class Enclosure:
+    """The child, as its parent sees it."""
 
+    def __init__(self, entrance: Sequence[str]) -> None:
+        """``entrance``: the words before a command that run it in the clients' namespace."""
+        self._child, pipe = start_child(entrance, __name__)
+        self._channel = _Channel(pipe)
+        self._said: SimpleQueue[tuple[str, Any]] = SimpleQueue()
 
-def inside() -> bool:
-    """Whether this process is such a child, and may therefore change its network."""
-    return _inside
+    def run(self, function: Callable[[Call, Say], T], call: Call, say: Say) -> T:
+        """The result of ``function(call, say)`` in the child, or its exception. Function and result must be picklable.
 
+        Raises:
+            HarnessError: the child died.
+        """
+        self._channel.send(function)
+        Thread(target=self._listen, args=(call,), daemon=True).start()  # it goes on after Ctrl-C, for the clean-up
+        while True:
+            kind, what = self._said.get()
+            if kind == "result":
+                return cast(T, what)
+            if kind == "error":
+                raise what
+            say(what)
 
-@cache
-def _unshare() -> tuple[str, ...]:
-    """The words before a command that give it a network namespace.
+    def _listen(self, call: Call) -> None:
+        with self._channel.pipe as pipe:
+            try:
+                while True:
+                    kind, *what = pipe.recv()
+                    if kind == "call":
+                        call(*what[1:]).add_done_callback(partial(self._answer, what[0]))
+                    else:
+                        self._said.put((kind, what[0]))
+            except (EOFError, OSError):
+                error: Exception = HarnessError(f"the process of the trial's clients ended with {self._child.wait()}")
+            except Exception as other:
+                error = other
+        self._said.put(("error", error))
 
-    Raises:
-        UsageError: there are none on this machine.
-    """
-    for name, package in TOOLS.items():
-        if not tool(name):
-            raise UsageError(f"packet-level links need the program {name}: install Debian's package {package}")
-    for options in WAYS:
-        words = (tool("unshare"), *options)
-        # Some distributions grant the namespace but no rights in it, so this attempt has to use one.
-        attempt = [*words, tool("ip"), "link", "add", "type", "veth"]
-        done = subprocess.run(attempt, capture_output=True, text=True, check=False)
-        if not done.returncode:
-            return words
-    reason = done.stderr.strip().partition("\n")[0]
-    raise UsageError(
-        f"packet-level links need a network namespace, which this process cannot set up ({reason}): run it as root, "
-        "or allow unprivileged user namespaces; in Docker, start the container with --cap-add SYS_ADMIN "
-        "--cap-add NET_ADMIN"
-    )
+    def _answer(self, number: int, answer: Future[Any]) -> None:
+        error = answer.exception()
+        self._channel.send(number, error, None if error else answer.result())
 
-
-def missing() -> str | None:
-    """Why there can be no packet-level links on this machine, in a sentence; None if there can."""
-    try:
-        _unshare()
-    except UsageError as error:
-        return str(error)
-    return None
-
-
-def _network() -> int:
-    return os.stat("/proc/thread-self/ns/net").st_ino
-
-
-def enclosed(function: Callable[[Say], T], say: Say) -> T:
-    """The result of ``function(say)`` in the child, or its exception. Function and result must be picklable.
-
-    Raises:
-        UsageError: :func:`missing` has a reason.
-        HarnessError: the child died.
-    """
-    words = _unshare()
-    ours, theirs = Pipe()
-    with ours:
-        with theirs:
-            child = subprocess.Popen(
-                [*words, sys.executable, "-P", "-c", f"import {__name__} as it; it.serve({theirs.fileno()})"],
-                stdin=subprocess.DEVNULL,
-                pass_fds=[theirs.fileno()],
-                env={**os.environ, "PYTHONPATH": os.pathsep.join(map(os.path.abspath, sys.path))},
-                start_new_session=True,  # Ctrl-C reaches it once, through this process
-            )
+    def close(self) -> None:
+        """Interrupt the child if it still works, and wait until it has cleaned up."""
         try:
-            return cast(T, _outcome(ours, function, say, child))
+            self._child.send_signal(signal.SIGINT)
+            with suppress(subprocess.TimeoutExpired):
+                self._child.wait(END_S)
         finally:
-            _end(child, ours)
+            self._child.kill()
+            self._child.wait()
 
 
-def _outcome(pipe: Connection, function: Callable[[Say], Any], say: Say, child: subprocess.Popen[bytes]) -> Any:
-    request: Any = (_network(), function)
-    while True:
+class _Parent:
+    """The parent, as the child sees it."""
+
+    def __init__(self, pipe: Connection) -> None:
+        self.channel = _Channel(pipe)
+        self._numbers = count()
+        self._waiting: dict[int, Future[Any]] = {}
+
+    def call(self, node: str, order: str, *arguments: Any) -> Future[Any]:
+        number = next(self._numbers)
+        answer = self._waiting[number] = Future()
+        self.channel.send("call", number, node, order, *arguments)
+        return answer
+
+    def listen(self) -> None:
         try:
-            if request is not None:
-                pipe.send(request)
-            request, (kind, what) = None, pipe.recv()
-        except (EOFError, ConnectionError):
-            raise HarnessError(f"the process in the run's network namespace ended with {child.wait()}") from None
-        if kind == "result":
-            return what
-        if kind == "error":
-            raise what
-        say(what)
+            with suppress(EOFError, OSError):
+                while True:
+                    number, error, result = self.channel.pipe.recv()
+                    if error is None:
+                        self._waiting.pop(number).set_result(result)
+                    else:
+                        self._waiting.pop(number).set_exception(error)
+        finally:
+            os.kill(os.getpid(), signal.SIGKILL)
 
 
-def _end(child: subprocess.Popen[bytes], pipe: Connection) -> None:
-    """Interrupt the child if it still works, and wait until it has cleaned up."""
-    try:
-        child.send_signal(signal.SIGINT)
-        with suppress(EOFError, OSError):
-            while pipe.poll(END_S) and os.read(pipe.fileno(), 1 << 16):  # else a long last message would block it
-                pass
-    finally:
-        child.kill()
-        child.wait()
-
-
-def serve(descriptor: int) -> None:
+def serve(pipe: Connection) -> None:
     """The child's main function."""
-    global _inside
     signal.signal(signal.SIGINT, signal.default_int_handler)  # a parent in the background has passed on SIG_IGN
-    os.set_inheritable(descriptor, False)
-    pipe = Connection(descriptor)
-
-    def follow_parent() -> None:
-        with suppress(OSError):
-            pipe.poll(None)  # it sends nothing more, so this is its end
-        os.kill(os.getpid(), signal.SIGKILL)
-
+    parent = _Parent(pipe)
     try:
-        outer, function = pipe.recv()
-        _inside = _network() != outer
-        threading.Thread(target=follow_parent, daemon=True).start()
-        last = "result", function(lambda text: pipe.send(("say", text)))
+        (function,) = pipe.recv()
+        Thread(target=parent.listen, daemon=True).start()
+        last = "result", function(parent.call, partial(parent.channel.send, "say"))
     except BaseException as error:
         if not isinstance(error, UsageError | HarnessError | KeyboardInterrupt):
-            error.add_note(f"In the run's network namespace:\n{traceback.format_exc()}")
+            error.add_note(f"In the trial's private network:\n{traceback.format_exc()}")
         last = "error", error
     signal.signal(signal.SIGINT, signal.SIG_IGN)
-    with suppress(OSError):
-        pipe.send(last)
+    parent.channel.send(*last)
     os._exit(0)  # threads of client libraries must not keep the parent waiting

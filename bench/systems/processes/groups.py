@@ -9,7 +9,6 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any
 
 from ...errors import UsageError, unknown_name
-from .namespaces import EnclosedServers, Namespaces
 from .servers import Servers
 
 if TYPE_CHECKING:
@@ -21,14 +20,12 @@ class Processes:
     """The members of a real system as processes, and the way to them."""
 
     def __init__(
-        self, what: str, nodes: int, machines: Machines | None = None, namespaces: Namespaces | None = None
+        self, what: str, nodes: int, machines: Machines | None = None, namespaces: Machines | None = None
     ) -> None:
-        """``machines``: the machines for the members; None: all on this one, in ``namespaces`` if there are any."""
+        """``machines``: the machines for the members; None: all on this one. ``namespaces`` means the same."""
         self.members = tuple(f"n{i + 1}" for i in range(nodes))
-        if machines is not None:
-            self.servers: Servers = machines.servers(what, self.members)
-        else:
-            self.servers = Servers(what) if namespaces is None else EnclosedServers(what, namespaces)
+        machines = machines or namespaces
+        self.servers = Servers(what) if machines is None else machines.servers(what, self.members)
         self.front: Links | None = None
         """What stands between members and clients, if a trial needs that; see ``Asked``."""
 

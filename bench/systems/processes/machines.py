@@ -1,71 +1,196 @@
-"""Members of a real system on several machines of a Ray cluster, each started, signalled and ended by an actor."""
+"""The machines of a real system's trial: where its members run, and the orders to the keepers there."""
 
 from __future__ import annotations
 
 import socket
 from collections.abc import Callable, Collection, Mapping, Sequence
-from contextlib import suppress
+from concurrent.futures import Future
+from functools import cached_property
 from pathlib import Path
-from signal import SIGKILL, Signals
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 
-from ...errors import HarnessError
-from ...runtime.ray.driver.actors import NO_RESTART, create
+from ...errors import HarnessError, UsageError
 from ...runtime.ray.driver.measured import machine_bias
-from ...runtime.ray.driver.pool import Pool
-from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.machine.sensors import MachineReport, Sensor
-from ...runtime.ray.workers.calls import first_line
-from ...runtime.ray.workers.shipping import Place, pinned, spread
+from ...runtime.ray.workers.shipping import Place, spread
 from ...trial import MachineBias
-from .keeper import Keeper
-from .servers import Exit, Servers
-from .timed import DUE, TimedCalls
+from .keepers import HERE, Call, Unreachable
+from .scattered import Scattered
+from .timed import TimedCalls
+
+if TYPE_CHECKING:
+    from ...runtime.ray.driver.pool import Pool
+    from ...runtime.ray.orders import LinkTrouble
+    from ..proxy.links import Pair
+    from ..proxy.packets import Report
+    from .servers import Servers
+    from .supplies import Supplied
 
 CREATE_S = 60.0
 """Seconds that an actor may take to start."""
 ANSWER_S = 20.0
-"""Seconds that an actor may take for any other call."""
+"""Seconds that a keeper may take for any other call."""
 
 
 class Machines:
-    """The machines on which members can run.
+    """The machines on which members can run. It can be pickled until its clocks are compared.
 
     Attributes:
-        where: the machine of each member, once members exist.
+        places: first those that get members first.
+        where: the machine of each member, once they are assigned.
+        keepers: the machines that have a keeper, by Ray node.
+        folders: where the servers of each of those run.
+        supplied: the programs on each of those that are not this machine.
+        addresses: of the members in the trial's private network; empty if they are connected directly.
+        last_signal: for each member, the answer to the last signal that was sent ahead.
+        call: the way to the keepers from this process.
     """
 
-    def __init__(self, places: Collection[Place], here: str, round_trip: int = 0) -> None:
-        """``here``: the Ray node of the load, which gets a member only if the others do not suffice.
+    call: Call
 
-        ``round_trip``: ns to the farthest of them and back; 0 if all are near.
+    def __init__(
+        self, places: Collection[Place] = (HERE,), here: str = "", round_trip: int = 0, reserved: Sequence[str] = ()
+    ) -> None:
+        """The default is this machine alone, without Ray.
+
+        Args:
+            places: of a cluster.
+            here: the Ray node of the load, which gets a member only if the others do not suffice.
+            round_trip: ns to the farthest of them and back; 0 if all are near.
+            reserved: the Ray node of each CPU that the trial holds.
         """
-        self._round_trip = round_trip
-        self._places = sorted(places, key=lambda place: place.node == here)  # else in their order
+        self.places = sorted(places, key=lambda place: place.node == here)  # else in their order
+        self.round_trip = round_trip
         self.where: dict[str, Place] = {}
-        self._servers: Scattered | None = None
+        self.keepers: dict[str, Place] = {}
+        self.folders: dict[str, Path] = {}
+        self.supplied: dict[str, Supplied] = {}
+        self.addresses: dict[str, str] = {}
+        self.last_signal: dict[str, Future[Any]] = {}
+        self._reserved = tuple(reserved)
+        self._driver_ip = ""
+        self._unreachable: dict[str, str] = {}
+
+    def __getstate__(self) -> dict[str, Any]:
+        return {name: value for name, value in vars(self).items() if name != "call"}
+
+    @property
+    def far(self) -> bool:
+        """Whether members leave this machine."""
+        return self.places != [HERE]
+
+    def assign(self, groups: Mapping[Sequence[str], str | None]) -> None:
+        """Give each group of members a machine in its zone, by the rule that places the processes of protocols.
+
+        Raises:
+            UsageError: a zone has no machine.
+        """
+        places = {place.node: place for place in self.places}
+        nodes = spread(self.places, groups.values(), self._reserved)
+        self.where = {member: places[node] for group, node in zip(groups, nodes, strict=True) for member in group}
+        self.keepers = {place.node: place for place in self.where.values()}
+        if self.far:
+            self._driver_ip = _address_towards(places[nodes[0]])
+
+    def servers(self, what: str, members: Sequence[str]) -> Servers:
+        """The servers of the members."""
+        return Scattered(what, self)
+
+    def name_of(self, place: Place) -> str:
+        """A machine as results name it; empty if there is only this one."""
+        return place.ip or self._driver_ip
+
+    # --- orders ------------------------------------------------------------------------------------------------------
+
+    def ask(self, place: Place, order: str, *arguments: Any, within_s: float = ANSWER_S) -> Any:
+        """The answer of a machine's keeper; see :meth:`answer`."""
+        return self.answer(place, self.call(place.node, order, *arguments), within_s)
+
+    def of_all(self, order: str, *arguments: Any, within_s: float = ANSWER_S, strict: bool = True) -> dict[str, Any]:
+        """The answers of all keepers by Ray node. They are asked together, so that many take no longer than one.
+
+        Unless it is ``strict``, those that fail are left out.
+        """
+        asked = {node: self.call(node, order, *arguments) for node in self.keepers}
+        found = {}
+        for node, answer in asked.items():
+            try:
+                found[node] = self.answer(self.keepers[node], answer, within_s)
+            except HarnessError:
+                if strict:
+                    raise
+        return found
+
+    def answer(self, place: Place, answer: Future[Any], within_s: float = ANSWER_S) -> Any:
+        """Wait for a call to a keeper. One that was out of reach is not waited for again.
+
+        Raises:
+            HarnessError: the order failed there, or the machine is out of reach.
+        """
+        if place == HERE:
+            return answer.result()
+        if place.node not in self._unreachable:
+            try:
+                return answer.result(within_s)
+            except (Unreachable, TimeoutError) as error:
+                self._unreachable[place.node] = str(error) or f"it did not answer within {within_s:g} s"
+            except (HarnessError, UsageError) as error:
+                raise type(error)(f"{error} (at {place.name})") from None
+        members = ", ".join(name for name, each in self.where.items() if each == place) or "the machine"
+        why = self._unreachable[place.node]
+        raise HarnessError(f"{members} at {place.name} is out of reach, and no fault had asked for that: {why}")
+
+    @cached_property
+    def _lives(self) -> dict[str, Future[Any]]:
+        return {node: self.call(node, "stay") for node in self.keepers}
 
     def check(self) -> None:
-        """Check that all members' machines can be reached; takes some 100 us.
+        """Check that all keepers live, without waiting for any.
 
         Raises:
             HarnessError: one is out of reach, and its members with it.
         """
-        if self._servers is not None:
-            self._servers.check()
+        self.timed.compare()
+        for node, life in self._lives.items():
+            if life.done():
+                self.answer(self.keepers[node], life)
+
+    # --- faults ------------------------------------------------------------------------------------------------------
+
+    def compare_clocks(self) -> None:
+        """Begin to follow the keepers' clocks, in the process that runs the trial."""
+        self.timed = TimedCalls(self.call, self.keepers, ANSWER_S)
 
     def receipt(self, member: str) -> Callable[[], int]:
-        """See :meth:`Scattered.receipt`."""
-        assert self._servers is not None
-        return self._servers.receipt(member)
+        """A function that waits for the last signal sent ahead to a member, and returns its time by our clock."""
+        return self._receipt(self.where[member], self.last_signal[member])
+
+    def _receipt(self, place: Place, answer: Future[Any]) -> Callable[[], int]:
+        return lambda: int(self.answer(place, answer)) - self.timed.offset(place.node)
+
+    def impose(self, troubles: Mapping[Pair, LinkTrouble], due: int) -> list[Callable[[], int]]:
+        """Have all relays give links these troubles at ``due``, or at once if that is 0; returns their receipts."""
+        places = {place.node: place for place in self.where.values()}.values()
+        return [self._receipt(each, self.timed.send(each.node, due, "impose_in_turn", troubles)) for each in places]
+
+    def replay(self, start: int, length: int) -> None:
+        """Have the relays replay measured traces from ``start`` on, for so many ns."""
+        for node in self.keepers:
+            self.call(node, "relay", "begin", start + self.timed.offset(node), length)
+
+    # --- measurements ------------------------------------------------------------------------------------------------
+
+    def relays(self) -> dict[str, Report]:
+        """What each relay has measured so far, by Ray node; nothing if there is no private network."""
+        return self.of_all("relay", "report") if self.addresses else {}
 
     def begin_load(self) -> None:
         """Begin to measure the members' machines and this one."""
-        assert self._servers is not None
-        self._servers.of_all("begin_load")
-        self._sensor = Sensor()
+        if self.far:
+            self.of_all("begin_load")
+            self._sensor = Sensor()
 
     def end_load(self, generators: Sequence[str]) -> tuple[MachineBias, ...]:
         """The cores, steal time, CPU quota and disk of each machine, with what ran there: generators run on this one.
@@ -73,36 +198,17 @@ class Machines:
         Raises:
             HarnessError: a machine does not answer.
         """
-        assert self._servers is not None
-        here = _address_towards(next(iter(self.where.values())))
+        if not self.far:
+            return ()
+        here = self._driver_ip
         own = msgspec.structs.replace(self._sensor.report(here, here, Path("/")), disk=None)  # no server's data
-        reports: list[MachineReport] = [*self._servers.of_all("end_load"), own]
+        theirs = [report for node, report in self.of_all("end_load").items() if node != HERE.node]
+        reports: list[MachineReport] = [*theirs, own]
         hosts = dict.fromkeys(generators, here) | {member: place.ip for member, place in self.where.items()}
         return tuple(
             machine_bias([each for each in reports if each.ip == ip], [name for name in hosts if hosts[name] == ip])
             for ip in sorted(set(hosts.values()))
         )
-
-    def versions(self, system: str) -> dict[str, str]:
-        """The version of the system that each member runs.
-
-        Raises:
-            HarnessError: a machine does not answer.
-        """
-        assert self._servers is not None
-        return {member: self._servers.version(member, system) for member in self.where}
-
-    def servers(self, what: str, members: Sequence[str]) -> Servers:
-        """The servers of these members, assigned to the machines in turn.
-
-        Raises:
-            HarnessError: a machine does not answer.
-        """
-        places = {place.node: place for place in self._places}
-        nodes = spread(self._places, [None] * len(members))
-        self.where = {member: places[node] for member, node in zip(members, nodes, strict=True)}
-        self._servers = Scattered(what, self.where, self._round_trip)
-        return self._servers
 
 
 def _address_towards(place: Place) -> str:
@@ -118,198 +224,12 @@ def machines_of(pool: Pool, round_trip: int = 0) -> Machines | None:
     Raises:
         UsageError, HarnessError: see :func:`bench.runtime.ray.workers.shipping.survey`.
     """
-    if pool.cluster.embedded:
-        return None
+    return None if pool.cluster.embedded else among(pool.places.values(), round_trip, pool.reserved)
+
+
+def among(places: Collection[Place], round_trip: int = 0, reserved: Sequence[str] = ()) -> Machines | None:
+    """The same, of these machines of a connected cluster."""
     import ray
 
     here = ray.get_runtime_context().get_node_id()
-    places = pool.places
-    return None if {*places} == {here} else Machines(places.values(), here, round_trip)
-
-
-class Scattered(Servers):
-    """The servers of a group on several machines: each call is passed on to the actor on the member's machine.
-
-    Where machines are distant, a signal that has a time (:mod:`.timed`) is sent without waiting for its answer.
-    """
-
-    exposed = True
-
-    def __init__(self, what: str, where: Mapping[str, Place], round_trip: int = 0) -> None:
-        """Create the actors and wait for them."""
-        self.what = what
-        self._where = where
-        self.round_trip = round_trip
-        self._alive: set[str] = set()
-        self._dies: dict[str, int] = {}  # when the members die whose SIGKILL was sent ahead
-        self._last_signal: dict[str, Any] = {}  # the call for each member, of those sent ahead
-        self._actors: dict[str, Any] = {}
-        for place in where.values():
-            if place.node not in self._actors:
-                options = {**NO_RESTART, **pinned(place)}
-                self._actors[place.node] = create(Keeper, what, place.ip, code=place.code, **options)
-        self._lives = {node: actor.stay.remote() for node, actor in self._actors.items()}
-        try:
-            for member in where:
-                self._ask(member, "cpu_s", within_s=CREATE_S)
-            self._timed = TimedCalls(self._actors, ANSWER_S) if round_trip else None
-        except BaseException:
-            self.close()
-            raise
-
-    def check(self) -> None:
-        """See :meth:`Machines.check`."""
-        import ray
-
-        if self._timed is not None:
-            self._timed.compare()
-        lives = {ref: node for node, ref in self._lives.items() if node in self._actors}
-        for ref in ray.wait(list(lives), num_returns=len(lives), timeout=0)[0] if lives else ():
-            self._ask(next(name for name, place in self._where.items() if place.node == lives[ref]), "cpu_s")
-
-    def _ask(self, name: str, method: str, *arguments: Any, within_s: float = ANSWER_S) -> Any:
-        """The answer of the servers on a member's machine."""
-        return self._call(name, "do", method, *arguments, within_s=within_s)
-
-    def _call(self, name: str, order: str, *arguments: Any, within_s: float = ANSWER_S) -> Any:
-        """The answer of the actor on a member's machine."""
-        return self._answer(name, getattr(self._actors[self._where[name].node], order).remote(*arguments), within_s)
-
-    def of_all(self, order: str, *arguments: Any) -> list[Any]:
-        """The answers of the actors on all machines. They are asked together, so that many take no longer than one."""
-        one_each = {place.node: name for name, place in self._where.items()}
-        asked = {name: getattr(self._actors[node], order).remote(*arguments) for node, name in one_each.items()}
-        return [self._answer(name, ref) for name, ref in asked.items()]
-
-    def _answer(self, name: str, ref: Any, within_s: float = ANSWER_S) -> Any:
-        """Wait for a call to a member's machine.
-
-        Raises:
-            HarnessError: the order failed there, or the machine is out of reach.
-        """
-        import ray
-
-        place = self._where[name]
-        try:
-            return ray.get(ref, timeout=within_s)
-        except HarnessError as error:
-            raise HarnessError(f"{getattr(error, 'cause', error)} (at {place.name})") from None
-        except ray.exceptions.RayError as error:
-            why = first_line(error)
-            raise HarnessError(
-                f"{self.what} {name} at {place.name} is out of reach, and no fault had asked for that: {why}"
-            ) from None
-
-    def version(self, name: str, system: str) -> str:
-        """Of the system that is installed on a member's machine."""
-        return str(self._call(name, "version", system))
-
-    def address(self, name: str) -> str:
-        """See :class:`bench.systems.processes.servers.Servers`, here and below."""
-        return self._where[name].ip
-
-    def ports(self, name: str, count: int) -> list[int]:
-        """Free ports there."""
-        return list(self._ask(name, "ports", name, count))
-
-    def put(self, name: str, file: str, content: bytes) -> None:
-        """Write a file there."""
-        self._ask(name, "put", name, file, content)
-
-    def make_folder(self, name: str) -> None:
-        """Create its data folder there."""
-        self._ask(name, "make_folder", name)
-
-    def give(self, name: str, path: str, user: str) -> None:
-        """Hand a file over there."""
-        self._ask(name, "give", name, path, user)
-
-    def stop(self, name: str, number: Signals) -> None:
-        """Stop it cleanly, if its machine is within reach."""
-        if number is not SIGKILL:
-            with suppress(HarnessError):
-                self._ask(name, "stop", name, number)
-
-    def run(self, name: str, command: Sequence[str]) -> str:
-        """Run a command there."""
-        return str(self._ask(name, "run", name, command))
-
-    def start(self, name: str, command: Sequence[str], environment: Mapping[str, str] | None = None) -> None:
-        """Start a member there."""
-        self._ask(name, "start", name, command, environment)
-        self._alive.add(name)
-
-    def set_command(self, name: str, command: Sequence[str]) -> None:
-        """Replace its command there."""
-        self._ask(name, "set_command", name, command)
-
-    def again(self, name: str) -> None:
-        """Start it again there."""
-        if self._timed is not None and (due := DUE.get()):
-            self._answer(name, self._timed.send(self._where[name].node, due, "again", name))
-        else:
-            self._ask(name, "again", name)
-        self._dies.pop(name, None)
-        self._alive.add(name)
-
-    def tail(self, name: str) -> str:
-        """The end of its log."""
-        return str(self._ask(name, "tail", name))
-
-    def alive(self, name: str) -> bool:
-        """Whether it was started and not killed; called so often that it must not ask the machine."""
-        dies = self._dies.get(name)
-        return name in self._alive and (dies is None or monotonic_ns() < dies)
-
-    def code(self, name: str) -> int | None:
-        """Its exit code."""
-        code: int | None = self._ask(name, "code", name)
-        return code
-
-    def exits(self) -> list[Exit]:
-        """Those of all machines."""
-        return [ended for each in self.of_all("do", "exits") for ended in each]
-
-    def expect_exit(self, name: str) -> None:
-        """Do nothing. Its machine notes that with the signal, which a further call would delay."""
-
-    def signal(self, name: str, number: Signals) -> None:
-        """Send it a signal."""
-        if self._timed is not None and (due := DUE.get()):
-            self._last_signal[name] = self._timed.send(self._where[name].node, due, "signal", name, number)
-            if number is SIGKILL:
-                self._dies[name] = due
-            return
-        if number is SIGKILL:
-            self._alive.discard(name)
-        self._ask(name, "signal", name, number)
-
-    def receipt(self, name: str) -> Callable[[], int]:
-        """A function that waits for the last signal sent ahead to a member, and returns its time by our clock."""
-        timed, ref = self._timed, self._last_signal[name]
-        assert timed is not None
-        return lambda: int(self._answer(name, ref)) - timed.offset(self._where[name].node)
-
-    def since_signal(self, name: str) -> int | None:
-        """ns since its last signal took effect there."""
-        since: int | None = self._ask(name, "since_signal", name)
-        return since
-
-    def cpu_s(self) -> dict[str, float]:
-        """CPU time of each that runs."""
-        return {name: spent for each in self.of_all("do", "cpu_s") for name, spent in each.items()}
-
-    def logs(self) -> dict[str, bytes]:
-        """The logs from all machines."""
-        return {name: log for each in self.of_all("do", "logs") for name, log in each.items()}
-
-    def close(self) -> None:
-        """End all members and actors. Of a machine that is out of reach, the janitor there does it."""
-        import ray
-
-        if refs := [actor.do.remote("close") for actor in self._actors.values()]:
-            with suppress(ray.exceptions.RayError):
-                ray.wait(refs, num_returns=len(refs), timeout=ANSWER_S)
-        for actor in self._actors.values():
-            ray.kill(actor)
-        self._actors.clear()
+    return None if {place.node for place in places} == {here} else Machines(places, here, round_trip, reserved)

@@ -1,26 +1,22 @@
-"""A network namespace and an address for each member, inside the enclosure of a run (:mod:`.enclosure`).
+"""The network namespaces of a trial's private network: one for each member, and one for the clients.
 
-Each member has two veth pairs. One leads to the driver and its clients, and the kernel routes it. The other carries
-what the member sends to other members, and ends in a packet socket, from which :mod:`..proxy.packets` passes it on.
+A namespace has one interface. What is sent through it ends in a packet socket, from which the relay passes it on
+(:mod:`..proxy.packets`). The relay's process creates the namespaces, and stays in the machine's network itself.
 
-A namespace is held by a descriptor and by the member's processes. It has no name, and ends with the last of them.
+A namespace is held by a descriptor and by the processes in it. It has no name, and ends with the last of them.
 """
 
 from __future__ import annotations
 
-import ctypes
-import fcntl
 import os
+import shutil
 import socket
 import struct
 import subprocess
-from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from itertools import count as counting
+from functools import cache
 
-from ...errors import HarnessError
-from .enclosure import inside, tool
-from .servers import Servers
+from ...errors import HarnessError, UsageError
 from .syscalls import call
 
 SUBNET = "10.77.0.0/24"
@@ -28,19 +24,111 @@ DRIVER = "10.77.0.254"
 """The address from which members see clients connect."""
 MTU = 9000
 """Jumbo frames, as in a data centre: the relay's cost is per packet."""
-_MAC = "02:00:00:00:00:01"
-"""Of all members, which use no ARP, so that a frame can be passed on unchanged."""
-_BUFFER = 4 << 20
 FIRST_PORT = 7000
 """Below the ports of outgoing connections. Every port is free in a new namespace."""
+TOOLS = {"unshare": "util-linux", "nsenter": "util-linux", "ip": "iproute2"}
+"""The programs that are needed, with Debian's package of each."""
+WAYS = ((), ("--user", "--map-current-user", "--keep-caps"))
+"""Options of ``unshare`` that give the right to create a network namespace: those for root, and those for others."""
 
-# From linux/sched.h, linux/if_ether.h, linux/sockios.h and linux/ethtool.h.
-_NEW_NETWORK, _IPV4, _ETHTOOL, _SET_TX_CHECKSUM = 0x40000000, 0x0800, 0x8946, 0x17
+_MAC = "02:00:00:00:00:01"
+"""Of all interfaces, which use no ARP, so that a frame can be passed on unchanged."""
+_BUFFER = 4 << 20
+
+# From linux/sched.h, linux/if_ether.h, linux/socket.h and linux/if_packet.h.
+_NEW_NETWORK, _IPV4, _SOL_PACKET, _STATISTICS, _VNET_HEADER = 0x40000000, 0x0800, 263, 6, 15
 
 
 def address_of(number: int) -> str:
     """The address of the member with this number, from 1."""
     return SUBNET.replace("0/24", str(number))
+
+
+def tool(name: str) -> str:
+    """The path of one of :data:`TOOLS`, which an ordinary user may not have on the PATH; empty if it is missing."""
+    return shutil.which(name) or shutil.which(name, path="/usr/sbin:/sbin") or ""
+
+
+@cache
+def entitled() -> tuple[str, ...]:
+    """The words before a command that let it create network namespaces. It keeps the user's id.
+
+    Raises:
+        UsageError: there are none on this machine.
+    """
+    for name, package in TOOLS.items():
+        if not tool(name):
+            raise UsageError(f"packet-level links need the program {name}: install Debian's package {package}")
+    for options in WAYS:
+        words = (tool("unshare"), *options)
+        # Some distributions grant the namespace but no rights in it, so this attempt has to use one.
+        attempt = [*words, "--net", tool("ip"), "link", "add", "type", "veth"]
+        done = subprocess.run(attempt, capture_output=True, text=True, check=False)
+        if not done.returncode:
+            return words
+    reason = done.stderr.strip().partition("\n")[0]
+    raise UsageError(
+        f"packet-level links need a network namespace, which this process cannot set up ({reason}): run it as root, "
+        "or allow unprivileged user namespaces; in Docker, start the container with --cap-add SYS_ADMIN "
+        "--cap-add NET_ADMIN"
+    )
+
+
+def missing() -> str | None:
+    """Why there can be no packet-level links on this machine, in a sentence; None if there can."""
+    try:
+        entitled()
+    except UsageError as error:
+        return str(error)
+    return None
+
+
+def entrance(pid: int, descriptor: int) -> list[str]:
+    """The words before a command that run it in a namespace of an :func:`entitled` process, under the same pid."""
+    user = [f"--user=/proc/{pid}/ns/user", "--preserve-credentials"] if "--user" in entitled() else []
+    return [tool("nsenter"), *user, f"--net=/proc/{pid}/fd/{descriptor}", "--"]
+
+
+class Namespace:
+    """A new network namespace with one address.
+
+    Attributes:
+        descriptor: holds it.
+        wire: receives the frames that are sent in it, and sends frames into it. Each has a ``virtio_net_hdr`` in front,
+            so that the kernel neither computes checksums nor cuts a long TCP packet into segments.
+    """
+
+    def __init__(self, address: str, *, segments: bool) -> None:
+        """``segments``: no packet is longer than the MTU.
+
+        Raises:
+            HarnessError: the kernel refuses.
+        """
+        try:
+            with ThreadPoolExecutor(1) as thread:  # only that thread moves, and it ends here
+                thread.submit(self._create, address, segments).result()
+        except OSError as error:
+            raise HarnessError(f"a network namespace cannot be set up: {error}") from None
+
+    def _create(self, address: str, segments: bool) -> None:
+        call("unshare", _NEW_NETWORK)
+        _ip(
+            "link set lo up",
+            f"link add eth0 address {_MAC} mtu {MTU} {'gso_max_segs 1' * segments} type veth peer name wire mtu {MTU}",
+            f"address add {address}/24 dev eth0",
+            "link set eth0 arp off up",
+            "link set wire up",
+        )
+        self.descriptor = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
+        self.wire = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, 0)
+        self.wire.setsockopt(_SOL_PACKET, _VNET_HEADER, 1)
+        for direction in (socket.SO_RCVBUF, socket.SO_SNDBUF):
+            self.wire.setsockopt(socket.SOL_SOCKET, direction, _BUFFER)
+        self.wire.bind(("wire", _IPV4))
+
+    def overflowed(self) -> int:
+        """The packets that found the wire's buffer full since the last call."""
+        return int(struct.unpack("II", self.wire.getsockopt(_SOL_PACKET, _STATISTICS, 8))[1])
 
 
 def _ip(*lines: str) -> None:
@@ -49,116 +137,3 @@ def _ip(*lines: str) -> None:
     done = subprocess.run(command, input="\n".join(lines), capture_output=True, text=True, check=False)
     if done.returncode:
         raise OSError(f"ip: {' '.join(done.stderr.split())}")
-
-
-def _compute_checksums(device: str) -> None:
-    """A veth leaves checksums to hardware that does not exist, and the receiver of a relayed packet would drop it."""
-    request = ctypes.create_string_buffer(struct.pack("II", _SET_TX_CHECKSUM, 0))
-    with socket.socket(type=socket.SOCK_DGRAM) as any_socket:
-        fcntl.ioctl(any_socket, _ETHTOOL, struct.pack("16sP16x", device.encode(), ctypes.addressof(request)))
-
-
-def _create(number: int, address: str) -> int:
-    """Move the calling thread into a new namespace and set that up; returns a descriptor of it."""
-    call("unshare", _NEW_NETWORK)
-    _ip(
-        "link set lo up",
-        f"link add clients type veth peer name clients{number} netns {os.getpid()}",
-        f"link add members address {_MAC} mtu {MTU} type veth peer name members{number} mtu {MTU} netns {os.getpid()}",
-        f"address add {address}/32 dev clients",
-        "link set clients up",
-        "link set members arp off up",
-        f"route add {DRIVER} dev clients",
-        f"route add {SUBNET} dev members src {address}",
-    )
-    _compute_checksums("members")
-    return os.open("/proc/thread-self/ns/net", os.O_RDONLY)
-
-
-class Namespaces:
-    """The namespaces of a group.
-
-    Attributes:
-        addresses: of each member, for clients and members alike.
-        wires: for each member, the socket that receives the frames it sends to members, and sends frames to it.
-        talked: the members that have sent data to another, or were sent some.
-    """
-
-    def __init__(self, members: Sequence[str]) -> None:
-        """Set them up.
-
-        Raises:
-            HarnessError: this process is not enclosed, or the kernel refuses.
-        """
-        if not inside():
-            raise HarnessError("packet-level links are set up only inside the network namespace of a run")
-        self.addresses = {member: address_of(number) for number, member in enumerate(members, 1)}
-        self.wires: dict[str, socket.socket] = {}
-        self.talked: set[str] = set()
-        self._held: dict[str, int] = {}
-        try:
-            _ip("link set lo up", f"address replace {DRIVER}/32 dev lo")
-            for number, member in enumerate(members, 1):
-                self._add(number, member)
-        except OSError as error:
-            self.close()
-            raise HarnessError(f"the network namespaces of the members cannot be set up: {error}") from None
-
-    def _add(self, number: int, member: str) -> None:
-        address = self.addresses[member]
-        with ThreadPoolExecutor(1) as thread:  # only that thread moves, and it ends here
-            self._held[member] = thread.submit(_create, number, address).result()
-        _ip(
-            f"link set clients{number} up",
-            f"link set members{number} up",
-            f"route add {address} dev clients{number} src {DRIVER}",
-        )
-        wire = self.wires[member] = socket.socket(socket.AF_PACKET, socket.SOCK_RAW | socket.SOCK_NONBLOCK, 0)
-        wire.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, _BUFFER)
-        wire.bind((f"members{number}", _IPV4))
-
-    def enter(self, member: str) -> list[str]:
-        """The words before a command that run it in a member's namespace; the process id stays the command's."""
-        return [tool("nsenter"), f"--net=/proc/{os.getpid()}/fd/{self._held[member]}", "--"]
-
-    def close(self) -> None:
-        """Let go of them."""
-        while self.wires:
-            self.wires.popitem()[1].close()
-        while self._held:
-            os.close(self._held.popitem()[1])
-
-
-class EnclosedServers(Servers):
-    """Server processes, each in the namespace of the member that it is named after."""
-
-    enclosed = True
-
-    def __init__(self, what: str, namespaces: Namespaces) -> None:
-        super().__init__(what)
-        self._namespaces = namespaces
-        self._next_port = counting(FIRST_PORT)
-
-    def address(self, name: str) -> str:
-        """The member's own."""
-        return self._namespaces.addresses[name]
-
-    def talked(self, name: str) -> bool:
-        """Whether data has passed between a member and another."""
-        return name in self._namespaces.talked
-
-    def ports(self, name: str, count: int) -> list[int]:
-        """Ports that no other member has, so that a port still identifies its member."""
-        return [next(self._next_port) for _ in range(count)]
-
-    def run(self, name: str, command: Sequence[str]) -> str:
-        """See :class:`.servers.Servers`."""
-        return super().run(name, [*self._namespaces.enter(name), *command])
-
-    def start(self, name: str, command: Sequence[str], environment: Mapping[str, str] | None = None) -> None:
-        """See :class:`.servers.Servers`."""
-        super().start(name, [*self._namespaces.enter(name), *command], environment)
-
-    def set_command(self, name: str, command: Sequence[str]) -> None:
-        """See :class:`.servers.Servers`."""
-        super().set_command(name, [*self._namespaces.enter(name), *command])

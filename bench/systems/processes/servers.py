@@ -2,7 +2,7 @@
 
 If this process is killed, the janitor (:mod:`bench.runtime.ray.machine.janitor`) ends the members and removes their
 folder.
-Groups on several machines have the same :class:`Servers`, by an actor on each (:mod:`.machines`).
+Groups on several machines or in a private network have the same :class:`Servers`, by keepers (:mod:`.scattered`).
 """
 
 from __future__ import annotations
@@ -22,12 +22,13 @@ from pathlib import Path
 from signal import Signals
 from threading import RLock
 from types import TracebackType
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 import psutil
 
 from ...errors import HarnessError, UsageError
 from ...runtime.ray.machine.bootstrap import DISK, disk_folder
+from ...runtime.ray.machine.hostclock import monotonic_ns
 from ...runtime.ray.machine.listen import PORTS, allowed_ports
 from ...runtime.ray.workers.cluster import Janitor
 from .disks import Disk
@@ -38,6 +39,7 @@ from .ports import free_ports as free_ports
 from .ports import reserve_ports
 from .sockets import connections, descendants, holds, opened_by, sockets_at
 
+T = TypeVar("T")
 START_S = 30.0
 """Seconds after which a member that does not serve never will."""
 STOP_S = 1.0
@@ -68,8 +70,17 @@ class Exit(NamedTuple):
     tail: str
 
 
+class LogPart(NamedTuple):
+    """The end of a log, and when it last grew, in ns of its machine's wall clock."""
+
+    content: bytes
+    changed: int
+
+
 class Servers:
     """The processes of a group, by name. Their commands run in :attr:`folder`, and can name files relative to it.
+
+    Members may be on other machines. Code that is to work there too reaches their files only through the methods.
 
     Attributes:
         exposed: whether other machines can reach them, so that they must admit nobody without a password or a
@@ -117,6 +128,26 @@ class Servers:
     def address(self, name: str) -> str:
         """Where a member is to listen."""
         return self._address
+
+    def folder_of(self, name: str) -> Path:
+        """:attr:`folder`, on a member's machine."""
+        return self.folder
+
+    def locate(self, name: str, path: str) -> str:
+        """Where a member's machine has the program that this machine has at ``path``."""
+        return path
+
+    def evaluate(self, name: str, function: Callable[..., T], *arguments: Any) -> T:
+        """The result of a call on a member's machine. Function, arguments and result must be picklable."""
+        return function(*arguments)
+
+    def wall_clock(self, name: str) -> int:
+        """ns by which the wall clock of a member's machine is ahead of our monotonic clock."""
+        return time.time_ns() - monotonic_ns()
+
+    def talked(self, name: str) -> bool:
+        """False if a member is known to have exchanged no data with another."""
+        return True
 
     def ports(self, name: str, count: int) -> list[int]:
         """Free ports of that address. They stay reserved until :meth:`close`, also while the member is down.
@@ -170,9 +201,10 @@ class Servers:
         Raises:
             HarnessError: it fails, or there is no such program.
         """
+        words = self._entering(name, command)
         try:
             done = subprocess.run(
-                command, cwd=self.folder, env=self._environment({}), capture_output=True, text=True, check=False
+                words, cwd=self.folder, env=self._environment({}), capture_output=True, text=True, check=False
             )
         except OSError as error:
             raise HarnessError(f"{self.what} {name} cannot be set up: {command[0]}: {error.strerror}") from None
@@ -203,7 +235,7 @@ class Servers:
             self._note_exit(name)
             try:
                 process = subprocess.Popen(
-                    command,
+                    self._entering(name, command),
                     stdin=subprocess.DEVNULL,
                     stdout=log,
                     stderr=subprocess.STDOUT,
@@ -218,12 +250,25 @@ class Servers:
             self._should_run.add(name)
             self._janitor.tell(f"process {process.pid}")
 
+    def _entering(self, name: str, command: Sequence[str]) -> Sequence[str]:
+        """The command, so that it runs in the member's network."""
+        return command
+
     def _environment(self, more: Mapping[str, str]) -> dict[str, str]:
         return server_environment({"TMPDIR": str(self.folder), **more})
 
     def log(self, name: str) -> Path:
         """Where the output of a member goes."""
-        return self.folder / f"{name}.log"
+        return self.folder_of(name) / f"{name}.log"
+
+    def read_log(self, name: str, start: int = 0) -> LogPart:
+        """A member's log from that byte on; empty before its first start."""
+        try:
+            with self.log(name).open("rb") as log:
+                log.seek(start)
+                return LogPart(log.read(), os.fstat(log.fileno()).st_mtime_ns)
+        except FileNotFoundError:
+            return LogPart(b"", 0)
 
     def tail(self, name: str) -> str:
         """The last lines of a member's log, with the cause of a crash."""
@@ -360,7 +405,7 @@ class Servers:
     def cpu_s(self) -> dict[str, float]:
         """CPU time of each member that runs, so far, with that of its children."""
         spent = {}
-        for name, process in self._running.items():
+        for name, process in tuple(self._running.items()):
             if process.poll() is None:
                 try:
                     member = psutil.Process(process.pid)

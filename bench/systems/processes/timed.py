@@ -1,13 +1,14 @@
-"""Signals and restarts for members on distant machines: each leaves early, and names the time at which it is due.
+"""Signals, restarts and faults of links on distant machines: each leaves early, and names the time at which it is due.
 
 A group's methods take no time as an argument, and adapters override them. So the time travels beside the call, in a
-context variable, down to :class:`.machines.Scattered`.
+context variable, down to :class:`.scattered.Scattered`.
 """
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator
+from concurrent.futures import Future
 from contextlib import contextmanager
 from contextvars import ContextVar
 from functools import partial
@@ -17,6 +18,7 @@ from typing import Any
 from ...errors import HarnessError
 from ...runtime.ray.driver.offsets import Exchange, estimate
 from ...runtime.ray.machine.hostclock import monotonic_ns
+from .keepers import HERE, Call
 
 DUE: ContextVar[int] = ContextVar("due", default=0)
 """When the signals and restarts of this context are to take effect, in ns of our clock; 0: at once."""
@@ -39,14 +41,14 @@ def due_at(due: int) -> Iterator[None]:
 class TimedCalls:
     """Calls to the keepers of a group, by Ray node, and the offsets of their clocks."""
 
-    def __init__(self, keepers: Mapping[str, Any], timeout_s: float) -> None:
+    def __init__(self, call: Call, nodes: Collection[str], timeout_s: float) -> None:
         """Compare all clocks with ours.
 
         Raises:
             HarnessError: a machine does not tell its time within ``timeout_s``.
         """
-        self._keepers = keepers
-        self._exchanges: dict[str, list[Exchange]] = {node: [] for node in keepers}
+        self._call = call
+        self._exchanges: dict[str, list[Exchange]] = {node: [] for node in nodes if node != HERE.node}
         self._sent: Counter[str] = Counter()
         self._lock = Lock()  # members are restarted by several threads
         for _ in range(FIRST):
@@ -60,8 +62,8 @@ class TimedCalls:
     def compare(self) -> dict[str, tuple[int, Any]]:
         """Ask each machine for its time, without waiting; returns when each was asked, and the future of its answer."""
         asked = {}
-        for node, keeper in self._keepers.items():
-            sent, answer = asked[node] = monotonic_ns(), keeper.clock.remote().future()
+        for node in self._exchanges:
+            sent, answer = asked[node] = monotonic_ns(), self._call(node, "clock")
             answer.add_done_callback(partial(self._note, node, sent))
         return asked
 
@@ -72,13 +74,15 @@ class TimedCalls:
 
     def offset(self, node: str) -> int:
         """ns by which that machine's clock is ahead of ours."""
+        if node == HERE.node:
+            return 0
         recent = self._exchanges[node][-RECENT:]
         return estimate(recent).offset(recent[-1].there)
 
-    def send(self, node: str, due: int, method: str, member: str, *arguments: Any) -> Any:
-        """Start :meth:`.keeper.Keeper.do_in_turn` for the time ``due`` of our clock."""
-        at = due + self.offset(node)
+    def send(self, node: str, due: int, order: str, *arguments: Any) -> Future[Any]:
+        """Give an order such as :meth:`.keeper.Keeper.do_in_turn` for the time ``due`` of our clock; 0: at once."""
+        at = due and due + self.offset(node)
         with self._lock:
-            ref = self._keepers[node].do_in_turn.remote(self._sent[node], at, method, member, *arguments)
+            answer = self._call(node, order, self._sent[node], at, *arguments)
             self._sent[node] += 1
-        return ref
+        return answer

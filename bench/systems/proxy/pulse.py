@@ -1,4 +1,4 @@
-"""How late the links are. They share one event loop with the load, and stall whenever it is busy or stopped."""
+"""How late the links are. They stall whenever the event loop of their proxy or relay is busy or stopped."""
 
 from __future__ import annotations
 

@@ -259,7 +259,9 @@ DECLARED: Declared[SentinelSettings, Monitored] = Declared(
     failover_s=failover_s,
     background=("down_after_s", "failover_timeout_s", "min_replicas_max_lag_s", "refresh_s"),
     values="bytes",
-    capabilities=Capabilities(member_links=True, client_links=True, packet_links=True, power_loss=True),
+    capabilities=Capabilities(
+        member_links=True, client_links=True, packet_links=True, private_network=True, power_loss=True
+    ),
     single_threaded=True,
     cluster=Monitored,
     roles=_roles,

@@ -341,7 +341,7 @@ DECLARED: Declared[RedisSettings, RedisCluster] = Declared(
     in_run=in_run,
     notes=notes,
     values="bytes",
-    capabilities=Capabilities(client_links=True, machines=True, power_loss=True, generators=True),
+    capabilities=Capabilities(client_links=True, machines=True, packet_links=True, power_loss=True, generators=True),
     single_threaded=True,
     cluster=RedisCluster,
     roles=lambda settings, nodes: [Role(SERVER, REDIS, options=persisting)],

@@ -11,14 +11,15 @@ from msgspec.structs import replace
 
 import bench
 from bench.faults import FaultRecord
+from bench.report.benchmark.disturbance import disturbances
 from bench.report.capacity import limit_text
 from bench.stats.bias import doubts
-from bench.stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, SHARED_CORES, UNKNOWN, bottleneck
+from bench.stats.bottleneck import GENERATOR, IN_FLIGHT, OF_THE_LOAD, RELAY, SHARED_CORES, UNKNOWN, bottleneck
 from bench.stats.machine import hindrance
 from bench.sweep.generators import more_generators
 from bench.trial import Bias, Latency, MachineBias, NodeCost, Result, Trial, Workload
 from bench.trial.capacity import Capacity
-from bench.trial.harness import Busiest, Cpus
+from bench.trial.harness import Busiest, Cpus, RelayBias
 from bench.trial.record import RunRecord
 
 from ..sweep.fake import result
@@ -52,6 +53,21 @@ def test_a_saturated_generator_is_the_limit_on_any_machine(cores: int) -> None:
     assert limit(measured(cpu, multithreaded=True), cores) == GENERATOR
     assert limit(measured(cpu, [(cores, "n1"), (cores, "g1")], multithreaded=True)) == GENERATOR
     assert limit(measured({"n1": 0.9, "g1": 1.0}, [(cores, "n1 g1")])) == GENERATOR
+
+
+@pytest.mark.parametrize(("cpu", "dropped", "mark"), [(0.9, 0, "relay_cpu"), (0.3, 7, "relay_dropped")])
+def test_a_relay_that_is_saturated_or_drops_packets_is_named(cpu: float, dropped: int, mark: str) -> None:
+    relays = RelayBias(machine="10.0.0.1", cpu=cpu, dropped=dropped), RelayBias(machine="10.0.0.2", cpu=0.1, dropped=0)
+    trial = measured({"n1": 0.5, "g1": 0.3}, [(64, "n1"), (64, "g1")], relays=relays)
+    assert limit(trial) == RELAY and RELAY in OF_THE_LOAD
+    assert disturbances(trial) == [mark]
+    assert doubts(trial)[0].text.startswith("the relay at 10.0.0.1 ")
+
+
+def test_relays_count_towards_a_full_machine() -> None:
+    cpu, relay = {"n1": 0.7, "g1": 0.6}, RelayBias(machine="10.0.0.1", cpu=0.5, dropped=0)
+    assert limit(measured(cpu, [(2, "n1 g1")])) == UNKNOWN
+    assert limit(measured(cpu, [(2, "n1 g1")], relays=(relay,))) == SHARED_CORES
 
 
 def test_a_generator_that_falls_behind_before_its_core_is_full_is_the_limit() -> None:

@@ -13,7 +13,7 @@ from bench.run import run_trial
 from bench.runtime.ray.machine.bootstrap import DISK
 from bench.systems import description_of
 from bench.systems.driver.family import family_of
-from bench.systems.processes import enclosure
+from bench.systems.processes import namespaces
 from bench.trial import Trial
 from bench.trial.timing import timing_of
 from bench.workload.spec import Workload
@@ -50,7 +50,7 @@ def disk(monkeypatch: pytest.MonkeyPatch) -> Iterator[Path]:
 @pytest.mark.parametrize("name", [pytest.param(name, marks=present(name)) for name in QUICK])
 def test_it_takes_every_kind_of_fault_and_leaves_nothing_behind(name: str, disk: Path) -> None:
     system, (params, failover_s, keeps) = description_of(name), QUICK[name]
-    if not system.capabilities.member_links and (reason := enclosure.missing()):
+    if not system.capabilities.member_links and (reason := namespaces.missing()):
         pytest.skip(reason)
     healed = 4 + failover_s
     faults = (

@@ -143,7 +143,7 @@ def look(packages: tuple[str, ...], wanted: str = "") -> dict[str, Any]:
     }
     if wanted and found["code"] != wanted:
         with contextlib.suppress(RuntimeError, OSError):  # unpack reports what is wrong with the folder
-            target = _code_folder() / wanted
+            target = code_folder() / wanted
             os.utime(target)
             found["unpacked"] = str(target) if fingerprint(str(target)) == wanted else ""
     try:
@@ -153,7 +153,7 @@ def look(packages: tuple[str, ...], wanted: str = "") -> dict[str, Any]:
     return found
 
 
-def _code_folder() -> Path:
+def code_folder() -> Path:
     """The folder below which this user's shipped code is kept.
 
     Raises:
@@ -173,7 +173,7 @@ def unpack(archive: bytes, code: str) -> str:
     Raises:
         RuntimeError: the folder belongs to another user, or the code unpacked is not the code sent.
     """
-    base = _code_folder()
+    base = code_folder()
     target = base / code
     lock = os.open(base, os.O_RDONLY | os.O_DIRECTORY)
     try:

@@ -22,7 +22,7 @@ from bench.systems.declared import Adapter
 from bench.systems.declared.description import Surroundings
 from bench.systems.driver.family import family_of
 from bench.systems.driver.run import SystemRun
-from bench.systems.processes import enclosure
+from bench.systems.processes import namespaces
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
 from bench.units import nanoseconds
@@ -40,7 +40,7 @@ real = starts("consul")
 def run(
     duration_s: float, workload: Workload, faults: Sequence[str] = (), system: str = "consul", **params: Any
 ) -> tuple[Result, RunRecord]:
-    if any(fault.startswith("isolate") for fault in faults) and (reason := enclosure.missing()):
+    if any(fault.startswith("isolate") for fault in faults) and (reason := namespaces.missing()):
         pytest.skip(reason)
     trial = Trial(
         protocol=system,

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -56,6 +57,7 @@ class Given(Settings, frozen=True, kw_only=True):
 
 class Server(Program):
     title = binary = package = "store"
+    sends_binaries = True
 
     def __init__(self, given: Given) -> None:
         self._given = given
@@ -128,6 +130,7 @@ STORE: Declared[Given, Any] = Declared(
     roles=lambda given, nodes: [Role("server", Server(given), nodes, _options, proxied=("client",))],
     client=_client,
 )
+PRIVATE = replace(STORE, capabilities=Capabilities(packet_links=True, private_network=True))
 
 
 def run(system: Declared[Given, Any], given: Given, *faults: str, **fields: Any) -> tuple[Result, RunRecord]:

@@ -1,17 +1,17 @@
-"""What a trial of a real system refuses beyond one machine, and that it ends when a machine is lost."""
+"""What a trial of a real system refuses beyond one machine."""
 
 from __future__ import annotations
 
-import time
 from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from bench.errors import HarnessError, UsageError
+from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
 from bench.network.spec import Network
+from bench.systems.driver.ahead import ELSEWHERE
 from bench.systems.driver.family import family_of
 from bench.systems.driver.run import run_system
 from bench.systems.processes.machines import machines_of
@@ -31,30 +31,14 @@ class Far(Memory):
     links: Any = None
 
 
-class Lost:
-    """Machines of which one is lost when it is looked at."""
-
-    def __init__(self) -> None:
-        self.where = {"n1": SimpleNamespace(ip="10.0.0.1", node="r1")}
-
-    def versions(self, system: str) -> dict[str, str]:
-        return {"n1": "1.0"}
-
-    def begin_load(self) -> None:
-        pass
-
-    def check(self) -> None:
-        raise HarnessError("memory n1 is out of reach")
-
-
 def run(system: Memory, **fields: Any) -> None:
     trial = Trial(protocol="memory", runtime="ray", workload=Workload(clients=2, keys=2), **fields)
     family = family_of(system)
-    run_system(trial, system, family, build_configs(family, {}, 3)[0], machines=Lost())  # type: ignore[arg-type]
+    run_system(trial, system, family, build_configs(family, {}, 3)[0], machines=ELSEWHERE)
 
 
 def test_whoever_has_no_lock_on_the_door_stays_on_one_machine() -> None:
-    with pytest.raises(UsageError, match="memory would let in everybody who reaches its machines: it runs on one only"):
+    with pytest.raises(UsageError, match="memory runs on one machine only, because it has neither passwords"):
         run(Memory())
 
 
@@ -65,14 +49,6 @@ def test_links_between_machines_are_left_alone() -> None:
         run(Far(), faults=(parse_fault("isolate n1 at 1s for 1s"),))
     with pytest.raises(UsageError, match="can be given crashes and pauses, not "):
         run(Far(), faults=(parse_fault("clock-jump n1 at 1s by 1s"),))
-
-
-def test_the_loss_of_a_machine_ends_the_trial() -> None:
-    system, began = Far(), time.monotonic()
-    with pytest.raises(HarnessError, match="memory n1 is out of reach"):
-        run(system, duration=60_000 * MS)
-    assert time.monotonic() - began < 10
-    assert system.closed
 
 
 def test_an_embedded_ray_is_this_machine() -> None:

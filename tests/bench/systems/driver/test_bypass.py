@@ -3,23 +3,20 @@
 from __future__ import annotations
 
 from dataclasses import replace
-from functools import partial
 from typing import Any
 
 import pytest
 
-from bench.faults.notation import parse_fault
+from bench.bundle import systems
+from bench.bundle.sources import Source
 from bench.network.latency import Constant
 from bench.network.spec import Network
 from bench.systems.declared import Capabilities, Role
-from bench.systems.driver.family import family_of
-from bench.systems.driver.run import SystemRun
-from bench.systems.processes import enclosure
-from bench.trial import Trial
-from bench.trial.record import RunRecord
+from bench.systems.processes import namespaces
 from bench.workload.spec import Workload
 
-from .store import SECOND, STORE, Given, run
+from . import store
+from .store import STORE, Given, run
 
 pytestmark = pytest.mark.live
 CUT = "cut n1-n2,n1-n3 at 200ms for 200ms"
@@ -51,18 +48,16 @@ def test_silent_links_are_void_unless_the_members_are_independent() -> None:
     assert run(INDEPENDENT, Given(backups=""), CUT)[0].verdict == "valid"
 
 
-def _with_packets(given: Given, say: enclosure.Say) -> RunRecord:
-    system = replace(STORE, capabilities=Capabilities(packet_links=True))
-    faults = parse_fault(CUT), parse_fault("crash n3 at 500ms")
-    load = Workload(clients=1, mix=(("write", 1.0),))
-    trial = Trial(protocol=system.name, runtime="ray", nodes=3, duration=SECOND, workload=load, faults=faults)
-    return SystemRun(trial, system, family_of(system), given, say).run()
-
-
 @pytest.mark.parametrize(("backups", "reason"), [("n2", ""), ("", "no traffic between members crossed their links")])
-def test_packet_level_links_carry_direct_connections_but_must_carry_something(backups: str, reason: str) -> None:
-    if missing := enclosure.missing():
+def test_packet_level_links_carry_direct_connections_but_must_carry_something(
+    backups: str, reason: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    if missing := namespaces.missing():
         pytest.skip(missing)
-    record = enclosure.enclosed(partial(_with_packets, Given(backups=backups, direct="n2")), print)
+    source = Source.of(vars(store))
+    assert source is not None
+    monkeypatch.setitem(systems.KNOWN, STORE.name, systems.Entry(source, "PRIVATE"))  # the child finds it by its name
+    load = Workload(clients=1, mix=(("write", 1.0),))
+    _, record = run(store.PRIVATE, Given(backups=backups, direct="n2"), CUT, "crash n3 at 500ms", workload=load)
     assert record.bypassed.partition(",")[0] == reason
     assert not record.cut_short and b"resuming" in record.logs["n3"], "a restart's own command enters the namespace"

@@ -23,7 +23,7 @@ from bench.sweep import Sweep
 from bench.systems import description_of
 from bench.systems.driver.between import check_fault, common_faults
 from bench.systems.driver.power import needs_disks, powerless
-from bench.systems.processes import disks, enclosure
+from bench.systems.processes import disks, namespaces
 from bench.systems.registry import OURS
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -150,7 +150,7 @@ def test_no_mount_loop_device_or_namespace_outlives_a_run(
     tmp_path: Path,
     disk: Path,  # noqa: F811
 ) -> None:
-    if reason := description_of("etcd").missing() or enclosure.missing():
+    if reason := description_of("etcd").missing() or namespaces.missing():
         pytest.skip(reason)
     words = ["run", "etcd", "--link", link, "--rate", "10", "--duration", "60", "--fault", "power-loss at 50s for 1s"]
     environment = {**os.environ, DISK: str(disk), "PYTHONPATH": str(ROOT)}

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from bench.bundle import families, loading, systems
-from bench.systems.processes import enclosure
+from bench.systems.processes import namespaces as rights
 
 
 @pytest.fixture(autouse=True)
@@ -26,13 +26,13 @@ def own_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None
 @pytest.fixture
 def no_namespaces(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     """unshare fails, as on a machine that forbids namespaces. Trials then also start sooner."""
-    monkeypatch.setattr(enclosure, "WAYS", (("--forbidden",),))
-    enclosure._unshare.cache_clear()
+    monkeypatch.setattr(rights, "WAYS", (("--forbidden",),))
+    rights.entitled.cache_clear()
     yield
-    enclosure._unshare.cache_clear()
+    rights.entitled.cache_clear()
 
 
 @pytest.fixture
 def namespaces() -> None:
-    if reason := enclosure.missing():
+    if reason := rights.missing():
         pytest.skip(reason)

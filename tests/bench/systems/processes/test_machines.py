@@ -122,7 +122,7 @@ def left(machines: Machines) -> list[str]:
     found = []
     for number in range(len(machines.addresses)):
         commands = processes(machines, number).values()
-        found += [each for each in commands if each.startswith("etcd ") or "janitor.py" in each]
+        found += [each for each in commands if "/etcd " in each or "janitor.py" in each]
         disk = machines.folder / f"disk{number}"
         found += [path.name for path in disk.iterdir() if path.name != f"quorumbench-{os.getuid()}"]  # the code
     return found
@@ -138,7 +138,7 @@ def test_nothing_is_left_behind_after_a_kill(machines: Machines, killed: str) ->
         assert any(line.startswith("load") for line in run.stdout)
         time.sleep(1)
         there = left(machines)
-        assert sum(each.startswith("etcd ") for each in there) == 3
+        assert sum("/etcd " in each for each in there) == 3
         assert sum(each.startswith("quorumbench-etcd-") for each in there) == 2
         if killed == "driver":
             run.kill()

@@ -23,7 +23,7 @@ from bench.runtime.ray.orders import LinkTrouble
 from bench.systems.driver.between import Between, between, check_fault, common_faults, round_trip_s
 from bench.systems.driver.linkfaults import together, troubles_of
 from bench.systems.interface import Refused, Unsure
-from bench.systems.processes import enclosure
+from bench.systems.processes import namespaces
 from bench.systems.processes.servers import free_ports
 from bench.systems.proxy.links import HOST, Links
 from bench.systems.registry import OURS
@@ -252,8 +252,7 @@ def test_there_is_a_proxy_only_where_the_trial_needs_it() -> None:
         ("pgoutbox", {"network": Network(loss=0.1)}, "leave the loss out"),
         ("pgoutbox", {"network": Network(latency=Constant(MS))}, "or delay clients only"),
         ("xa", {"link": "packets"}, "members of xa cannot have packet-level links"),
-        ("etcd", {"link": "packets", "far": True}, "on one machine only"),
-        ("etcd", {"network": Network(latency=Constant(MS)), "far": True}, "between members on several machines"),
+        ("mongodb", {"link": "packets", "far": True}, "mongodb runs on one machine only"),
     ],
 )
 def test_what_no_proxy_can_do_is_refused_in_a_sentence(system: str, fields: dict[str, Any], says: str) -> None:
@@ -281,7 +280,7 @@ def test_random_faults_reach_clients_where_all_links_can_be_cut() -> None:
     everything = ("crash", "pause", "partition", "slow-link", "lossy-link", "retry-storm")
     assert common_faults([known["etcd"], known["zookeeper"], known["redis"], known["postgres"]]) == everything
     assert common_faults([known["etcd"], known["pgoutbox"]]) == ("crash", "pause")
-    assert common_faults([known["etcd"], known["serf"]]) == (("crash", "pause") if enclosure.missing() else everything)
+    assert common_faults([known["etcd"], known["serf"]]) == (("crash", "pause") if namespaces.missing() else everything)
 
 
 def test_links_have_the_troubles_that_ours_would_have() -> None:

@@ -1,206 +1,216 @@
-"""Packet-level links: datagrams and TCP between namespaces, and the enclosure that keeps them from the host."""
+"""The private network: datagrams and TCP between namespaces, and what keeps them apart from the machine."""
 
 from __future__ import annotations
 
-import asyncio
 import os
 import pickle
+import signal
 import socket
+import struct
 import subprocess
 import time
-from collections.abc import Callable
-from concurrent.futures import ThreadPoolExecutor
+from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing
-from functools import partial
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from bench import make_trial
 from bench.errors import HarnessError, UsageError
-from bench.faults.notation import parse_fault
 from bench.history import OK
 from bench.history.operations import MISSING
-from bench.network.latency import Constant
-from bench.network.spec import Network
+from bench.network.latency import Constant, Uniform
 from bench.run import run_trial
-from bench.runtime.ray.machine.alarm import Alarm
+from bench.runtime.ray.links.codec import ACCEPTED, Hello, hello_frame
 from bench.runtime.ray.orders import LinkTrouble
 from bench.systems import description_of
-from bench.systems.declared.description import Surroundings
-from bench.systems.processes import enclosure
-from bench.systems.processes.enclosure import Say, enclosed
-from bench.systems.processes.namespaces import DRIVER, Namespaces
-from bench.systems.processes.syscalls import call
-from bench.systems.proxy.links import Links
-from bench.systems.proxy.packets import Relay
+from bench.systems.processes import namespaces
+from bench.systems.processes.enclosure import Enclosure, Say
+from bench.systems.processes.keepers import Call
+from bench.systems.processes.namespaces import MTU
+from bench.systems.proxy.packets import CLIENTS
 from bench.trial import Trial
-from bench.workload.spec import Workload
-from protocols.requests import Read
+
+from .private import ADDRESSES, PORT, TOKEN, WAIT_S, PrivateNetwork, private_network
 
 MS = 1_000_000
-PORT = 7000
-MEMBERS = ("n1", "n2", "n3")
+RETRANSMISSIONS_AT = 100
+"""The offset of ``tcpi_total_retrans`` in Linux's ``tcp_info``."""
 
 
-def encloses(test: Callable[..., None]) -> Callable[..., None]:
-    """Mark a test that starts a child in a namespace, and skip it where none can be made."""
-
-    def checked() -> None:
-        if reason := enclosure.missing():
-            pytest.skip(reason)
-        test()
-
-    return pytest.mark.long(pytest.mark.live(checked))
+@pytest.fixture
+def allowed() -> None:
+    if reason := namespaces.missing():
+        pytest.skip(reason)
 
 
-class Scene:
-    """Three members, each with a UDP socket of this process in its namespace."""
+@pytest.fixture
+def network(allowed: None) -> Iterator[PrivateNetwork]:
+    with private_network() as made:
+        yield made
 
-    def __init__(self) -> None:
-        self.loop = asyncio.get_running_loop()
-        self.spaces = Namespaces(MEMBERS)
-        self.links = Links(Alarm(self.loop), Constant(0), seed=1)
-        Relay(self.loop, self.spaces, self.links)
-        self.udp = {member: self.bound(member, socket.SOCK_DGRAM) for member in MEMBERS}
 
-    def bound(self, member: str, kind: int) -> socket.socket:
-        def inside() -> socket.socket:
-            with open(self.spaces.enter(member)[1].removeprefix("--net=")) as namespace:
-                call("setns", namespace.fileno(), 0)
-            return socket.socket(type=kind | socket.SOCK_NONBLOCK)
+class Datagrams:
+    """A UDP socket in each namespace."""
 
-        with ThreadPoolExecutor(1) as thread:
-            made = thread.submit(inside).result()
-        made.bind((self.spaces.addresses[member], PORT))
-        return made
+    def __init__(self, network: PrivateNetwork) -> None:
+        self.at = {name: network.bound(name, socket.SOCK_DGRAM) for name in ADDRESSES}
 
     def send(self, source: str, destination: str, data: bytes) -> None:
-        self.udp[source].sendto(data, (self.spaces.addresses[destination], PORT))
+        self.at[source].sendto(data, (ADDRESSES[destination], PORT))
 
-    async def next(self, member: str) -> bytes:
-        return await asyncio.wait_for(self.loop.sock_recv(self.udp[member], 100), 20)
+    def next(self, name: str) -> bytes:
+        return self.at[name].recv(100)
 
-    async def passed_on(self) -> None:
-        """Wait until the relay has seen all that n1 has sent: it takes that in order."""
+    def passed_on(self) -> None:
+        """Wait until the relay of n2 has seen all that n1 has sent: it takes that in order."""
         self.send("n1", "n3", b"last")
-        assert await self.next("n3") == b"last"
+        assert self.next("n3") == b"last"
 
 
-async def _datagrams() -> None:
-    scene = Scene()
-    scene.links.impose({("n1", "n2")})
-    scene.send("n1", "n2", b"into the cut")
-    scene.send("n2", "n1", b"the other way")
-    assert await scene.next("n1") == b"the other way"
-    await scene.passed_on()
-    with socket.socket(type=socket.SOCK_DGRAM) as client:
-        client.sendto(b"of a client", (scene.spaces.addresses["n2"], PORT))
-    assert await scene.next("n2") == b"of a client"
+def transfer(sender: socket.socket, receiver: socket.socket, size: int) -> int:
+    """Send random bytes, check that they arrive, and return the segments that were sent again."""
+    data, got = os.urandom(size), bytearray()
+    with ThreadPoolExecutor(1) as thread:
+        thread.submit(sender.sendall, data)
+        while len(got) < size:
+            got += receiver.recv(1 << 20)
+    assert got == data
+    info = sender.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, RETRANSMISSIONS_AT + 4)
+    return int(struct.unpack_from("I", info, RETRANSMISSIONS_AT)[0])
 
-    scene.links.impose((), {("n1", "n2"): LinkTrouble(extra=(Constant(50 * MS),))})
+
+@pytest.mark.live
+def test_datagrams_are_cut_delayed_and_lost(network: PrivateNetwork) -> None:
+    udp = Datagrams(network)
+    network.impose({pair: LinkTrouble(cut=True) for pair in (("n1", "n2"), ("n3", "n2"))})
+    udp.send("n1", "n2", b"into the cut")
+    udp.send("n3", "n2", b"into a cut within one machine")
+    udp.send("n2", "n1", b"the other way")
+    assert udp.next("n1") == b"the other way"
+    udp.passed_on()
+    udp.send(CLIENTS, "n2", b"of a client")
+    assert udp.next("n2") == b"of a client"
+
+    network.impose({("n1", "n2"): LinkTrouble(extra=(Constant(50 * MS),))})
     sent = time.monotonic()
-    scene.send("n1", "n2", b"slow")
-    assert await scene.next("n2") == b"slow", "what was sent into the cut is gone"
+    udp.send("n1", "n2", b"slow")
+    assert udp.next("n2") == b"slow", "what was sent into the cut is gone"
     assert time.monotonic() - sent >= 0.05
 
-    scene.links.impose((), {("n1", "n2"): LinkTrouble(loss=0.5)})
+    network.impose({("n1", "n2"): LinkTrouble(loss=0.5)})
     for _ in range(100):
-        scene.send("n1", "n2", b"perhaps")
-    await scene.passed_on()
-    scene.links.impose(())
-    scene.send("n1", "n2", b"")
-    arrived = 0
-    while await scene.next("n2"):
-        arrived += 1
-    assert 30 < arrived < 70
+        udp.send("n1", "n2", b"perhaps")
+    udp.passed_on()
+    network.impose({})
+    udp.send("n1", "n2", b"")
+    assert 30 < len(list(iter(lambda: udp.next("n2"), b""))) < 70
+    assert [network.report(each).dropped for each in network.relays] == [0, 0], "the trial asked for these losses"
+    assert network.report("second").talked == {"n1", "n2", "n3"}
 
 
-async def _stream() -> None:
-    scene = Scene()
-    listener, sender = scene.bound("n2", socket.SOCK_STREAM), scene.bound("n1", socket.SOCK_STREAM)
-    listener.listen()
-    await scene.loop.sock_connect(sender, listener.getsockname())
-    receiver, (source, _) = await scene.loop.sock_accept(listener)
-    assert source == scene.spaces.addresses["n1"]
-    scene.links.impose((), {("n1", "n2"): LinkTrouble(loss=0.05)})
-    data, got = os.urandom(1 << 20), b""
-    sending = asyncio.ensure_future(scene.loop.sock_sendall(sender, data))
-    while len(got) < len(data):
-        got += await scene.loop.sock_recv(receiver, 1 << 20)
-    await sending
-    assert got == data
-    assert scene.links.link(("n1", "n2")).dropped
+@pytest.mark.live
+def test_tcp_repeats_each_segment_that_is_lost(allowed: None) -> None:
+    """Of 400 segments, 5% are 20."""
+    with private_network(segments=True) as network:
+        sender, receiver = network.stream("n1", "n2")
+        assert receiver.getpeername()[0] == ADDRESSES["n1"]
+        network.impose({("n1", "n2"): LinkTrouble(loss=0.05)})
+        assert transfer(sender, receiver, 400 * MTU) >= 8
+        counters = subprocess.check_output([*network.entrances["n2"], "cat", "/proc/net/dev"], text=True)
+        size, packets = next(map(int, line.split()[1:3]) for line in counters.splitlines() if "eth0" in line)
+        assert size / packets <= MTU + 14
 
 
-def datagrams(say: Say) -> None:
-    asyncio.run(_datagrams())
+@pytest.mark.live
+def test_jitter_reorders_datagrams_but_no_tcp_connection(allowed: None) -> None:
+    with private_network(Uniform(0, 10 * MS), segments=True) as network:
+        udp, numbers = Datagrams(network), [bytes([number]) for number in range(50)]
+        for number in numbers:
+            udp.send("n1", "n2", number)
+        arrived = [udp.next("n2") for _ in numbers]
+        assert sorted(arrived) == numbers != arrived
+        transfer(*network.stream("n1", "n2"), 1 << 20)
+        counters = subprocess.check_output([*network.entrances["n2"], "grep", "^TcpExt", "/proc/net/netstat"])
+        names, values = counters.splitlines()
+        assert dict(zip(names.split(), values.split(), strict=True))[b"TCPOFOQueue"] == b"0"
 
 
-def stream(say: Say) -> None:
-    asyncio.run(asyncio.wait_for(_stream(), 60))
+@pytest.mark.live
+def test_a_relay_that_stalls_reports_its_lateness_and_its_drops(network: PrivateNetwork) -> None:
+    udp, pid = Datagrams(network), network.relays["first"]._process.pid
+    os.kill(pid, signal.SIGSTOP)
+    os.waitid(os.P_PID, pid, os.WSTOPPED | os.WNOWAIT)
+    stopped = time.monotonic_ns()
+    for _ in range(2000):  # 16 MB, which is twice the buffer
+        udp.send("n1", CLIENTS, bytes(8000))
+    time.sleep(0.1)
+    stalled = time.monotonic_ns() - stopped
+    os.kill(pid, signal.SIGCONT)
+    udp.next(CLIENTS)
+    network.report("first")  # its timer has had a turn before the next order
+    report = network.report("first")
+    assert 900 < report.dropped < 2000
+    assert max(report.lateness) >= stalled - 10 * MS
 
 
-def routes(say: Say) -> list[str]:
-    """Where the driver and a member can send packets to."""
-    with closing(Namespaces(MEMBERS[:2])) as spaces:
-        say("set up")
-        show = [enclosure.tool("ip"), "-4", "route"]
-        tables = [subprocess.check_output([*before, *show], text=True) for before in ([], spaces.enter("n1"))]
-    return [line.split()[0] for table in tables for line in table.splitlines()]
+@pytest.mark.live
+def test_a_relay_admits_only_the_secret_of_its_trial(network: PrivateNetwork) -> None:
+    address = network.relays["first"].address
+    for token, answer in ((b"another secret", b""), (TOKEN, ACCEPTED)):
+        with socket.create_connection((address.ip, address.port), WAIT_S) as stream:
+            stream.sendall(hello_frame(Hello(token, "third", 1, "", "first", 1)))
+            assert stream.recv(1) == answer
 
 
-def refuse(say: Say) -> None:
+@pytest.mark.live
+def test_no_route_leads_out_and_the_machine_is_unchanged(allowed: None) -> None:
+    def machine() -> Any:
+        return socket.if_nameindex(), Path("/proc/net/route").read_text()
+
+    before = machine()
+    with private_network() as network:
+        show = [namespaces.tool("ip"), "-4", "route"]
+        for name in ("n1", CLIENTS):
+            routes = subprocess.check_output([*network.entrances[name], *show], text=True).splitlines()
+            assert [line.split()[0] for line in routes] == [namespaces.SUBNET]
+        assert machine() == before
+
+
+def refuse(call: Call, say: Say) -> None:
+    say(call("a node", "an order", 1).result())
     raise UsageError("it is refused")
 
 
-def die(say: Say) -> None:
+def die(call: Call, say: Say) -> None:
     os._exit(3)
 
 
-@encloses
-def test_datagrams_are_cut_delayed_and_lost() -> None:
-    enclosed(datagrams, print)
+@pytest.mark.live
+def test_the_childs_calls_and_failures_reach_the_parent() -> None:
+    def call(node: str, order: str, *arguments: Any) -> Future[Any]:
+        answer: Future[Any] = Future()
+        answer.set_result(f"{node} got {order} with {arguments}")
+        return answer
 
-
-@encloses
-def test_tcp_repeats_what_is_lost() -> None:
-    enclosed(stream, print)
-
-
-@encloses
-def test_no_route_leads_out_and_the_host_is_unchanged() -> None:
-    def host() -> Any:
-        return socket.if_nameindex(), Path("/proc/net/route").read_text()
-
-    before, during = host(), []
-    found = enclosed(routes, lambda text: during.append(host()))
-    assert found == ["10.77.0.1", "10.77.0.2", "10.77.0.0/24", DRIVER]
-    assert during == [before] == [host()]
-
-
-@encloses
-def test_the_childs_failure_reaches_the_caller() -> None:
-    with pytest.raises(UsageError, match="it is refused"):
-        enclosed(refuse, print)
-    with pytest.raises(HarnessError, match="ended with 3"):
-        enclosed(die, print)
-
-
-def test_nothing_is_set_up_outside_an_enclosure(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(subprocess, "run", lambda *words, **more: pytest.fail("the host's network would change"))
-    with pytest.raises(HarnessError, match="only inside the network namespace of a run"):
-        Namespaces(MEMBERS)
+    said: list[str] = []
+    with closing(Enclosure(())) as child, pytest.raises(UsageError, match="it is refused"):
+        child.run(refuse, call, said.append)
+    assert said == ["a node got an order with (1,)"]
+    with closing(Enclosure(())) as child, pytest.raises(HarnessError, match="ended with 3"):
+        child.run(die, call, said.append)
 
 
 def test_forbidden_namespaces_are_refused_in_a_sentence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    for name in enclosure.TOOLS:
+    for name in namespaces.TOOLS:
         (tmp_path / name).write_text("#!/bin/sh\necho 'unshare failed: Operation not permitted' >&2; exit 1\n")
         (tmp_path / name).chmod(0o755)
     monkeypatch.setenv("PATH", str(tmp_path))
-    enclosure._unshare.cache_clear()
+    namespaces.entitled.cache_clear()
     with pytest.raises(UsageError, match=r"not permitted\): run it as root, or allow unprivileged user namespaces"):
-        enclosed(refuse, print)
+        namespaces.entitled()
 
 
 def test_a_missing_result_stays_missing_in_the_parent() -> None:
@@ -216,20 +226,13 @@ def test_a_link_of_the_other_world_is_refused(protocol: str, link: Any, says: st
         run_trial(Trial(protocol=protocol, runtime="ray", link=link))
 
 
-@encloses
-def test_etcd_elects_another_leader_across_delayed_packets() -> None:
+@pytest.mark.live
+@pytest.mark.long
+def test_etcd_elects_another_leader_across_delayed_packets(allowed: None) -> None:
     if reason := description_of("etcd").missing():
         pytest.skip(reason)
-    trial = Trial(
-        protocol="etcd",
-        runtime="ray",
-        nodes=3,
-        link="packets",
-        duration=6000 * MS,
-        network=Network(latency=Constant(10 * MS), client_latency=Constant(0)),
-        workload=Workload(clients=3, rate=30.0),
-        faults=(parse_fault("isolate leader at 1s for 4s"),),
-    )
+    options: dict[str, Any] = {"duration": 6, "latency": "10ms", "client_latency": "0ms", "clients": 3, "rate": 30}
+    trial = make_trial("etcd", runtime="ray", link="packets", fault="isolate leader at 1s for 4s", **options)
     result, record = run_trial(trial)
     assert set(result.checks.values()) == {"valid"}
     assert len({member for _, member in record.leaders}) > 1
@@ -237,22 +240,11 @@ def test_etcd_elects_another_leader_across_delayed_packets() -> None:
     assert (history.completed - history.invoked)[history.outcome == OK].min() >= 20 * MS
 
 
-async def _read_from(name: str) -> Any:
-    system = description_of(name)
-    cluster = await system.start(system.settings(), 1, Surroundings(namespaces=Namespaces(["n1"])))
-    try:
-        return await (await cluster.client(0)).ask(Read("k"))
-    finally:
-        await cluster.close()
-
-
-def read_from(name: str, say: Say) -> Any:
-    return asyncio.run(_read_from(name))
-
-
-@encloses
-def test_programs_that_trust_only_the_loopback_admit_the_run() -> None:
-    for name in ("redis", "postgres"):
-        if reason := description_of(name).missing():
-            pytest.skip(reason)
-        assert enclosed(partial(read_from, name), print) is None
+@pytest.mark.live
+@pytest.mark.long
+@pytest.mark.parametrize("name", ["redis", "postgres"])
+def test_programs_that_trust_only_the_loopback_admit_the_run(allowed: None, name: str) -> None:
+    if reason := description_of(name).missing():
+        pytest.skip(reason)
+    result, _ = run_trial(make_trial(name, runtime="ray", link="packets", clients=2, duration=1))
+    assert (result.verdict, result.server_links) == ("valid", "a private network")

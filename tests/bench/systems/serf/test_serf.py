@@ -16,7 +16,7 @@ from bench.runtime.opinions import DEEMED_DOWN, calm
 from bench.systems import system_named
 from bench.systems.driver.beliefs import all_trusted
 from bench.systems.interface import Refused
-from bench.systems.processes import enclosure
+from bench.systems.processes import namespaces
 from bench.systems.serf.system import belief
 from bench.trial import Result, Trial
 from bench.trial.record import RunRecord
@@ -118,7 +118,7 @@ def test_a_dead_agent_is_found_out_by_all() -> None:
 
 def parted(duration_s: int, *faults: str, **fields: Any) -> tuple[Result, RunRecord]:
     """A trial of four agents in network namespaces."""
-    if reason := system_named("serf").missing() or enclosure.missing():
+    if reason := system_named("serf").missing() or namespaces.missing():
         pytest.skip(reason)
     trial = Trial(
         protocol="serf",

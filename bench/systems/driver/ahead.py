@@ -1,0 +1,74 @@
+"""What a sweep finds out about its trials of real systems before the first one runs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from contextlib import closing
+
+from ...errors import UsageError
+from ...runtime.ray.workers import shipping
+from ...trial import Trial
+from ...trial.mutation import load_family
+from ...trial.params import build_configs
+from ..processes import namespaces
+from ..processes.keepers import HERE, Keepers
+from ..processes.machines import Machines, among
+from ..registry import description_of
+from .occupying import check_machines
+from .run import SystemRun
+
+ELSEWHERE = Machines([shipping.Place(node="elsewhere")])
+"""It stands for any cluster, in a trial that is not run."""
+
+
+def _planned(trial: Trial, machines: Machines | None) -> SystemRun:
+    """The trial before it starts. It raises :class:`UsageError` if it is refused."""
+    family = load_family(trial.protocol)
+    settings = build_configs(family, trial.params, trial.nodes)[0]
+    return SystemRun(trial, description_of(trial.protocol), family, settings, lambda text: None, machines)
+
+
+def needs_private_network(trial: Trial, *, far: bool) -> bool:
+    """Whether a trial runs in one; ``far``: its members are on several machines. One that is refused does not."""
+    try:
+        return _planned(trial, ELSEWHERE if far else None).between.packets
+    except UsageError:
+        return False
+
+
+def takes_private_network(trial: Trial, *, far: bool) -> bool:
+    """Whether a trial could run in one."""
+    can = description_of(trial.protocol).capabilities
+    return can.spans_privately if far else can.packet_links and namespaces.missing() is None
+
+
+def leaves_this_machine() -> bool:
+    """Whether members would, on the connected cluster."""
+    return among(shipping.machines()) is not None
+
+
+def check_cluster(trials: Iterable[Trial]) -> list[str]:
+    """Check that every machine of the connected cluster can run these trials. Returns the warnings about them.
+
+    Raises:
+        UsageError: one cannot, or all trials are refused. If only some are, the others can still run.
+    """
+    if not leaves_this_machine():
+        return []
+    machines = Machines(shipping.survey(shipping.machines()).values())
+    kinds: dict[object, SystemRun] = {}
+    refusals = []
+    for trial in trials:
+        try:
+            run = _planned(trial, machines)
+        except UsageError as error:
+            refusals.append(error)
+            continue
+        if run.system.missing(run.settings, trial.nodes) is None:
+            kinds[trial.protocol, run.between.packets, *run.system.binaries(run.settings, trial.nodes)] = run
+    if refusals and not kinds:
+        raise refusals[0]
+    machines.keepers = {place.node: place for place in (*machines.places, HERE)}
+    with closing(Keepers(machines.keepers.values())) as keepers:
+        machines.call = keepers.call
+        return list(dict.fromkeys(warning for run in kinds.values() for warning in check_machines(machines, run)))

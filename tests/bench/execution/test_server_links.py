@@ -1,0 +1,70 @@
+"""Which link the trials of real systems get, and what is said of it. No server is needed."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+import msgspec
+import pytest
+
+import bench
+from bench.compare.differences import differences
+from bench.compare.sides import Side
+from bench.execution.server_links import same_links
+from bench.run import run_trial
+from bench.systems.driver.ahead import needs_private_network
+from bench.systems.processes import namespaces
+from bench.trial.harness import DIRECT, PRIVATE_NETWORK
+
+make_trial = partial(bench.make_trial, runtime="ray")
+
+
+@pytest.fixture(autouse=True)
+def allowed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(namespaces, "missing", lambda: None)
+
+
+@pytest.mark.parametrize(
+    ("system", "options", "here", "far"),
+    [
+        ("etcd", {"fault": "crash leader at 1s", "client_latency": "5ms"}, False, False),
+        ("etcd", {"latency": "5ms"}, False, True),
+        ("etcd", {"fault": "isolate leader at 1s for 1s"}, False, True),
+        ("etcd", {"link": "packets"}, True, True),
+        ("redis", {"latency": "5ms"}, False, False),
+        ("consul", {}, False, True),
+        ("consul", {"latency": "5ms"}, True, True),
+        ("redis-sentinel", {}, False, True),
+        ("cassandra", {}, False, True),
+    ],
+)
+def test_a_trial_gets_a_private_network_only_where_it_needs_one(
+    system: str, options: dict[str, Any], here: bool, far: bool
+) -> None:
+    trial = make_trial(system, **options)
+    assert (needs_private_network(trial, far=False), needs_private_network(trial, far=True)) == (here, far)
+
+
+def test_if_one_trial_needs_the_private_network_all_that_can_use_it() -> None:
+    trials = [make_trial("consul", latency="5ms"), make_trial("consul"), make_trial("etcd"), make_trial("zookeeper")]
+    change = same_links([*trials, make_trial("raft")], None)
+    assert change is not None
+    assert [needs_private_network(change(each), far=False) for each in trials] == [True, True, True, False]
+    assert change(trials[0]) == trials[0], "its stored results stay valid"
+    assert same_links(trials[1:], None) is None
+
+
+def test_links_that_are_an_axis_stay_as_they_are() -> None:
+    assert same_links([make_trial("etcd", link=link) for link in ("tcp", "packets")], None) is None
+
+
+def test_another_link_is_another_network_unless_it_was_not_recorded() -> None:
+    result, _ = run_trial(bench.make_trial("null", duration=0.01))
+
+    def found(before: str, after: str) -> list[tuple[str, str]]:
+        sides = [Side("", {"cell": (msgspec.structs.replace(result, server_links=each),)}) for each in (before, after)]
+        return [(each.text(), each.condition) for each in differences(*sides, {"cell": "cell"})]
+
+    assert found(DIRECT, PRIVATE_NETWORK) == [("server links: direct connections -> a private network", "network")]
+    assert found("", PRIVATE_NETWORK) == found(DIRECT, DIRECT) == []

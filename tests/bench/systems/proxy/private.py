@@ -1,0 +1,78 @@
+"""A private network without servers: two relays on the loopback, and sockets of this process in their namespaces."""
+
+from __future__ import annotations
+
+import socket
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import ExitStack, closing, contextmanager
+from itertools import permutations
+
+from bench.network.latency import Constant, Latency
+from bench.network.spec import Network
+from bench.runtime.ray.orders import LinkTrouble
+from bench.systems.processes.namespaces import DRIVER, address_of
+from bench.systems.proxy.packets import CLIENTS, Plan, Report
+from bench.systems.proxy.relaying import RelayProcess
+
+TOKEN = b"the secret of this trial"
+PORT = 7000
+WAIT_S = 20
+MEMBERS = ("n1", "n2", "n3")
+ADDRESSES = {"n1": address_of(1), "n2": address_of(2), "n3": address_of(3), CLIENTS: DRIVER}
+MACHINES = {"first": ("n1", CLIENTS), "second": ("n2", "n3")}
+NO_DELAY = Constant(0)
+HAND_OUT = """
+import socket, sys
+made = socket.socket(type=int(sys.argv[1]))
+socket.send_fds(socket.socket(fileno=0), [b"."], [made.fileno()])
+"""
+
+
+class PrivateNetwork:
+    def __init__(self, stack: ExitStack, latency: Latency, segments: bool) -> None:
+        self._stack = stack
+        latencies = dict.fromkeys(permutations(MEMBERS, 2), latency)
+        self.relays: dict[str, RelayProcess] = {}
+        for name, here in MACHINES.items():
+            plan = Plan(TOKEN, name, "127.0.0.1", here, ADDRESSES, latencies, Network(), 1, segments)
+            self.relays[name] = stack.enter_context(closing(RelayProcess(plan)))
+        self.entrances = {name: words for each in self.relays.values() for name, words in each.entrances.items()}
+        for relay in self.relays.values():
+            relay.ask("connect", [each.address for each in self.relays.values()])
+            relay.ask("watch")
+
+    def bound(self, name: str, kind: int, port: int = PORT) -> socket.socket:
+        """A socket in a namespace. A child creates it, because this process may not be able to enter."""
+        ours, theirs = socket.socketpair()
+        with ours, theirs:
+            command = [*self.entrances[name], sys.executable, "-S", "-c", HAND_OUT, str(int(kind))]
+            subprocess.run(command, stdin=theirs, check=True)
+            made = self._stack.enter_context(socket.socket(fileno=socket.recv_fds(ours, 1, 1)[1][0]))
+        made.settimeout(WAIT_S)
+        made.bind((ADDRESSES[name], port))
+        return made
+
+    def stream(self, source: str, destination: str) -> tuple[socket.socket, socket.socket]:
+        """The two ends of a TCP connection."""
+        listener, sender = self.bound(destination, socket.SOCK_STREAM, 0), self.bound(source, socket.SOCK_STREAM, 0)
+        listener.listen()
+        sender.connect(listener.getsockname())
+        receiver = self._stack.enter_context(listener.accept()[0])
+        receiver.settimeout(WAIT_S)
+        return sender, receiver
+
+    def impose(self, troubles: dict[tuple[str, str], LinkTrouble]) -> None:
+        for relay in self.relays.values():
+            relay.ask("impose", troubles)
+
+    def report(self, relay: str) -> Report:
+        report: Report = self.relays[relay].ask("report")
+        return report
+
+
+@contextmanager
+def private_network(latency: Latency = NO_DELAY, *, segments: bool = False) -> Iterator[PrivateNetwork]:
+    with ExitStack() as stack:
+        yield PrivateNetwork(stack, latency, segments)

@@ -1,0 +1,242 @@
+"""Real servers in a private network across three hosts. The workers have neither quorumbench nor the user's server."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from typing import Any
+
+import psutil
+import pytest
+
+from bench import make_trial
+from bench.run import real_system
+from bench.sweep import SweepResult
+from bench.systems.processes.namespaces import FIRST_PORT, address_of, tool
+from bench.trial.harness import PRIVATE_NETWORK
+from tests.bench.systems.own import files
+from tests.calibration.known import CASES
+
+from . import Hosts, three_hosts, trials
+from .cluster import Host
+from .test_faults import wait_for
+
+pytestmark = [pytest.mark.live, pytest.mark.long]
+MS = 1_000_000
+BENCH = ("python", "-m", "bench")
+CLUSTER = ("--address", "auto", "--wait", "0")
+LIGHT = ("--rate", "10", "--clients", "2", "--latency", "5ms", "--param", "request_timeout_s=2")
+KNOCK = """
+import socket, sys
+from bench.runtime.ray.links.codec import Hello, hello_frame
+try:
+    stream = socket.create_connection((sys.argv[1], int(sys.argv[2])), 5)
+    stream.sendall(hello_frame(Hello(b"another secret", "stranger", 1, "")))
+    print("admitted" if stream.recv(1) else "closed")
+except OSError as error:
+    print(error.strerror)
+"""
+
+
+def installed(name: str) -> None:
+    if reason := real_system(name).missing():
+        pytest.skip(reason)
+
+
+def running(host: Host, word: str) -> list[psutil.Process]:
+    """The processes of a host that have this word in their command line."""
+    found = []
+    with suppress(psutil.NoSuchProcess):
+        for process in psutil.Process(host.pid).children(recursive=True):
+            with suppress(psutil.Error):
+                found += [process] * any(word in each for each in process.cmdline())
+    return found
+
+
+def remains(hosts: Hosts) -> list[str]:
+    """The processes that are in another network than their host, the relays, and the folders of servers."""
+    found = []
+    for host in (hosts.head, *hosts.workers):
+        with suppress(OSError):  # the host is gone
+            own = os.readlink(f"/proc/{host.pid}/ns/net")
+            for process in running(host, ""):
+                with suppress(OSError, psutil.Error):
+                    found += [process.name()] * (os.readlink(f"/proc/{process.pid}/ns/net") != own)
+            found += ["a relay" for _ in running(host, "proxy.relaying")]
+            found += map(str, Path(f"/proc/{host.pid}/root/tmp").glob("quorumbench-kv-*"))
+    return found
+
+
+@contextmanager
+def under_load(hosts: Hosts, folder: Path, *words: str) -> Iterator[subprocess.Popen[str]]:
+    """A command on kv.py, from the moment at which its first trial has served a request of the load."""
+    files.write(folder)
+    options: dict[str, Any] = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+    with hosts.head.start(*BENCH, *words, *LIGHT, *CLUSTER, cwd=folder, **options) as command:
+        try:
+            roots = [Path(f"/proc/{host.pid}/root/tmp") for host in (hosts.head, *hosts.workers)]
+            journals = "quorumbench-kv-*/n1/journal"
+            wait_for(lambda: any("/k" in file.read_text() for root in roots for file in root.glob(journals)), "no load")
+            yield command
+        finally:
+            for driver in psutil.Process(command.pid).children() if command.poll() is None else ():
+                driver.kill()
+
+
+@pytest.mark.external
+@pytest.mark.parametrize(
+    ("name", "params", "length_s"),
+    [
+        ("etcd", {"election_timeout_s": 0.5}, 3),
+        ("consul", {"raft_multiplier": 1}, 4),
+        ("redis-sentinel", {"down_after_s": 1, "failover_timeout_s": 4}, 6),
+        ("cassandra", {}, 3),
+    ],
+)
+def test_a_system_lives_through_a_delay_a_partition_and_a_crash(
+    hosts: Hosts, tmp_path: Path, name: str, params: dict[str, Any], length_s: int
+) -> None:
+    installed(name)
+    faults = [f"isolate leader at 2s for {length_s}s clients connected"]
+    faults += [f"crash follower at {2 * length_s + 2}s for 1s"]
+    options: dict[str, Any] = {"rate": 30, "latency": "10ms", "duration": 3 * length_s + 3, "param": params}
+    trial = make_trial(name, runtime="ray", fault=faults, **options)
+    ((result, record),) = trials.run(hosts, tmp_path, [trial], on=[hosts.head, *hosts.workers])
+    leaders = [member for _, member in record.leaders]
+    print(name, result.checks, result.served_s.p50, result.unavailable_s, leaders)
+    assert (result.verdict, result.trial, result.server_links) == ("valid", "complete", PRIVATE_NETWORK)
+    assert len(set(result.member_hosts.values())) == 3
+    assert [(fault.kind, len(fault.targets)) for fault in record.faults] == [("partition", 1), ("crash", 1)]
+    assert len(set(leaders)) > 1 or name == "cassandra", "the partition has cut off the leader"
+    assert result.served_s.p50 >= 0.02
+
+
+@pytest.mark.alone
+@pytest.mark.external
+@pytest.mark.parametrize("case", CASES)
+def test_the_known_answers_hold(hosts: Hosts, case: str) -> None:
+    installed("redis")
+    assert json.loads(hosts.head.output("python", "-m", "tests.calibration.across", case)) == []
+
+
+@pytest.mark.alone
+@pytest.mark.external
+def test_a_replicated_write_takes_its_six_hops(hosts: Hosts) -> None:
+    installed("redis-sentinel")
+    assert abs(json.loads(hosts.head.output("python", "-m", "tests.calibration.across", "replication"))) < 0.006
+
+
+def test_another_host_reaches_no_server_and_is_refused_by_the_relay(hosts: Hosts, tmp_path: Path) -> None:
+    worker = hosts.workers[0]
+    with under_load(hosts, tmp_path, "run", "kv.py", "--duration", "200"):
+        (server,), (relay,) = running(worker, "store.py"), running(worker, "proxy.relaying")
+        sockets = worker.output(tool("ss"), "--listening", "--tcp", "--numeric", "--no-header", "--processes")
+        assert f"pid={_pid_inside(server)}," not in sockets
+        (listening,) = (line.split()[3] for line in sockets.splitlines() if f"pid={_pid_inside(relay)}," in line)
+
+        def knock(address: str, port: object) -> str:
+            return hosts.head.output("python", "-c", KNOCK, address, str(port)).strip()
+
+        assert knock(worker.ip, FIRST_PORT) == "Connection refused"
+        assert knock(address_of(1), FIRST_PORT) == "Network is unreachable"
+        assert knock(*listening.split(":")) in ("closed", "Connection reset by peer")
+        out = ["nsenter", f"--target={server.pid}", "--net", tool("ip"), "route", "get", hosts.head.ip]
+        assert "Network is unreachable" in subprocess.run(out, capture_output=True, text=True, check=False).stderr
+    wait_for(lambda: not remains(hosts), "the trial of the killed driver did not disappear")
+
+
+def _pid_inside(process: psutil.Process) -> str:
+    lines = Path(f"/proc/{process.pid}/status").read_text().splitlines()
+    return next(line.split()[-1] for line in lines if line.startswith("NSpid"))
+
+
+@pytest.mark.parametrize("whose", ["worker", "driver"])
+def test_the_death_of_a_relay_is_not_charged_to_the_server(hosts: Hosts, tmp_path: Path, whose: str) -> None:
+    with under_load(hosts, tmp_path, "run", "kv.py", "--duration", "200", "--fault", "pause n2 at 0s for 199s") as run:
+        relays = running(hosts.workers[0] if whose == "worker" else hosts.head, "proxy.relaying")
+        (relay,) = (each for each in relays if whose == "worker" or "bench" in each.parent().cmdline())
+        relay.kill()
+        said = run.communicate(timeout=60)[0]
+    assert run.returncode == 70 and "the relay of the private network ended with -9" in said, said
+    wait_for(lambda: not remains(hosts), "the trial did not disappear")
+
+
+def test_a_sweep_resumes_after_its_driver_was_killed(hosts: Hosts, tmp_path: Path) -> None:
+    sweep = ("sweep", "kv.py", "--duration", "3", "--live", "1", "--plain", "--out", "out")
+    with under_load(hosts, tmp_path, *sweep):
+        pass
+    wait_for(lambda: not remains(hosts), "the trial of the killed driver did not disappear")
+    said = hosts.head.output(*BENCH, *sweep, *LIGHT, *CLUSTER, cwd=tmp_path)
+    assert "The servers' traffic went over a private network." in " ".join(said.split())
+    assert list(SweepResult.load(tmp_path / "out").frame()["verdict"]) == ["valid"]
+
+
+@pytest.mark.parametrize(
+    ("program", "system", "says"),
+    [
+        ("unshare", "kv.py", "packet-level links need a network namespace"),
+        ("etcd", "etcd", "etcd is not installed on the machine"),
+    ],
+)
+def test_a_machine_that_cannot_run_a_sweep_is_named_before_its_first_trial(
+    hosts: Hosts, tmp_path: Path, program: str, system: str, says: str
+) -> None:
+    """On one host, ``unshare`` always fails, or etcd is no program."""
+    if system == "etcd":
+        installed(system)
+    worker, path = hosts.workers[1], os.path.realpath(tool(program))
+    files.write(tmp_path)
+    worker.output("mount", "--bind", tool("false") if program == "unshare" else "/etc/hosts", path)
+    try:
+        done = hosts.head.run(*BENCH, "sweep", system, "--out", "out", *LIGHT, *CLUSTER, cwd=tmp_path)
+    finally:
+        worker.output("umount", path)
+    assert done.returncode == 2 and says in done.stderr and worker.ip in done.stderr, done.stderr
+    assert not (tmp_path / "out" / "sweep.json").exists()
+
+
+def test_too_few_machines_are_refused_before_the_first_trial(hosts: Hosts, tmp_path: Path) -> None:
+    files.write(tmp_path)
+    words = ("sweep", "kv.py", "nodes=2,5", "--machine-per-server", "--plain", *LIGHT, *CLUSTER)
+    done = hosts.head.run(*BENCH, *words, cwd=tmp_path)
+    assert done.returncode == 2 and "5 machines" in done.stderr and "live trial 1" not in done.stdout + done.stderr
+
+
+@pytest.mark.external
+def test_one_cell_that_needs_the_private_network_moves_all_cells_there(hosts: Hosts, tmp_path: Path) -> None:
+    installed("etcd")
+    words = ("sweep", "etcd", "latency=0ms,5ms", "--rate", "20", "--duration", "2", "--live", "1", "--out", "out")
+    hosts.head.output(*BENCH, *words, *CLUSTER, cwd=tmp_path)
+    assert [row.result.server_links for row in SweepResult.load(tmp_path / "out").rows] == [PRIVATE_NETWORK] * 2
+
+
+def test_a_full_declaration_with_direct_connections_is_sent_with_its_server(hosts: Hosts, tmp_path: Path) -> None:
+    driver = Path(files.__file__).parents[1] / "driver"
+    (tmp_path / "store_server.py").write_text((driver / "store_server.py").read_text())
+    text = (driver / "store.py").read_text()
+    text = text.partition("PRIVATE =")[0].replace("member_links=True", "machines=True")
+    (tmp_path / "mine.py").write_text(text)
+    words = ("run", "mine.py", "--clients", "1", "--duration", "1", "--json", "out.json")
+    hosts.head.output(*BENCH, *words, *CLUSTER, cwd=tmp_path)
+    found = json.loads((tmp_path / "out.json").read_text())
+    assert (found["verdict"], found["server_links"]) == ("valid", "direct connections")
+    assert len(set(found["member_hosts"].values())) == 3
+
+
+def test_trials_side_by_side_survive_the_loss_of_a_host(namespaces: None, tmp_path: Path) -> None:
+    sweep = ("sweep", "kv.py", "--nodes", "2", "--machine-per-server", "--duration", "10", "--live", "2")
+    with three_hosts(tmp_path, cpus=3) as hosts:
+        with under_load(hosts, tmp_path, *sweep, "--plain", "--out", "out") as command:
+            lost = wait_for(lambda: [each for each in hosts.workers if running(each, "store.py")], "no server ran")[0]
+            psutil.Process(lost.pid).kill()
+            said = command.communicate(timeout=300)[0]
+        assert command.returncode == 0, said
+        assert not remains(hosts)
+    results = [row.result for row in SweepResult.load(tmp_path / "out").rows]
+    assert [each.verdict for each in results] == ["valid"] * 2
+    assert any(each.reruns and lost.ip not in each.member_hosts.values() for each in results)
+    assert all(each.cpus.side_by_side and len(set(each.member_hosts.values())) == 2 for each in results)
