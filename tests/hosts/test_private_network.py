@@ -158,7 +158,8 @@ def _pid_inside(process: psutil.Process) -> str:
 def test_the_death_of_a_relay_is_not_charged_to_the_server(hosts: Hosts, tmp_path: Path, whose: str) -> None:
     with under_load(hosts, tmp_path, "run", "kv.py", "--duration", "200", "--fault", "pause n2 at 0s for 199s") as run:
         relays = running(hosts.workers[0] if whose == "worker" else hosts.head, "proxy.relaying")
-        (relay,) = (each for each in relays if whose == "worker" or "bench" in each.parent().cmdline())
+        of_actors = [each for each in relays if "ray::" in "".join(each.parent().cmdline())]
+        (relay,) = of_actors if whose == "worker" else set(relays) - set(of_actors)
         relay.kill()
         said = run.communicate(timeout=60)[0]
     assert run.returncode == 70 and "the relay of the private network ended with -9" in said, said
