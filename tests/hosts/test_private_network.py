@@ -22,7 +22,7 @@ from tests.bench.systems.own import files
 from tests.calibration.known import CASES
 
 from . import Hosts, three_hosts, trials
-from .cluster import Host
+from .cluster import ROOT, Host
 from .test_faults import wait_for
 
 pytestmark = [pytest.mark.live, pytest.mark.long]
@@ -215,17 +215,38 @@ def test_one_cell_that_needs_the_private_network_moves_all_cells_there(hosts: Ho
     assert [row.result.server_links for row in SweepResult.load(tmp_path / "out").rows] == [PRIVATE_NETWORK] * 2
 
 
-def test_a_full_declaration_with_direct_connections_is_sent_with_its_server(hosts: Hosts, tmp_path: Path) -> None:
+@pytest.mark.parametrize("target", ["mine.py", "store"], ids=["file", "plug-in"])
+def test_a_full_declaration_is_sent_with_its_server(hosts: Hosts, tmp_path: Path, target: str) -> None:
+    """It has direct connections. The plug-in's program is not sent, so each worker asks the plug-in where it is."""
     driver = Path(files.__file__).parents[1] / "driver"
     (tmp_path / "store_server.py").write_text((driver / "store_server.py").read_text())
-    text = (driver / "store.py").read_text()
-    text = text.partition("PRIVATE =")[0].replace("member_links=True", "machines=True")
+    text = (driver / "store.py").read_text().partition("PRIVATE =")[0].replace("member_links=True", "machines=True")
+    if target == "store":
+        text = text.replace("sends_binaries = True", "").replace("self._given.build", "str(SERVER)")
+        (record := tmp_path / "mine-0.dist-info").mkdir()
+        (record / "METADATA").write_text("Name: mine\nVersion: 0\n")
+        (record / "RECORD").write_text("mine.py,,\nstore_server.py,,\n")
+        (record / "entry_points.txt").write_text("[quorumbench.systems]\nstore = mine:STORE\n")
     (tmp_path / "mine.py").write_text(text)
-    words = ("run", "mine.py", "--clients", "1", "--duration", "1", "--json", "out.json")
-    hosts.head.output(*BENCH, *words, *CLUSTER, cwd=tmp_path)
+    words = ("run", target, "--clients", "1", "--duration", "1", "--json", "out.json")
+    hosts.head.output(f"PYTHONPATH={ROOT}:{tmp_path}", *BENCH, *words, *CLUSTER, cwd=tmp_path)
     found = json.loads((tmp_path / "out.json").read_text())
     assert (found["verdict"], found["server_links"]) == ("valid", "direct connections")
     assert len(set(found["member_hosts"].values())) == 3
+
+
+@pytest.mark.external
+def test_another_version_on_one_machine_gets_a_warning(hosts: Hosts) -> None:
+    installed("etcd")
+    worker, path = hosts.workers[1], os.path.realpath(tool("etcd"))
+    worker.output("sh", "-c", "printf '#!/bin/sh\\necho etcd Version: 9.9.9\\n' > other && chmod +x other")
+    worker.output("mount", "--bind", "other", path)
+    try:
+        check = "import bench, bench.execution.cluster as it; it.check_live('auto', [bench.make_trial('etcd')])"
+        done = hosts.head.run("python", "-c", check)
+    finally:
+        worker.output("umount", path)
+    assert f"here, but 9.9.9 at {worker.ip}: install the same version" in done.stderr, done.stderr
 
 
 def test_trials_side_by_side_survive_the_loss_of_a_host(namespaces: None, tmp_path: Path) -> None:

@@ -21,7 +21,7 @@ ELSEWHERE = Machines([shipping.Place(node="elsewhere")])
 """It stands for any cluster, in a trial that is not run."""
 
 
-def _planned(trial: Trial, machines: Machines | None) -> SystemRun:
+def planned(trial: Trial, machines: Machines | None) -> SystemRun:
     """The trial before it starts. It raises :class:`UsageError` if it is refused."""
     family = load_family(trial.protocol)
     settings = build_configs(family, trial.params, trial.nodes)[0]
@@ -31,7 +31,7 @@ def _planned(trial: Trial, machines: Machines | None) -> SystemRun:
 def needs_private_network(trial: Trial, *, far: bool) -> bool:
     """Whether a trial runs in one; ``far``: its members are on several machines. One that is refused does not."""
     try:
-        return _planned(trial, ELSEWHERE if far else None).between.packets
+        return planned(trial, ELSEWHERE if far else None).between.packets
     except UsageError:
         return False
 
@@ -60,7 +60,7 @@ def check_cluster(trials: Iterable[Trial]) -> list[str]:
     refusals = []
     for trial in trials:
         try:
-            run = _planned(trial, machines)
+            run = planned(trial, machines)
         except UsageError as error:
             refusals.append(error)
             continue

@@ -33,7 +33,7 @@ def occupied(machines: Machines, run: SystemRun) -> Iterator[tuple[str, ...]]:
         UsageError: a machine lacks a program, or forbids the private network.
         HarnessError: a machine does not answer.
     """
-    machines.assign(_groups(run))
+    machines.assign(groups_of(run))
     if run.between.packets:
         machines.keepers[HERE.node] = HERE  # for the namespace of the clients
     with closing(Keepers(machines.keepers.values())) as keepers:
@@ -61,7 +61,7 @@ def check_machines(machines: Machines, run: SystemRun) -> tuple[str, ...]:
     return tuple(check_installed(machines, run.trial.protocol, run.system, run.settings, run.trial.nodes))
 
 
-def _groups(run: SystemRun) -> dict[Sequence[str], str | None]:
+def groups_of(run: SystemRun) -> dict[Sequence[str], str | None]:
     """The members that share a machine, with their zone."""
     zones = zones_of(run.trial.network, run.servers, run.clients)
     zone_of = {node: zone for zone, nodes in zones.items() for node in nodes}

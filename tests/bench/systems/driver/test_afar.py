@@ -7,14 +7,17 @@ from typing import Any
 
 import pytest
 
+from bench import make_trial
 from bench.errors import UsageError
 from bench.faults.notation import parse_fault
 from bench.network.latency import Constant
 from bench.network.spec import Network
-from bench.systems.driver.ahead import ELSEWHERE
+from bench.runtime.ray.workers.shipping import Place
+from bench.systems.driver.ahead import ELSEWHERE, planned
 from bench.systems.driver.family import family_of
+from bench.systems.driver.occupying import groups_of
 from bench.systems.driver.run import run_system
-from bench.systems.processes.machines import machines_of
+from bench.systems.processes.machines import Machines, machines_of
 from bench.trial import Trial
 from bench.trial.params import build_configs
 from bench.workload.spec import Workload
@@ -54,3 +57,17 @@ def test_links_between_machines_are_left_alone() -> None:
 def test_an_embedded_ray_is_this_machine() -> None:
     pool: Any = SimpleNamespace(cluster=SimpleNamespace(embedded=True))
     assert machines_of(pool) is None
+
+
+def test_members_go_to_reserved_machines_of_their_regions_and_hosts_stay_together() -> None:
+    trial = make_trial("redis-sentinel", runtime="ray", network="ec2-2013")
+    assert trial.network.regions is not None
+    regions = trial.network.regions.names[:3]
+    places = [
+        Place(node=f"{kind} {region}", ip="127.0.0.1", port=1, zones=frozenset([region]))
+        for region in reversed(regions)
+        for kind in ("busy", "reserved")
+    ]
+    machines = Machines(places, reserved=[f"reserved {region}" for region in regions])
+    machines.assign(groups_of(planned(trial, machines)))
+    assert [machines.where[f"n{number}"].node for number in range(1, 7)] == [f"reserved {each}" for each in regions] * 2
