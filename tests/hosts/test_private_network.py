@@ -50,9 +50,9 @@ def installed(name: str) -> None:
 def running(host: Host, word: str) -> list[psutil.Process]:
     """The processes of a host that have this word in their command line."""
     found = []
-    with suppress(psutil.NoSuchProcess):
-        for process in psutil.Process(host.pid).children(recursive=True):
-            with suppress(psutil.Error):
+    for process in psutil.process_iter():
+        with suppress(psutil.Error, OSError):
+            if os.readlink(f"/proc/{process.pid}/ns/pid") == os.readlink(f"/proc/{host.pid}/ns/pid"):
                 found += [process] * any(word in each for each in process.cmdline())
     return found
 
