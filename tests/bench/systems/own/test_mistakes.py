@@ -65,6 +65,23 @@ def test_before_the_start(tmp_path: Path, changes: str, sentence: str) -> None:
     ],
 )
 def test_once_started(tmp_path: Path, no_namespaces: None, changes: str, sentence: str) -> None:
+    fails_to_start(tmp_path, changes, sentence)
+
+
+@pytest.mark.live
+@pytest.mark.parametrize(
+    ("changes", "sentence"),
+    [
+        ("command=lambda m: [*command(m), '--daemon']", "forks into the background"),
+        ("command=lambda m: [m.build, f'127.0.0.1:{m.port}', m.folder]", "no connection.*it listens at 127.0.0.1"),
+        (ALONE.format(1), "not formed one cluster: a write at n1 never reached n2, n3"),
+    ],
+)
+def test_in_a_private_network(tmp_path: Path, namespaces: None, changes: str, sentence: str) -> None:
+    fails_to_start(tmp_path, changes, sentence)
+
+
+def fails_to_start(tmp_path: Path, changes: str, sentence: str) -> None:
     with pytest.raises(UsageError, match=sentence) as caught:
         run_trial(write(tmp_path, f"{changes}, start_s=3"), duration=1)
     logs = Path(str(caught.value).rpartition("All logs are in ")[2])
