@@ -44,7 +44,7 @@ class Cluster(Processes, Started, Generic[S]):
     """
 
     def __init__(self, system: Declared[S, Any], settings: S, nodes: int, surroundings: Surroundings) -> None:
-        super().__init__(system.name, nodes, surroundings.machines)
+        super().__init__(system.name, nodes, surroundings.machines, surroundings.namespaces)
         self.system = system
         self.settings = settings
         self.layout = system.layout(settings, nodes)

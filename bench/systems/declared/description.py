@@ -79,13 +79,15 @@ class Surroundings:
     Attributes:
         links: the proxy between members, if the trial needs one.
         front: the proxy between clients and members, if the trial needs one.
-        machines: where members run; None: in this machine's network. A trial with a private network has no ``links``.
+        machines: where members run; None: all on this machine.
+        namespaces: where members run if the trial has a private network, also on one machine; it then has no ``links``.
         disks: true if data folders must be able to lose power.
     """
 
     links: Links | None = None
     front: Links | None = None
     machines: Machines | None = None
+    namespaces: Machines | None = None
     disks: bool = False
 
 

@@ -185,7 +185,8 @@ class SystemRun:
         return Surroundings(
             links=self.network.proxy if self.between.proxies_members else None,
             front=self.network.proxy if self.between.clients else None,
-            machines=self.machines,
+            machines=self.machines if self.machines is not None and self.machines.far else None,
+            namespaces=self.machines if self.between.packets else None,
             disks=self._disks,
         )
 

@@ -22,7 +22,7 @@ class Processes:
     def __init__(
         self, what: str, nodes: int, machines: Machines | None = None, namespaces: Machines | None = None
     ) -> None:
-        """``machines``: the machines for the members; None: all on this one. ``namespaces`` means the same."""
+        """``machines``: the machines for the members; None: all on this one, in ``namespaces`` if there are any."""
         self.members = tuple(f"n{i + 1}" for i in range(nodes))
         machines = machines or namespaces
         self.servers = Servers(what) if machines is None else machines.servers(what, self.members)
