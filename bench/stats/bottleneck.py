@@ -42,7 +42,8 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
         return GENERATOR
     if (trial.workload.rate or 0.0) * (held.served_s.p50 or 0.0) >= BUSY * in_flight(trial, family).most:
         return IN_FLIGHT
-    if failed.bias is not None and any(each.cpu > RELAY_CPU or each.dropped for each in failed.bias.relays):
+    relays = () if failed.bias is None else failed.bias.relays
+    if any(each.cpu > RELAY_CPU for each in relays):
         return RELAY
     saturated = {kind: each.name for kind, each in failed.utilization.items() if each.share >= BUSY}
     if WORK in saturated:
@@ -59,6 +60,8 @@ def bottleneck(failed: Result, held: Result, round_trip_s: float, cores: int) ->
         return SHARED_CORES
     if LOCK in saturated:
         return LOCK_HELD
+    if any(each.dropped or each.lateness_p99_s > TIMER_S for each in relays):
+        return RELAY
     if _waited_for_a_core(failed):
         return SHARED_CORES
     if failed.void_cause == "generator":

@@ -20,11 +20,14 @@ from ..trial.harness import GENERATOR_BUSY, GENERATOR_LATE
 from ..trial.promises import LIVENESS
 from ..trial.record import RunRecord
 from ..trial.void import VoidCause
-from .bias import SATURATED, fullest
+from ..units import plural
+from .bias import RELAY_CPU, SATURATED, fullest
 
 LATE_S = 0.1
 """A machine is starved if 1% of the requests or of the timers were this late. That is the order of the timeouts with
 which protocols suspect each other, and twenty times the lateness at which a result gets a warning."""
+SILENT_S = 1.0
+"""Relays that do not hear each other for this long have caused a partition that the trial did not ask for."""
 BUSY_NODE = 0.5
 """Share of a core from which a node's own handlers may be what delays its timers."""
 STOPPING = frozenset({"pause", "stall", "suspend", "slow-node"})
@@ -84,6 +87,12 @@ def _lateness(bias: Bias, costs: Mapping[str, NodeCost], faults: Iterable[FaultR
         return f"the load generator sent half of the operations at least {late * 1e3:.0f} ms late"
     if (late := bias.generator_lateness_p99_s) >= LATE_S:
         return f"the load generator sent 1% of the operations at least {late * 1e3:.0f} ms late"
+    if (late := bias.link_lateness_p99_s) >= LATE_S:
+        return f"the links were at least {late * 1e3:.0f} ms late for 1% of the time"
+    if (late := max((each.silence_s for each in bias.relays), default=0.0)) >= SILENT_S:
+        return f"two relays of the private network did not hear each other for {late:.1f} s"
+    if dropped := sum(each.dropped for each in bias.relays):
+        return f"the relays of the private network dropped {plural(dropped, 'packet')}"
     stopped = any(fault.kind in STOPPING for fault in faults)
     busy = any((cost.load_cpu or 0.0) >= BUSY_NODE for cost in costs.values())
     if (late := bias.timer_lateness_p99_s) >= LATE_S and not stopped and not busy:
@@ -95,6 +104,8 @@ def _saturation(bias: Bias, costs: Mapping[str, NodeCost]) -> str:
     """What shows that the trial's own processes needed more CPU time than there was."""
     if bias.generator_cpu >= GENERATOR_BUSY:
         return f"the load generator used {bias.generator_cpu:.0%} of one core"
+    if (cpu := max((each.cpu for each in bias.relays), default=0.0)) > RELAY_CPU:
+        return f"a relay of the private network used {cpu:.0%} of one core"
     busiest = fullest(bias, costs)
     return f"the trial used {busiest.text}" if busiest is not None and busiest.share > SATURATED else ""
 

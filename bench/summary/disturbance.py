@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from statistics import median
 
 from ..metrics.catalog import LATENCY_COLUMNS, LONGEST_OUTAGE, OUTAGE, THROUGHPUT
 from ..stats.held_up import LONGEST, TAIL, TYPICAL, Delay, delays
@@ -48,7 +49,10 @@ def disturbances_of(trials: Sequence[Result], metric: Measure) -> list[Delay | N
         return [None] * len(trials)
     column, time = _AT_RISK[metric.built_in]
     usual = measure(time).of(trials)
-    limit_s = _limit_s(column, math.nan if usual is None else usual.value)
+    usual_s = math.nan if usual is None else usual.value
+    if math.isinf(usual_s):  # nothing lengthens that, but delays that slowed the served requests may have caused it
+        column, usual_s = TYPICAL, median(each.served_s.p50 or 0.0 for each in trials)
+    limit_s = _limit_s(column, usual_s)
     found = []
     for trial in trials:
         largest = max(delays(trial), key=lambda delay: delay.of(column), default=None)

@@ -191,11 +191,15 @@ class RelayBias(msgspec.Struct, frozen=True, kw_only=True):
         machine: its address; empty if the trial had only one machine.
         cpu: share of one core that its process used during the load.
         dropped: packets that it lost although the trial did not ask for that.
+        lateness_p99_s: of its timers, until the load ended.
+        silence_s: the longest time for which it heard nothing of another relay, beyond the interval of their beats.
     """
 
     machine: str
     cpu: float
     dropped: int
+    lateness_p99_s: float = 0.0
+    silence_s: float = 0.0
 
 
 class Bias(msgspec.Struct, frozen=True, kw_only=True):

@@ -216,6 +216,7 @@ def trial(store: str, seed: int) -> Trial:
         protocol=row.protocol,
         nodes=row.nodes,
         params=dict(row.params),
+        link="packets" if row.protocol == "consul" else "tcp",  # stated, or the others would leave the proxy too
         duration=nanoseconds(END_S),
         network=Network(regions=Regions(names=("A", "B", "C"), rtt=rtt, sigma=0.05, place=place)),
         # The mix is that of the probes after the script. Writes among them would hide which writes have survived.

@@ -13,6 +13,8 @@ from dataclasses import dataclass, field
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
+import msgspec
+
 from bench.results.answer import Choice, Comparison, Metric, shown, words
 from bench.results.grid import listed
 from bench.sweep import Conclusion, Panel, Sweep, SweepResult
@@ -90,7 +92,9 @@ def timed(system: str, setting: str, fault: str, seed: int) -> Trial:
 
 def trial(system: str, setting: str, fault: str, seed: int) -> Trial:
     """The fault's moment varies only where the heartbeat is slow enough to decide the outage."""
-    return timed(system, setting, fault, seed if SETTINGS[system, setting].beat_s > QUICK_BEAT_S else 1)
+    made = timed(system, setting, fault, seed if SETTINGS[system, setting].beat_s > QUICK_BEAT_S else 1)
+    # Only this cell needs the private network. Stating that keeps the others behind the proxy, which heals at once.
+    return msgspec.structs.replace(made, link="packets") if (system, fault) == ("consul", "partition") else made
 
 
 def _in_first_shard(key: int) -> bool:

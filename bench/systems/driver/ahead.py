@@ -5,7 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable
 from contextlib import closing
 
+import msgspec
+
 from ...errors import UsageError
+from ...faults.nemesis import GENERAL
+from ...faults.notation import parse_fault
 from ...runtime.ray.workers import shipping
 from ...trial import Trial
 from ...trial.mutation import load_family
@@ -17,6 +21,8 @@ from ..registry import description_of
 from .occupying import check_machines
 from .run import SystemRun
 
+LINK_KINDS = frozenset({"partition", "slow-link", "lossy-link"})
+"""The faults of a nemesis that hit links between members."""
 ELSEWHERE = Machines([shipping.Place(node="elsewhere")])
 """It stands for any cluster, in a trial that is not run."""
 
@@ -28,10 +34,18 @@ def planned(trial: Trial, machines: Machines | None) -> SystemRun:
     return SystemRun(trial, description_of(trial.protocol), family, settings, lambda text: None, machines)
 
 
+def _for_any_seed(trial: Trial) -> Trial:
+    """The trial with a partition in place of a nemesis that draws faults of links for some seed."""
+    if trial.nemesis is None or LINK_KINDS.isdisjoint(trial.nemesis.kinds or GENERAL["ray"]):
+        return trial
+    partition = parse_fault("isolate n1 at 0s for 1s")
+    return msgspec.structs.replace(trial, nemesis=None, faults=(*trial.faults, partition))
+
+
 def needs_private_network(trial: Trial, *, far: bool) -> bool:
-    """Whether a trial runs in one; ``far``: its members are on several machines. One that is refused does not."""
+    """Whether a trial runs in one with some seed; ``far``: its members are on several machines."""
     try:
-        return planned(trial, ELSEWHERE if far else None).between.packets
+        return planned(_for_any_seed(trial), ELSEWHERE if far else None).between.packets
     except UsageError:
         return False
 
@@ -60,7 +74,7 @@ def check_cluster(trials: Iterable[Trial]) -> list[str]:
     refusals = []
     for trial in trials:
         try:
-            run = planned(trial, machines)
+            run = planned(_for_any_seed(trial), machines)
         except UsageError as error:
             refusals.append(error)
             continue

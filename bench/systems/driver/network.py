@@ -97,6 +97,8 @@ class TrialNetwork:
                     machine=machines.name_of(machines.keepers[node]),
                     cpu=(report.cpu_s - self._before_load[node].cpu_s) * 1e9 / self._duration,
                     dropped=reports[node].dropped,
+                    lateness_p99_s=quantile(report.lateness, 0.99),
+                    silence_s=reports[node].silence / 1e9,
                 )
                 for node, report in self._after_load.items()
             )
@@ -105,6 +107,10 @@ class TrialNetwork:
         """A quantile of the delay that the proxy or a relay added, of the one for which it is largest."""
         samples = (self._pulse.lateness, *(each.lateness for each in self._after_load.values()))
         return max(quantile(each, share) for each in samples)
+
+    def longest_delay_s(self) -> float:
+        """The longest delay of the proxy, of a relay, or on the way between two relays."""
+        return max([self.lateness_s(1.0), *(each.silence / 1e9 for each in self._after_load.values())])
 
     def close(self) -> None:
         """Close the proxy."""

@@ -8,7 +8,7 @@ from contextlib import closing, contextmanager
 from itertools import permutations
 from typing import TYPE_CHECKING
 
-from ...errors import UsageError
+from ...errors import HarnessError, UsageError
 from ...faults.spec import LossyLink
 from ...faults.targets import zones_of
 from ...network.latency import loss_of
@@ -42,7 +42,11 @@ def occupied(machines: Machines, run: SystemRun) -> Iterator[tuple[str, ...]]:
         _open(machines, run)
         if machines.far:
             send_binaries(machines, run.system, run.settings, run.trial.nodes)
-        yield warnings
+        try:
+            yield warnings
+        except (HarnessError, UsageError):
+            machines.check_relays()  # servers that have lost their network seem not to start
+            raise
 
 
 def check_machines(machines: Machines, run: SystemRun) -> tuple[str, ...]:

@@ -102,7 +102,7 @@ def _bias(run: SystemRun, load: LoadReport, cpus: tuple[float, ...]) -> Bias:
         generator_cpus=cpus,
         link_lateness_p50_s=run.network.lateness_s(0.5),
         link_lateness_p99_s=run.network.lateness_s(0.99),
-        link_lateness_max_s=run.network.lateness_s(1.0),
+        link_lateness_max_s=run.network.longest_delay_s(),
         relays=run.network.relays,
         machines=run.hosts,
         steal=max((host.steal or 0.0 for host in run.hosts), default=0.0),

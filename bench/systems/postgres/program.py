@@ -70,7 +70,8 @@ class PostgresProgram(Program):
             member.put("access", f"host all {USER} all scram-sha-256\n")
         elif member.servers.enclosed:
             member.put("access", f"host all,replication {USER} all trust\n")
-        member.run([self.tool("initdb"), *access, "-N", "-E", "UTF8", "-U", USER, "-D", f"{member.name}/data"])
+        initdb = member.evaluate(self.tool, "initdb")
+        member.run([initdb, *access, "-N", "-E", "UTF8", "-U", USER, "-D", f"{member.name}/data"])
 
     def command(self, member: Member, options: Options) -> list[str]:
         """The server, with each option after ``-c``."""

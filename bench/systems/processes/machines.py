@@ -157,6 +157,11 @@ class Machines:
             if life.done():
                 self.answer(self.keepers[node], life)
 
+    def check_relays(self) -> None:
+        """Raise :class:`HarnessError` if a relay has ended, unless a machine is known to be out of reach."""
+        if self.addresses and not self._unreachable:
+            self.of_all("do", "exits")
+
     # --- faults ------------------------------------------------------------------------------------------------------
 
     def compare_clocks(self) -> None:

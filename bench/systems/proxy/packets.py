@@ -38,6 +38,8 @@ CLIENTS = "clients"
 BATCH = 64
 """Packets of one namespace that are passed on before the event loop turns to something else."""
 CONNECT_S = 15.0
+BEAT = 50_000_000
+"""ns between the empty frames by which relays notice that the way between them has stalled."""
 
 _IP = 10 + 14
 """Where the IP header begins: after ``virtio_net_hdr`` and Ethernet's."""
@@ -80,6 +82,7 @@ class Report(NamedTuple):
     Attributes:
         cpu_s: its CPU time.
         lateness: see :class:`.pulse.Pulse`.
+        silence: the most ns for which the beat of another relay was overdue.
         dropped: packets that it lost although the trial did not ask for that, since it began to watch.
         busy: see :meth:`.links.Links.busy`.
         carried: the links between members on which a packet has arrived here.
@@ -88,6 +91,7 @@ class Report(NamedTuple):
 
     cpu_s: float
     lateness: array[int]
+    silence: int
     dropped: int
     busy: Counter[str]
     carried: set[Pair]
@@ -128,6 +132,8 @@ class Relay:
         self._talking: set[Pair] = set()
         self._last_arrival: dict[tuple[Pair, bytes], int] = {}  # of each TCP connection that has packets under way
         self._dropped = 0
+        self._heard: dict[str, int] = {}  # when each other relay was last heard
+        self._silence = 0
         loop = asyncio.get_running_loop()
         self._alarm = Alarm(loop)
         self._pulse = Pulse(self._alarm)
@@ -160,12 +166,20 @@ class Relay:
                     f"the relay at {self._plan.ip} cannot reach the one at {link.address.ip}, port "
                     f"{link.address.port}: open the ports of {PORTS} between all machines, also the driver's"
                 ) from None
+        if links:
+            self._beat(links)
+
+    def _beat(self, links: Sequence[Outbound]) -> None:
+        for link in links:
+            link.send(PLAIN, 0, _encode([]))
+        self._alarm.at(monotonic_ns() + BEAT, self._beat, links)
 
     async def watch(self) -> None:
         """Begin to measure how late it is, and what it drops."""
         self._pulse.start()
         self._count_overflows()
-        self._dropped = 0
+        self._dropped = self._silence = 0
+        self._heard = dict.fromkeys(self._heard, monotonic_ns())
 
     async def begin(self, start: int, length: int) -> None:
         """See :meth:`.links.Links.begin`."""
@@ -180,7 +194,9 @@ class Relay:
         """What it has measured so far."""
         self._count_overflows()
         links, talked = self._links, {member for pair in self._talking for member in pair}
-        return Report(time.process_time(), self._pulse.lateness, self._dropped, links.busy(), links.carried, talked)
+        silence = max([self._silence, *(monotonic_ns() - at - BEAT for at in self._heard.values())])
+        lateness = self._pulse.lateness
+        return Report(time.process_time(), lateness, silence, self._dropped, links.busy(), links.carried, talked)
 
     def _count_overflows(self) -> None:
         self._dropped += sum(each.overflowed() for each in self._namespaces.values())
@@ -255,7 +271,10 @@ class Relay:
 
     def arrived(self, stream: Incoming, kind: int, stamp: int, body: bytes) -> None:
         """Take the packets of another relay."""
-        sent = stamp if stream.same_clock else monotonic_ns()
+        now = monotonic_ns()
+        self._silence = max(self._silence, now - self._heard.get(stream.peer, now) - BEAT)
+        self._heard[stream.peer] = now
+        sent = stamp if stream.same_clock else now
         for source, destination, frame in _decode(body):
             self._inject(source, destination, frame, sent)
 

@@ -35,6 +35,8 @@ def allowed(monkeypatch: pytest.MonkeyPatch) -> None:
         ("redis", {"latency": "5ms"}, False, False),
         ("consul", {}, False, True),
         ("consul", {"latency": "5ms"}, True, True),
+        ("consul", {"nemesis": "crash,pause"}, False, True),
+        ("consul", {"nemesis": "partition", "nemesis_interval": "100s", "duration": 2}, True, True),
         ("redis-sentinel", {}, False, True),
         ("cassandra", {}, False, True),
     ],

@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 import bench
 from bench.faults import FaultRecord
+from bench.history import HistoryBuilder
 from bench.report.benchmark.disturbance import disturbances
 from bench.report.capacity import limit_text
 from bench.stats.bias import doubts
@@ -62,6 +63,24 @@ def test_a_relay_that_is_saturated_or_drops_packets_is_named(cpu: float, dropped
     assert limit(trial) == RELAY and RELAY in OF_THE_LOAD
     assert disturbances(trial) == [mark]
     assert doubts(trial)[0].text.startswith("the relay at 10.0.0.1 ")
+
+
+@pytest.mark.parametrize(
+    ("fields", "says"),
+    [({"dropped": 3}, "dropped 3 packets"), ({"silence_s": 2.0}, "did not hear each other"), ({"cpu": 0.9}, "90%")],
+)
+def test_a_deadline_is_excused_by_a_relay_that_failed(fields: dict[str, Any], says: str) -> None:
+    def found(relay: RelayBias) -> str:
+        record = RunRecord(history=HistoryBuilder().build(), bias=Bias(relays=(relay,)))
+        return hindrance(TRIAL, record).text
+
+    healthy = RelayBias(machine="", cpu=0.1, dropped=0, silence_s=0.01)
+    assert not found(healthy) and says in found(replace(healthy, **fields))
+
+
+def test_a_late_relay_is_named() -> None:
+    late = RelayBias(machine="10.0.0.1", cpu=0.1, dropped=0, lateness_p99_s=0.02)
+    assert limit(measured({"n1": 0.5, "g1": 0.3}, [(64, "n1 g1")], relays=(late,))) == RELAY
 
 
 def test_relays_count_towards_a_full_machine() -> None:

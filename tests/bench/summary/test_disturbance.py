@@ -62,3 +62,12 @@ def test_the_terminal_names_a_disturbed_p99_only_if_the_outage_does_not_decide(
     assert "slow syncs" in " ".join(top.cautions)
     assert ("slow syncs" in top.text()) == in_terminal
     assert "Medians over trials, with their range in brackets.\n6 live trials" in top.text()
+
+
+@pytest.mark.parametrize(("late_s", "marked"), [(0.02, True), (0.002, False)])
+def test_an_unanswered_percentile_is_disturbed_by_what_slowed_the_served_requests(late_s: float, marked: bool) -> None:
+    """Four hops may each be late, and a fifth of the served 50 ms matters."""
+    bias = replace(IDLE, link_lateness_p50_s=late_s, link_lateness_p99_s=0.1, link_lateness_max_s=0.2)
+    unanswered = {"latency_s": Latency(censored=0.6), "served_s": Latency(p50=0.05)}
+    trials = [replace(each, **unanswered) for each in live(bias=bias)]
+    assert [each is not None for each in disturbances_of(trials, measure("p99_s"))] == [marked] * 3

@@ -30,7 +30,7 @@ from bench.systems.processes import namespaces
 from bench.systems.processes.enclosure import Enclosure, Say
 from bench.systems.processes.keepers import Call
 from bench.systems.processes.namespaces import MTU
-from bench.systems.proxy.packets import CLIENTS
+from bench.systems.proxy.packets import BEAT, CLIENTS
 from bench.trial import Trial
 
 from .private import ADDRESSES, PORT, TOKEN, WAIT_S, PrivateNetwork, private_network
@@ -146,7 +146,7 @@ def test_a_relay_that_stalls_reports_its_lateness_and_its_drops(network: Private
     stopped = time.monotonic_ns()
     for _ in range(2000):  # 16 MB, which is twice the buffer
         udp.send("n1", CLIENTS, bytes(8000))
-    time.sleep(0.1)
+    time.sleep(0.3)
     stalled = time.monotonic_ns() - stopped
     os.kill(pid, signal.SIGCONT)
     udp.next(CLIENTS)
@@ -154,6 +154,7 @@ def test_a_relay_that_stalls_reports_its_lateness_and_its_drops(network: Private
     report = network.report("first")
     assert 900 < report.dropped < 2000
     assert max(report.lateness) >= stalled - 10 * MS
+    assert network.report("second").silence >= stalled - 2 * BEAT
 
 
 @pytest.mark.live
