@@ -79,13 +79,13 @@ class Injector:
         self._acting = 0
         self._dating = 0  # faults that wait for the answers to their signals
         self._round_trip = 0 if run.machines is None else run.trial.distance
-        self._leader_takes = self._terms_take = 0  # ns that these questions take at that distance
+        self._leader_takes = self._terms_take = 0  # ns that these questions take on a cluster
         self._notes: dict[str, str] = {}  # for the records of faults that are firing, by their notation
         self._followers: dict[str, str] = {}
 
     async def prepare(self) -> None:
-        """Find out how long the questions take that precede a fault, so that distant members are asked in time."""
-        if self._round_trip and self._run.faults:
+        """Find out how long the questions take that precede a fault, so that other machines are asked in time."""
+        if self._run.machines is not None and self._run.machines.far and self._run.faults:
             self._leader_takes = await _time(self._run.group.leader())
             self._terms_take = await _time(self._run.group.terms())
 
