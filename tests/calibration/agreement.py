@@ -39,7 +39,7 @@ class Comparison:
             return cls(schedule, model, result, 1e-6)
         # A real signal comes a little late, and that may cost or gain one service time at each pause.
         paused = [(each.start / 1e9, each.end / 1e9) for each in result.faults if each.kind == "pause"]
-        slack = 0.02 + schedule.service * (1 + math.sqrt(len(paused)))
+        slack = 0.02 + schedule.service * (1 + len(paused))
         return cls(schedule, replace(model, pauses=paused), result, slack)
 
     def disagreements(self) -> list[str]:
