@@ -72,7 +72,7 @@ def _script(names: tuple[str, ...]) -> None:
 
 
 def _offers(system: Description[Any]) -> list[tuple[str, str]]:
-    """The rows that say whether it takes power losses, packet-level links and ``--connect``."""
+    """The rows that say whether it takes power losses, packet-level links, ``--connect`` and several machines."""
     from ..systems.declared import Declared
 
     can = system.capabilities
@@ -83,8 +83,8 @@ def _offers(system: Description[Any]) -> list[tuple[str, str]]:
     return [
         ("power loss", "yes, as root" if can.power_loss else "no"),
         ("packet-level links", packets if can.packet_links else "no"),
-        ("several machines", _machines(can)),
         ("--connect", "no" if server is None else f"yes, such as {server.syntax.example}"),
+        ("several machines", _machines(can)),
     ]
 
 
