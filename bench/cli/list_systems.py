@@ -76,7 +76,8 @@ def _offers(system: Description[Any]) -> list[tuple[str, str]]:
     from ..systems.declared import Declared
 
     can = system.capabilities
-    packets = "yes, with --link packets" if can.member_links else "yes, whenever links between members need them"
+    by_choice = can.member_links or system.nodes == 1
+    packets = "yes, with --link packets" if by_choice else "yes, whenever links between members need them"
     if can.own_addresses:
         packets = "yes, unless the machine forbids them"
     server = system.existing if isinstance(system, Declared) else None
@@ -89,9 +90,8 @@ def _offers(system: Description[Any]) -> list[tuple[str, str]]:
 
 
 def _machines(can: Capabilities) -> str:
-    if can.machines and can.spans_privately:
-        return "yes; in a private network if links between members are delayed or cut"
-    return "yes, in a private network" if can.spans_privately else "yes" if can.machines else "no"
+    ways = ["with direct connections"] * can.machines + ["in a private network"] * can.spans_privately
+    return f"yes, {' or '.join(ways)}" if ways else "no"
 
 
 def print_system(name: str) -> None:
