@@ -218,6 +218,6 @@ def spread(times: Sequence[float]) -> list[float]:
 
 
 def step_of(times: Sequence[float]) -> float:
-    """The usual distance of ascending times that are not equal."""
+    """The median distance of ascending times that are not equal."""
     distinct = sorted(set(times))
     return statistics.median(later - earlier for earlier, later in pairwise(distinct))

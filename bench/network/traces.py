@@ -33,7 +33,7 @@ LONGEST_TRACE = 100_000
 BY_CHANCE = 0.05
 """Expected number of runs of lost pings from which they are put down to chance."""
 PAUSE = 5
-"""A log has a gap where two pings of a host are more than so many times their usual distance apart."""
+"""A log has a gap where two pings of a host are further apart than this multiple of their median interval."""
 
 
 def read_trace(path: Path, order: str = "time") -> Empirical:

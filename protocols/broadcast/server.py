@@ -133,7 +133,7 @@ class Server(Node):
 
     @on(Acknowledge)
     def acknowledged(self, ctx: Context, source: str, message: Acknowledge) -> None:
-        """Discard what is stable, and retransmit what that member should have by now, whoever sent it first.
+        """Discard what is stable, and retransmit what that member should have by now, from any original sender.
 
         Not before the member has heard an acknowledgement that left after the last retransmission: until then that may
         be queued on a slow link, where each copy would delay the repair further.
