@@ -10,6 +10,7 @@ import inspect
 import re
 import sys
 from collections.abc import Iterable, Iterator
+from itertools import chain
 from pathlib import Path
 from types import ModuleType
 from typing import Any
@@ -136,6 +137,8 @@ UNLISTED = {
     "bench.systems.etcd.program": "url bracketed",
 }
 """Module -> its few names that are for the harness itself."""
+GATHERED = {"bench.python": ("trials", "sweeps", "results", "histories", "advice")}
+"""Package -> its modules whose names it offers as its own, in the order of the page."""
 ONLY_DECLARED = ("bench.tune.study",)
 """Modules whose classes a script only constructs. Their methods are for the harness itself."""
 DEFINITIONS = {
@@ -276,7 +279,8 @@ def _page(title: str, modules: tuple[str, ...]) -> str:
     for name in modules:
         module = importlib.import_module(name)
         parts += ["", f"## `{name}`", "", *_text(module)]
-        for member, value in _members(module):
+        sources = [importlib.import_module(f"{name}.{each}") for each in GATHERED.get(name, ())] or [module]
+        for member, value in chain.from_iterable(map(_members, sources)):
             parts += ["", f"### `{_heading(member, value)}`{_remarks(value)}", "", *_text(value)]
             if inspect.isclass(value) and name not in ONLY_DECLARED:
                 for method, function in _methods(value):

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from . import limits
 from .errors import UsageError, unknown_name
-from .python import _axis, _param, _written
+from .python.values import as_typed, axis_values, param_text
 
 if TYPE_CHECKING:
     from protocols.family import Family
@@ -75,10 +75,10 @@ def run_study(
     how = TuneOptions(want=want, runtime=runtime, address=address, out=folder, plain=True)
     how = replace(how, decide=decide, budget_s=budget)
     how = replace(how, settings=[f"{name}={_typed(name, value)}" for name, value in (values or {}).items()])
-    conditions = {name: list(_axis(name, each)) for name, each in (across or {}).items()}
+    conditions = {name: list(axis_values(name, each)) for name, each in (across or {}).items()}
     how = replace(how, across=[f"{name}={_typed(name, each)}" for name, each in conditions.items()])
     how = replace(how, wait_s=wait, floor=floor, **{name: options.pop(name) for name in _SEARCH if name in options})
-    written = {name: converted(name, _written(name, value)) for name, value in options.items() if value is not None}
+    written = {name: converted(name, as_typed(name, value)) for name, value in options.items() if value is not None}
     names = study if isinstance(study, Sequence) and not isinstance(study, str) else [study]
     declared, how, script = chosen(names, written, how)
     how = replace(how, script="" if script is None else typed_name(script))
@@ -97,4 +97,4 @@ def _typed(name: str, value: Any) -> str:
         if len(value) != 2:
             raise UsageError(f"{name}={value} is not a range: give (low, high), or a list of choices")
         return "..".join(_typed(name, each) for each in value)
-    return _param(_written(name, value))
+    return param_text(as_typed(name, value))

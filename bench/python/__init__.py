@@ -1,0 +1,28 @@
+"""The Python interface: what the command line does, for scripts and notebooks. ``import bench`` offers all of it.
+
+Options have the names and the forms of ``bench run``, with underscores: ``run_trial("raft", nodes=5,
+latency="lognormal(2ms, 0.5)", fault=["crash leader at 2s for 1s"])``. Times may also be numbers of seconds. Bad input
+raises :class:`bench.errors.UsageError` with the sentence that the command line would print.
+"""
+
+from ..history.frame import history_frame
+from .advice import ask, review_files
+from .histories import check_history, load_history
+from .results import explain, load
+from .sweeps import find_knee, run_sweep
+from .trials import Run, make_trial, run_trial
+
+__all__ = [
+    "Run",
+    "ask",
+    "check_history",
+    "explain",
+    "find_knee",
+    "history_frame",
+    "load",
+    "load_history",
+    "make_trial",
+    "review_files",
+    "run_sweep",
+    "run_trial",
+]

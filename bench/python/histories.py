@@ -1,0 +1,63 @@
+"""Histories from Python: read one, and judge it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from ..history import History
+
+if TYPE_CHECKING:
+    from ..checkers.verdict import Verdict
+
+
+def load_history(path: str | Path) -> History:
+    """The recorded history of a run: of its folder, or a file.
+
+    Raises:
+        UsageError: there is none, or it is damaged.
+    """
+    from ..cli.store import find_history
+    from ..history.storage import read_history
+
+    return read_history(find_history(str(path)))
+
+
+def check_history(
+    history: History | str | Path, model: str = "register", budget_s: float = 20.0, *, format: str | None = None,
+    encoding: str | None = None, time_unit: str | None = None, lock_value: str | None = None, **options: Any
+) -> list[Verdict]:  # fmt: skip
+    """Judge a history: one in memory, or any file or folder that ``bench check`` reads.
+
+    Notes on how a file was read are logged as warnings of the logger ``bench``.
+
+    Args:
+        history: in columns, or where it is.
+        model: the consistency model to check against; see ``bench check --help``. ``"auto"`` detects it from the
+            content, and judges a stored run by what its protocol promises.
+        budget_s: seconds for each checker, past which it says ``unknown``.
+        format: the file's format; None: detected from its content.
+        encoding: the file's text encoding; None: detected from its first bytes, else UTF-8.
+        time_unit: unit of its timestamps: ns, us, ms or s.
+        lock_value: whether the value of a lock call in the file is the lock's ``"name"`` or its ``"owner"``.
+        options: of the model, named as for ``bench check``: ``lease=30``, ``reentrant=True``, ``initial=0``.
+
+    Raises:
+        UsageError: no such model, option or history.
+    """
+    import logging
+
+    from ..checkers.judging import judge, model_of
+    from ..checkers.options import options_from
+    from ..checkers.recorded import AUTO
+    from ..checkers.verdict import Verdict
+    from ..cli.check.histories import Request, check
+
+    told = options_from(options)
+    if isinstance(history, History):
+        return judge(history, model_of(history) if model == AUTO else model, budget_s, told)
+    named = None if model == AUTO else model
+    request = Request(named, told, budget_s, format, encoding, time_unit, with_harm=False, lock_value=lock_value)
+    found = check(str(history), request, lambda note: logging.getLogger("bench").warning("%s: %s", history, note)).found
+    void = [Verdict(name="trial", verdict="unknown", reason=found.unproven)] if found.unproven else []
+    return [*found.verdicts, *found.recorded, *void]

@@ -1,0 +1,94 @@
+"""Finished runs from Python: their rows, and where their latency goes."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from ..errors import UsageError
+from ..history.readers.text import json_text
+from .trials import Run
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+    from ..explanation import Explanation
+    from ..sweep import SweepResult
+    from ..trial import Result
+
+
+def load(path: str | Path = "runs", *more: str | Path) -> pd.DataFrame:
+    """Results as a data frame, one row per trial, times in seconds.
+
+    If several commands filled the folder of a sweep, the trials that the last one omits have -1 as their ``cell``.
+
+    Args:
+        path: the folder or URI of a sweep or study, a run's folder or its ``result.json``, or a folder that holds runs.
+        more: further sweeps to join with the first. Whatever differs between them gets a column, also ``machine`` and
+            ``code_version``, and a trial that several of them hold has one row.
+
+    Raises:
+        UsageError: nothing of that kind is there.
+    """
+    import msgspec
+    import pandas as pd
+
+    from ..results.joined import join
+    from ..results.mirror import fetched
+    from ..results.store import all_columns
+    from ..sweep import SweepResult
+    from ..trial import Result
+
+    if more:
+        return join([SweepResult.load(each).whole for each in (path, *more)]).frame()
+    folder = fetched(path)
+    if (folder / "sweep.json").is_file():
+        return SweepResult.load(folder).whole.frame()
+    if (folder / "study.json").is_file():
+        from ..tune import StudyResult, StudyRun
+
+        return StudyRun(StudyResult.load(folder), folder).frame()
+    if not folder.exists():
+        raise UsageError(f"{folder} does not exist")
+    found = [folder] if folder.is_file() else sorted(folder.glob("result.json")) or sorted(folder.glob("*/result.json"))
+    rows = []
+    for file in found:
+        try:
+            result = msgspec.json.decode(json_text(file), type=Result)
+        except msgspec.MsgspecError as error:
+            raise UsageError(f"{file} is not the result of a run: {error}") from None
+        rows.append({"run": file.parent.name, "nodes": result.nodes, **all_columns(result)})
+    if not rows:
+        raise UsageError(f"{folder} holds no results: neither sweep.json nor result.json")
+    return pd.DataFrame(rows)
+
+
+def explain(*runs: Run | Result | SweepResult | str | Path) -> Explanation:
+    """Split the mean latency into its parts, as ``--explain`` does: ``print(explain(run_trial("raft")))``.
+
+    The trials are simulated again, and each request is followed back from its answer.
+
+    Args:
+        runs: a run, a sweep, or the folder of either. Several are compared, as in a joined report.
+
+    Raises:
+        UsageError: one is of a program or a real server, which cannot be simulated.
+    """
+    from ..explanation import explain_sweep
+    from ..report.render import load as load_folder
+    from ..report.render import single
+    from ..results.joined import join
+    from ..results.mirror import fetched
+    from ..trial import Result
+
+    def as_sweep(run: Run | Result | SweepResult | str | Path) -> SweepResult:
+        if isinstance(run, Run):
+            return single(run.result, run.folder or Path())
+        if isinstance(run, Result):
+            return single(run, Path())
+        return load_folder(fetched(run)) if isinstance(run, str | Path) else run
+
+    if not runs:
+        raise UsageError("give what is to be explained: a run, a sweep, or the folder of either")
+    sweeps = [as_sweep(each) for each in runs]
+    return explain_sweep(join(sweeps) if len(sweeps) > 1 else sweeps[0])

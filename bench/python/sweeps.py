@@ -1,0 +1,156 @@
+"""Sweeps from Python: over a grid, or in search of the highest rate."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from .. import limits
+from ..errors import UsageError, unknown_name
+from ..units import format_duration
+from .trials import make_trial
+from .values import as_typed, axis_values, param_text
+
+if TYPE_CHECKING:
+    from protocols.family import Family
+
+    from ..stats.knee import Knee
+    from ..sweep import Sweep, SweepResult
+    from ..trial import Trial
+
+
+def run_sweep(
+    sweep: Sweep | str | Path | Family | Sequence[str | Path | Family],
+    grid: Mapping[str, Iterable[Any]] | None = None,
+    *,
+    seeds: int | None = None,
+    live: int | None = None,
+    jobs: int | None = None,
+    out: str | Path | None = None,
+    address: str | None = None,
+    precision: float | None = None,
+    runtime: str | None = None,
+    wait: float | None = None,
+    want: str = "",
+    evidence_mb: float | None = None,
+    floor: bool = True,
+    variants: Sequence[str] = (),
+    decide: bool = False,
+    budget: float | None = None,
+    **options: Any,
+) -> SweepResult:
+    """Run a sweep, or what is left of it: ``run_sweep("raft", {"nodes": [3, 5]}, latency="2ms").frame()``.
+
+    Args:
+        sweep: declared with :class:`bench.sweep.Sweep`; or a script's path or its name in ``experiments/``; or a
+            protocol, its file or a real system, which runs on actors. A list always names protocols, to compare.
+        grid: axis -> values, instead of the sweep's own. ``fault`` and each placeholder in a fault are axes too.
+        seeds, live: simulated and live trials per cell; None: as the sweep says.
+        jobs: trials at once; None: as many as there are CPUs for.
+        out: folder of the run, or a URI that ``pyarrow.fs`` accepts; one that holds trials is resumed.
+        address: address of a running Ray cluster.
+        precision: instead of seeds: add them until each cell's interval is within +- this share of its median.
+        runtime: ``sim`` or ``ray``, to use only that one. With ``ray``, ``seeds`` counts live trials.
+        wait: seconds to wait for the cluster's CPUs before processes share cores.
+        want: the goal by which :func:`bench.sweep.summarize` chooses a setting, as ``--want`` takes it.
+        evidence_mb: megabytes for the histories and logs of live trials, as ``--evidence-mb``; None: 500.
+        floor: whether live results are compared with the floor; False is ``--no-floor``.
+        variants: further values of the axis ``protocol``, as ``--variant`` takes them. ``sweep`` may then be ``[]``.
+        decide: race the settings until the answer is decided or equal, as ``--decide``.
+        budget: seconds in total; None: as the sweep says, or 600 with ``decide``.
+        options: of every trial, as in :func:`make_trial`. A script's sweep takes only ``fault``.
+
+    Raises:
+        UsageError: the sweep or the grid is invalid.
+    """
+    from dataclasses import replace
+
+    from ..cli.sweep_from_arguments import protocol_sweep, script_faults, script_of
+    from ..cli.trial_options import OPTIONS, converted
+    from ..results.mirror import folder_for
+    from ..sweep import Options, Sweep, load
+
+    for name in options:
+        if name not in OPTIONS:
+            raise unknown_name("option", name, [*OPTIONS, "seeds"])
+    written = {name: converted(name, as_typed(name, value)) for name, value in options.items() if value is not None}
+    axes = {name: axis_values(name, values) for name, values in (grid or {}).items()}
+    folder = None if out is None else folder_for(out)
+    how = Options(seeds, live, runtime=runtime, jobs=jobs, address=address, out=folder, precision=precision, plain=True)
+    how = replace(how, wait_s=wait, want=want, evidence_mb=evidence_mb, floor=floor, decide=decide, budget_s=budget)
+    script = ""
+    variants = [variants] if isinstance(variants, str) else variants
+    beside = [*written, *["variant"] * bool(variants)]
+    if isinstance(sweep, (str, Path)) and (path := script_of(sweep, trial_options=beside)) is not None:
+        script, sweep = path.stem, load(path)
+    if isinstance(sweep, Sweep) and variants:
+        raise UsageError(f"variants do not apply to the sweep {sweep.name}, whose script makes the trials")
+    if not isinstance(sweep, Sweep):
+        for name in axes.keys() & {"latency", "client_latency"}:  # numbers are seconds, as in make_trial
+            axes[name] = tuple(each if isinstance(each, str) else format_duration(each * 1e9) for each in axes[name])
+        names = sweep if isinstance(sweep, Sequence) and not isinstance(sweep, str) else [sweep]
+        typed = {name: ",".join(param_text(each) for each in values) for name, values in axes.items()}
+        sweep, how = protocol_sweep(names, typed, written, how, variants)
+        return sweep.run(how)
+    # An axis that the script lacks may vary the faults. Otherwise the sweep refuses it.
+    added = [f"{name}={','.join(map(param_text, values))}" for name, values in axes.items() if name not in sweep.grid]
+    how = replace(how, faults=script_faults(sweep.name, written), overrides=added)
+    return replace(sweep, grid={name: axes.get(name, own) for name, own in sweep.grid.items()}).run(how, script)
+
+
+def find_knee(
+    protocol: str,
+    rates: Iterable[float],
+    *,
+    p99_s: float,
+    seeds: int = 5,
+    resolution: float = 0.05,
+    out: str | Path | None = None,
+    jobs: int | None = None,
+    address: str | None = None,
+    **options: Any,
+) -> tuple[Knee, SweepResult]:
+    """Search for the highest rate at which the p99 stays within a bound and every verdict is valid, by bisection.
+
+    Args:
+        protocol: its name.
+        rates: operations/s to begin with; the search goes on between them, or up to 64 times beyond.
+        p99_s: the bound, in seconds.
+        seeds: trials per rate.
+        resolution: it ends when a rate that fails is above one that passes by no more than this share.
+        out, jobs, address: as in :func:`run_sweep`.
+        options: of each trial, as in :func:`make_trial`, but for the rate. ``runtime="ray"`` searches live.
+
+    Returns:
+        Where it saturates, and all trials: :func:`bench.sweep.curve_panel` draws them.
+
+    Raises:
+        UsageError: the trial or the search is invalid.
+    """
+    from ..results.mirror import folder_for, shown
+    from ..sweep import Options, Saturation, Sweep, knees
+
+    if "rate" in options:
+        raise UsageError("rate is what is searched for: give rates to begin with")
+    live = options.get("runtime") == "ray"
+
+    def trial(rate: float) -> Trial:
+        return make_trial(protocol, rate=rate, **options)
+
+    sweep = Sweep(
+        name=f"knee-{protocol}",
+        question=f"Up to which load does {protocol} keep its p99 within {p99_s:g} s?",
+        grid={"rate": [float(rate) for rate in limits.CELLS.listed(rates, "there are too many rates")]},
+        trial=trial,
+        seeds=0 if live else seeds,
+        live=seeds if live else 0,
+        metric="p99_s",
+        saturation=Saturation(at_most=p99_s, seeds=seeds, resolution=resolution),
+    )
+    folder = None if out is None else folder_for(out)
+    result = sweep.run(Options(jobs=jobs, address=address, out=folder, plain=True))
+    found = knees(result)
+    if not found:
+        raise UsageError(f"no rate has all its trials yet: go on with out={shown(result.folder)!r}")
+    return found[0][1], result
