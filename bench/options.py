@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from typing import Any, TypeVar
 
@@ -18,8 +18,8 @@ from .uris import local_path
 F = TypeVar("F", bound=Callable[..., Any])
 
 EXPLAIN_HELP = (
-    "Split the mean latency into network, disk, CPU and timers, by following each request in the simulator. "
-    "Not for programs and real servers."
+    "Show how much of the mean latency is spent in the network, on disks, on CPUs and in timers. For this, trials are "
+    "simulated again, also those that ran on actors. It is refused for --bin and real servers."
 )
 DECIDE_HELP = (
     "Race the settings: add trials to those that are not ruled out, until the answer is decided or equal, or the "
@@ -59,19 +59,29 @@ class SectionedOption(click.Option):
 
 
 class SectionedCommand(click.Command):
-    """Help with one heading a section, in order of first use."""
+    """Help with one heading per section: those of ``first``, the rest in order of first use, and then Other."""
+
+    def __init__(self, *arguments: Any, first: Sequence[str] = (), **attributes: Any) -> None:
+        super().__init__(*arguments, **attributes)
+        self.first = first
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         """Write the sections."""
-        sections: dict[str, list[tuple[str, str]]] = {}
+        sections: dict[str, list[tuple[str, str]]] = {name: [] for name in self.first}
         options = [each for each in self.get_params(ctx) if isinstance(each, click.Option)]
         for each in sorted(options, key=lambda each: not isinstance(each, SectionedOption)):
             record = each.get_help_record(ctx)
             if record is not None:
                 sections.setdefault(each.section if isinstance(each, SectionedOption) else "Other", []).append(record)
-        for name, records in sections.items():
+        for name, records in sorted(sections.items(), key=lambda section: section[0] == "Other"):
             with formatter.section(name):
                 formatter.write_dl(records)
+
+    def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """Under a heading, so that it does not read as a part of the last section."""
+        if self.epilog:
+            with formatter.section("Details"):
+                formatter.write_text(self.epilog)
 
 
 class Finite(click.ParamType[float]):
@@ -147,9 +157,14 @@ def option(section: str, *names: str, **attributes: Any) -> Callable[[F], F]:
     return click.option(*names, cls=SectionedOption, section=section, **attributes)
 
 
-def verb(name: str, text: str) -> Callable[[Callable[..., Any]], click.Command]:
-    """A verb with sectioned help; ``\\b`` in its text keeps the lines of a paragraph."""
-    return click.command(name, cls=SectionedCommand, help=text)
+def verb(
+    name: str, text: str, *, first: Sequence[str] = (), details: str | None = None
+) -> Callable[[Callable[..., Any]], click.Command]:
+    """A verb with sectioned help; ``\\b`` in its text keeps the lines of a paragraph.
+
+    ``first`` names the sections that come first, and ``details`` follows the options.
+    """
+    return click.command(name, cls=SectionedCommand, help=text, first=first, epilog=details)
 
 
 _TUNING = (

@@ -17,7 +17,10 @@ HELP = (
     "too few for --machine-per-server.  "
     f"[default: {BUSY_S:g}, or {SMALL_S:g} if it is too small]"
 )
-NO_FLOOR_HELP = "Skip the floor. No live result is then marked as bounded by the harness."
+NO_FLOOR_HELP = (
+    "Do not measure the floor, which is the speed of the harness without a protocol. No live result is then marked as "
+    "bounded by the harness."
+)
 
 
 class Limits(NamedTuple):

@@ -9,8 +9,13 @@ import click
 
 from .. import limits, waiting
 from ..options import EXPLAIN_HELP, NUMBER, SIZE, SIZE_PER_SECOND, option, verb
+from . import short_help
 
 HELP = """Run one trial of PROTOCOL and check it.
+
+PROTOCOL is a protocol, a real system such as etcd, or a .py file. 'bench list' shows the protocols, their parameters
+and mutants, and 'bench systems' shows the real systems. A protocol is simulated, unless you give --runtime ray. Several
+names run one after the other, under the same load and faults, and end in one table.
 
 Latencies are one way, with a unit (2ms). A TIME takes one too (500ms, 2s), or is in seconds.
 
@@ -22,23 +27,11 @@ Examples:
       --param election_timeout_s=0.15..0.3 --seed 7 --json out.json
   bench run raft --rate 500 --nemesis crash,partition
   bench run raft --mutant vote-not-persisted
-
-Live nodes that share a process (--actor-nodes) crash and pause one by one, within it; the target host:n3, or any that
-includes all nodes of a process, kills or stops the process. With --restart ray, a fault's down time does not apply to
-killed processes: Ray starts them again at once, which takes a second or two. The supervisor keeps up to six spare
-processes, and one more for each node beyond ten, so it restarts a killed node on schedule.
-
-A --fault may also change the rate of an open loop, as in "surge by 4x at 2s for 3s" or "ramp from 0 at 0s for 2s".
-With 'every', a fault repeats: "crash leader at 1s for 500ms every 2s".
-
-A mutant without --seed is tried with one seed after the other (for some seconds) until a violation shows, under the
-full nemesis (--torture) unless other options shape the trial. Some mutants set parameters, which the run names and
---param overrides. A mutant without --fault gets the nemesis, unless --nemesis none is given.
-
-PROTOCOL may also be a .py file that declares a Family, the script of a scenario, as written by 'bench shrink' and
-'bench explore', or a real system (etcd, see 'bench list systems'), which runs as server processes; latency and
-faults of links reach its clients as they reach a protocol's. Several names run one after the other, under the same load
-and faults, and end in one table: bench run etcd pysyncobj raft.
+  bench run etcd pysyncobj raft
+"""
+DETAILS = """A .py file declares a protocol (a Family) or your own server, or is a scenario that 'bench shrink' or
+'bench explore' wrote. A real system runs as server processes. Latency and faults of links reach its clients as they
+reach those of a protocol.
 
 With --bin, the servers are your own program, in any language, which speaks Maelstrom's protocol on stdin and stdout.
 It needs no PROTOCOL, and runs beside those that are named: bench run raft etcd --bin ./node --workload lin-kv.
@@ -48,8 +41,40 @@ operations per second. The run writes only to a fresh prefix or schema, which it
 into the server; you may, by hand. Credentials come from the environment (REDISCLI_AUTH, PGPASSWORD, ETCDCTL_USER and
 others) or from --credentials, never from the URL: bench run redis --connect redis://127.0.0.1:6379.
 
-'bench list' shows the protocols, their parameters and mutants, and how faults are written.
+A mutant without --seed is tried with one seed after the other (for some seconds) until a violation shows, under the
+full nemesis (--torture) unless other options shape the trial. Some mutants set parameters, which the run names and
+--param overrides. A mutant without --fault gets the nemesis, unless --nemesis none is given.
+
+Live nodes that share a process (--actor-nodes) crash and pause one by one, within it; the target host:n3, or any that
+includes all nodes of a process, kills or stops the process. With --restart ray, a fault's down time does not apply to
+killed processes: Ray starts them again at once, which takes a second or two. The supervisor keeps up to six spare
+processes, and one more for each node beyond ten, so it restarts a killed node on schedule.
 """
+SHORT = short_help.ShortHelp(
+    examples={
+        "Simulate Raft under load, and crash its leader": (
+            'bench run raft --rate 200 --fault "crash leader at 2s for 1s"'
+        ),
+        "Run it on real processes, with 2 ms of delay each way": (
+            "bench run raft --runtime ray --latency 2ms --duration 3"
+        ),
+        "Compare two protocols under the same random faults": "bench run raft paxos --rate 200 --nemesis",
+        "Measure a real system ('bench systems' lists them)": "bench run etcd --rate 100 --duration 3",
+    },
+    options={
+        "--fault": short_help.FAULT,
+        "--nemesis": "Inject random faults, drawn from the seed.",
+        "--runtime": "Simulate (the default), or run real processes.",
+        "--nodes": "Number of servers.",
+        "--param": "Set a parameter. See 'bench list PROTOCOL'.",
+        "--rate": "Operations per second. Without it, a closed loop.",
+        "--duration": "Length of the load, such as 500ms or 10s.",
+        "--latency": "One-way delay of each message, such as 2ms.",
+        "--seed": "Seed of all random choices.",
+        "--explain": "Show where the mean latency is spent.",
+        "--json": "Write the result as JSON; - for standard output.",
+    },
+)
 TRIAL, LOAD, NETWORK, FAULTS, OUTPUT = "Trial", "Load", "Network", "Faults", "Output"
 PROGRAM = "Your own program"
 EXISTING = "A server that you already run"
@@ -58,7 +83,7 @@ DISTRIBUTION = (
 )
 
 
-@verb("run", HELP)
+@verb("run", HELP, first=(FAULTS,), details=DETAILS)
 @click.argument("protocol", required=False)
 @click.argument("others", nargs=-1)
 @option(
@@ -67,16 +92,22 @@ DISTRIBUTION = (
     default="sim",
     show_default=True,
     metavar="sim|ray",
-    help="Simulator (sim) or real processes (ray).",
+    help="Simulator (sim) or real processes (ray). Real systems and --bin are never simulated.",
 )
-@option(TRIAL, "--nodes", type=int, help="Servers.  [default: 3]")
+@option(TRIAL, "--nodes", type=int, help="Number of servers.  [default: 3; a real system has its own]")
 @option(TRIAL, "--seed", type=int, help="Seed of all random choices.  [default: 1]")
-@option(TRIAL, "--duration", metavar="TIME", help="Length of the load.  [default: 1 in sim, 5 with faults; 10 live]")
+@option(
+    TRIAL,
+    "--duration",
+    metavar="TIME",
+    help="Length of the load.  [default: 1s in the simulator, or 5s with faults; 10s on actors; 5s or more for a real "
+    "system; 2s or more in bench tune]",
+)
 @option(
     TRIAL,
     "--warmup",
     metavar="TIME",
-    help="Initial part of the load that is checked but not measured, except for an outage.  [default: 0]",
+    help="Initial part of the load that is checked but not measured. An outage in it still counts.  [default: 0]",
 )
 @option(
     TRIAL,
@@ -144,7 +175,8 @@ DISTRIBUTION = (
     LOAD,
     "--key-draw",
     metavar="NAME",
-    help="How zipfian and latest are drawn: plain, by a Zipf law over the keys, or ycsb, as YCSB does.  "
+    help="How the distributions zipfian and latest choose keys. plain follows a Zipf law over the keys. ycsb copies "
+    "YCSB's generator, in which the hottest key of zipfian gets a smaller share.  "
     "[default: plain; ycsb with --workload FILE]",
 )
 @option(
@@ -152,8 +184,8 @@ DISTRIBUTION = (
     "--insert-share",
     type=NUMBER,
     metavar="SHARE",
-    help="With --key-draw ycsb, the share of writes, from 0 to 1, that replace the oldest key, which then is the "
-    "latest.  [default: 0]",
+    help="Share of writes, from 0 to 1, that stand for YCSB's inserts. The number of keys is fixed, so an insert "
+    "overwrites the oldest key, which then counts as the newest. Needs --key-draw ycsb.  [default: 0]",
 )
 @option(
     LOAD,
@@ -214,16 +246,28 @@ DISTRIBUTION = (
     NETWORK, "--clock-drift-ppm", type=NUMBER, metavar="PPM", help="Clock rates are within +-PPM (sim).  [default: 0]"
 )
 @option(
-    FAULTS, "--fault", multiple=True, metavar="FAULT", help='A fault, such as "crash leader at 5s for 2s"; repeatable.'
+    FAULTS,
+    "--fault",
+    multiple=True,
+    metavar="FAULT",
+    help='A fault, such as "crash leader at 2s for 1s", or a change of --rate, such as "surge by 4x at 2s for 1s". '
+    "Add \"every 2s\" to repeat it, and give the option again for another fault. 'bench list faults' lists all "
+    "kinds, and docs/faults.md in the manual has an example of each.",
 )
-@option(FAULTS, "--faults", multiple=True, metavar="MODEL", help="A failure model: crash, omission, timing ...")
+@option(
+    FAULTS,
+    "--faults",
+    multiple=True,
+    metavar="MODEL",
+    help="A ready-made schedule of faults for a failure model, such as crash, omission or timing; repeatable.",
+)
 @option(
     FAULTS,
     "--nemesis",
     is_flag=False,
     flag_value="general",
     metavar="[KINDS]",
-    help="Seeded random faults, of these kinds (crash,partition) or the general set.",
+    help="Random faults, drawn from the seed. Name their kinds, as in crash,partition, or get a general mix.",
 )
 @option(FAULTS, "--nemesis-interval", metavar="TIME", help="Mean time between random faults.  [default: 0.5]")
 @option(FAULTS, "--nemesis-length", metavar="TIME", help="Mean length of a random fault.  [default: 0.4]")
@@ -240,7 +284,12 @@ DISTRIBUTION = (
 )
 @option(OUTPUT, "--json", "json_to", metavar="FILE", help="Write the result as JSON; - for standard output.")
 @option(OUTPUT, "--no-store", is_flag=True, help="Do not store the run under runs/.")
-@option(OUTPUT, "--dry-run", is_flag=True, help="Print the command lines of a server's file, and run nothing.")
+@option(
+    OUTPUT,
+    "--dry-run",
+    is_flag=True,
+    help="Only for a .py file that declares your own server: print the command line of each member, and run nothing.",
+)
 @option(OUTPUT, "--shrink", is_flag=True, help="Reduce a violation to a minimal script, stored with the run (sim).")
 @option(OUTPUT, "--explain", is_flag=True, help=EXPLAIN_HELP)
 @option(OUTPUT, "--quiet", is_flag=True, help="Print the verdict only.")
@@ -287,8 +336,8 @@ DISTRIBUTION = (
     "Cluster",
     "--link",
     metavar="tcp|ray|packets",
-    help="Transport between actors. With packets, the members of a real system run in a private network, which they "
-    "also get whenever a trial needs it.  [default: tcp]",
+    help="How messages travel between actors: over TCP streams, or as Ray calls. packets is for real systems: it puts "
+    "their members into a private network, even if the trial does not need one.  [default: tcp]",
 )
 @option(
     "Cluster",
@@ -322,6 +371,7 @@ DISTRIBUTION = (
     "machine.  "
     "[default: 1; rate=max adds more while they are the limit]",
 )
+@click.option("-h", is_flag=True, is_eager=True, expose_value=False, callback=SHORT.show, help=short_help.HELP)
 def command(
     others: tuple[str, ...],
     json_to: str | None,

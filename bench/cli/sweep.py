@@ -22,6 +22,8 @@ from ..options import (
     option,
     verb,
 )
+from . import short_help
+from .run import FAULTS, LOAD, NETWORK, TRIAL
 from .trial_options import OPTIONS, take, trial_options
 
 if TYPE_CHECKING:
@@ -29,13 +31,31 @@ if TYPE_CHECKING:
 
 HELP = """Sweep the parameters of a protocol on Ray actors, run a sweep script, or list the scripts.
 
-PROTOCOL is a protocol, a real system, or a file that declares a Family. Name several to compare them. Each KEY=V1,V2 is
-an axis: a parameter, nodes, or an option of the load or the network. 'bench sweep PROTOCOL --help' lists them. The
-options of 'bench run' apply to every trial. By default each cell gets 3 trials on actors. --seeds changes that number,
---runtime sim simulates instead, and --seeds together with --live does both.
+PROTOCOL is a protocol, a real system, or a .py file that declares either. Name several to compare them. Each KEY=V1,V2
+is an axis: a parameter, nodes, or an option of the load or the network. 'bench sweep PROTOCOL --help' lists them. Each
+combination of values is a cell, and by default gets 3 trials on actors. --seeds changes that number, --runtime sim
+simulates instead, and --seeds together with --live does both. The options of the trial, its faults, its load and its
+network are those of 'bench run', and apply to every cell.
 
---variant gives a label to a protocol with its own parameters, nodes or leader_region. These replace what --param and
-the options give to all trials. The label is a value of the axis protocol, in tables, plots and frames.
+SCRIPT is a file, or a name that 'bench sweep' lists. KEY=V1,V2 replaces the values of an axis of its grid. Of the
+options of 'bench run', a script takes only --fault.
+
+\b
+Examples:
+  bench sweep raft nodes=3,5 rate=100,400 --latency 2ms --duration 3
+  bench sweep raft paxos --rate 200 --fault "crash leader at 2s for 2s"
+  bench sweep raft --variant "plain: raft pre_vote=false check_quorum=false"
+  bench sweep raft delay=1ms,10ms --fault "slow-link leader by {delay} at 2s for 2s"
+  bench sweep raft paxos fault="none,crash leader at 1s"
+  bench sweep raft paxos nodes=3,5 rate=max --want "p99 <= 20ms"
+  bench sweep ring vnodes=1,16 --runtime sim --seeds 50
+  bench sweep
+  bench sweep election_timeout --help
+  bench sweep election_timeout nodes=3 --seeds 200 --no-live
+  bench sweep election_timeout --baseline runs/before
+"""
+DETAILS = """--variant gives a label to a protocol with its own parameters, nodes or leader_region. These replace
+what --param and the options give to all trials. The label is a value of the axis protocol, in tables, plots and frames.
 
 A placeholder in --fault, such as {delay}, is an axis too. It may stand for the fault's kind, target, size, time or
 length, and a column of times is stored in seconds, as delay_s. The axis fault= takes whole faults, or none, and --fault
@@ -55,32 +75,47 @@ capacity is a lower bound, and the answer says why.
 With --bin, your own program is swept. arg.NAME=V1,V2 replaces {NAME} in its --args, or else adds --NAME=V1, and
 env.NAME=V1,V2 sets an environment variable.
 
-SCRIPT is a file, or a name from the list. KEY=V1,V2 replaces the values of an axis of its grid. Of the options of
-'bench run' it takes --fault.
-
 A sweep that was interrupted resumes when --out names its folder. --out also takes a URI, such as s3://BUCKET/NAME.
-
-\b
-Examples:
-  bench sweep raft nodes=3,5 rate=100,400 --latency 2ms --duration 3
-  bench sweep raft paxos --rate 200 --fault "crash leader at 2s for 2s"
-  bench sweep raft --variant "plain: raft pre_vote=false check_quorum=false"
-  bench sweep raft delay=1ms,10ms --fault "slow-link leader by {delay} at 2s for 2s"
-  bench sweep raft paxos fault="none,crash leader at 1s"
-  bench sweep raft paxos nodes=3,5 rate=max --want "p99 <= 20ms"
-  bench sweep ring vnodes=1,16 --runtime sim --seeds 50
-  bench sweep
-  bench sweep election_timeout --help
-  bench sweep election_timeout nodes=3 --seeds 200 --no-live
-  bench sweep election_timeout --baseline runs/before
 """
+SHORT = short_help.ShortHelp(
+    examples={
+        "Measure each combination of nodes and rate on Ray actors": (
+            "bench sweep raft nodes=3,5 rate=100,400 --latency 2ms --duration 2"
+        ),
+        "Compare two protocols while their leader crashes": (
+            'bench sweep raft paxos --rate 200 --duration 3 \\\n    --fault "crash leader at 1s for 1s"'
+        ),
+        "Find the highest rate that each sustains, in the simulator": "bench sweep raft paxos rate=max --runtime sim",
+        "List what a sweep of raft can vary": "bench sweep raft --help",
+        "List the ready-made experiments": "bench sweep",
+    },
+    options={
+        "--fault": short_help.FAULT,
+        "--rate": "Operations per second. Without it, a closed loop.",
+        "--duration": "Length of each trial's load, such as 500ms or 10s.",
+        "--latency": "One-way delay of each message, such as 2ms.",
+        "--runtime": "Simulate, or run on Ray actors (the default).",
+        "--seeds": "Trials for each combination of values.",
+        "--want": "Choose a setting, as in 'p99 <= 50ms, then outage'.",
+        "--decide": "Add trials until one setting wins, or they are equal.",
+        "--address": "Use a running Ray cluster; auto finds it.",
+        "--out": "Store the trials here, or resume those that it holds.",
+        "--dry-run": "Print the plan and its estimated time; store nothing.",
+    },
+)
 
 
 @trial_options
-@verb("sweep", HELP)
+@verb("sweep", HELP, first=(FAULTS, "What", TRIAL, LOAD, NETWORK), details=DETAILS)
 @click.argument("script", required=False, metavar="[PROTOCOL...|SCRIPT]")
 @click.argument("overrides", nargs=-1, metavar="[KEY=V1,V2]...")
-@option("What", "--protocol", multiple=True, metavar="NAME", help="A protocol that has a sweep's name; repeatable.")
+@option(
+    "What",
+    "--protocol",
+    multiple=True,
+    metavar="NAME",
+    help="Sweep this protocol, even if a script has the same name; repeatable.",
+)
 @option(
     "What",
     "--variant",
@@ -171,7 +206,8 @@ Examples:
     help="Publish a variant as SWEEP-LABEL. For a protocol, give SECTION/NAME.  [default: none]",
 )
 @option("Output", "--plain", is_flag=True, help="Print plain lines instead of a live table.")
-@option("Other", "-h", "--help", "show_help", is_flag=True, help="Show this message, or the axes of what is swept.")
+@option("Other", "-h", "short_help", is_flag=True, help=f"{short_help.HELP} After a name, the same as --help.")
+@option("Other", "--help", "show_help", is_flag=True, help="Show this message, or the axes of what is swept.")
 def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int:
     """List, or hand over to the sweep."""
     from . import listing
@@ -186,6 +222,8 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
     if not names and not variants:
         if given["show_help"]:
             click.echo(click.get_current_context().get_help())
+        elif given["short_help"]:
+            click.echo(SHORT.text(click.get_current_context()))
         elif axes or of_trials:
             raise UsageError("name a protocol or a script to sweep, as in: bench sweep raft nodes=3,5")
         else:
@@ -201,7 +239,7 @@ def command(script: str | None, overrides: tuple[str, ...], **given: Any) -> int
     path = None if given["protocol"] or not names else script_of(names[0], others=names[1:], trial_options=beside)
     if path is not None and variants:
         raise UsageError(f"--variant does not apply to the sweep {names[0]}, whose script makes the trials")
-    if given["show_help"]:
+    if given["show_help"] or given["short_help"]:
         names = list(dict.fromkeys([*names, *(Variant.parse(each).protocol for each in variants)]))
         click.echo(_protocol_help(names) if path is None else _script_help(names[0], path))
         return 0

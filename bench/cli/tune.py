@@ -8,6 +8,8 @@ from typing import Any, TypeVar
 import click
 
 from ..options import joined_values, tune_options, verb
+from . import short_help
+from .run import FAULTS
 from .trial_options import take, trial_options
 
 F = TypeVar("F", bound=Callable[..., Any])
@@ -20,26 +22,8 @@ parameter that is itself a range, the lower end is searched. Trials run on Ray a
 but by default they last only 2 s, or until 1.5 s after the last --fault (5 s with --faults or --nemesis). --want names
 columns of a sweep, such as throughput, p99, outage, harm, stale_reads or needless_elections.
 
---across NAME=A,B names conditions that the setting must withstand: an option of the load or the network, a placeholder
-in --fault, fault itself, or a setting of a STUDY. Every candidate runs under all combinations and must keep its bounds
-in each. The worst case decides, and the answer names the condition that limits it.
-
-With --bin, your own program is tuned, by arg.NAME and env.NAME as in bench sweep.
-
-STUDY is a file, or a name from the list. NAME=VALUE changes one of its settings, such as the network; with --for,
-current= is what the system is set to now.
-
-In a live search, each candidate gets two trials, or up to four if they differ by over 10% or disagree about a
-constraint. The search bisects between the best candidate and the nearest better one that is ruled out, and finalists
-get five more trials.
-
-A bound such as 1/month is estimated from your file of stalls. If at least five stalls were long enough to cause the
-event, they are counted. Otherwise, with over ten stalls, the rate is extrapolated with a Pareto tail. If none was long
-enough in a time T, the answer also gives the 95% upper bound, 3/T.
-
-The best candidates and the defaults are measured again on seeds that the search has not seen. The answer is
-decided, equal or undecided, and --decide adds trials until it is one of the first two. A study resumes when --out names
-its folder.
+STUDY is a file, or a name that 'bench tune' lists. NAME=VALUE changes one of its settings, such as the network; with
+--for, current= is what the system is set to now.
 
 \b
 Examples:
@@ -57,16 +41,61 @@ Examples:
   bench tune tune_election --dry-run
   bench tune tune_election --for etcd stall=500ms current=1000ms/100ms
   bench tune tune_election --live 5 --out runs/lan
+"""
+DETAILS = """--across NAME=A,B names conditions that the setting must withstand: an option of the load or the
+network, a placeholder in --fault, fault itself, or a setting of a STUDY. Every candidate runs under all combinations
+and must keep its bounds in each. The worst case decides, and the answer names the condition that limits it.
+
+With --bin, your own program is tuned, by arg.NAME and env.NAME as in bench sweep.
+
+In a live search, each candidate gets two trials, or up to four if they differ by over 10% or disagree about a
+constraint. The search bisects between the best candidate and the nearest better one that is ruled out, and finalists
+get five more trials.
+
+A bound such as 1/month is estimated from your file of stalls. If at least five stalls were long enough to cause the
+event, they are counted. Otherwise, with over ten stalls, the rate is extrapolated with a Pareto tail. If none was long
+enough in a time T, the answer also gives the 95% upper bound, 3/T.
+
+The best candidates and the defaults are measured again on seeds that the search has not seen. The answer is
+decided, equal or undecided, and --decide adds trials until it is one of the first two. A study resumes when --out names
+its folder.
 
 The exit code is 1 if a trial violated safety, 3 if all were void, and 4 if every candidate is ruled out.
 """
+SHORT = short_help.ShortHelp(
+    examples={
+        "Search a range for the highest throughput, on Ray actors": (
+            "bench tune raft max_entries=1..256 --latency 2ms --want throughput"
+        ),
+        "Find the shortest outage that a stable leader allows, in the simulator": (
+            "bench tune raft election_timeout_s=50ms..1s --runtime sim --rate 200 \\\n"
+            '    --fault "crash leader at 1s for 1s" \\\n'
+            '    --want "no needless elections, then outage"'
+        ),
+        "List the ready-made studies": "bench tune",
+    },
+    options={
+        "--want": "Bounds, then the goal: 'p99 <= 50ms, then outage'.",
+        "--fault": short_help.FAULT,
+        "--across": "Try each candidate under these; the worst counts.",
+        "--rate": "Operations per second. Without it, a closed loop.",
+        "--latency": "One-way delay of each message, such as 2ms.",
+        "--runtime": "Simulate, or run on Ray actors (the default).",
+        "--candidates": "Number of settings to try.",
+        "--decide": "Add trials until one finalist wins, or they are equal.",
+        "--address": "Use a running Ray cluster; auto finds it.",
+        "--out": "Store the study here, or resume the one that it holds.",
+        "--dry-run": "Print what would be tried, and run nothing.",
+    },
+)
 
 
 @trial_options
-@verb("tune", HELP)
+@verb("tune", HELP, first=("What", FAULTS), details=DETAILS)
 @click.argument("study", required=False, metavar="[STUDY | PROTOCOL...]")
 @click.argument("settings", nargs=-1, metavar="[NAME=VALUES]...")
 @tune_options
+@click.option("-h", is_flag=True, is_eager=True, expose_value=False, callback=SHORT.show, help=short_help.HELP)
 def command(study: str | None, settings: tuple[str, ...], **given: Any) -> int:
     """List, or hand over to the study."""
     from . import listing
