@@ -1,9 +1,7 @@
 """Faults as data: what goes wrong, to whom, when and for how long. Times are ns from the start of the load.
 
-A *target* is a node's name, ``leader`` / ``follower`` (read from ``inspect`` when the fault fires), ``random``,
-``minority``, ``majority``, ``servers``, ``clients``, ``client`` (one at random), ``zone:NAME``, or ``host:SERVER``:
-all nodes of the process that this server (by name, or ``leader``, ``follower``, ``random``) shares. ``follower1``,
-``follower2`` and so on are different servers that do not lead at their first use, and stay the same for the trial.
+A *target* is a word such as ``n2``, ``leader`` or ``zone:tokyo``. The manual's page ``docs/faults.md`` lists them, and
+gives the notation that ``--fault`` takes for each of these classes.
 
 A live node may share its process with others. A fault that hits all nodes of a process hits the process: SIGKILL,
 SIGSTOP. One that hits some of them is *logical*: the process goes on, and for these nodes it behaves as if theirs had
