@@ -83,7 +83,7 @@ SHORT = short_help.ShortHelp(
             "bench sweep raft nodes=3,5 rate=100,400 --latency 2ms --duration 2"
         ),
         "Compare two protocols while their leader crashes": (
-            'bench sweep raft paxos --rate 200 --duration 3 \\\n    --fault "crash leader at 1s for 1s"'
+            'bench sweep raft paxos --rate 200 --fault "crash leader at 1s for 1s"'
         ),
         "Find the highest rate that each sustains, in the simulator": "bench sweep raft paxos rate=max --runtime sim",
         "List what a sweep of raft can vary": "bench sweep raft --help",
@@ -92,15 +92,12 @@ SHORT = short_help.ShortHelp(
     options={
         "--fault": short_help.FAULT,
         "--rate": "Operations per second. Without it, a closed loop.",
-        "--duration": "Length of each trial's load, such as 500ms or 10s.",
         "--latency": "One-way delay of each message, such as 2ms.",
         "--runtime": "Simulate, or run on Ray actors (the default).",
         "--seeds": "Trials for each combination of values.",
         "--want": "Choose a setting, as in 'p99 <= 50ms, then outage'.",
         "--decide": "Add trials until one setting wins, or they are equal.",
         "--address": "Use a running Ray cluster; auto finds it.",
-        "--out": "Store the trials here, or resume those that it holds.",
-        "--dry-run": "Print the plan and its estimated time; store nothing.",
     },
 )
 

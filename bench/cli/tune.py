@@ -84,8 +84,6 @@ SHORT = short_help.ShortHelp(
         "--candidates": "Number of settings to try.",
         "--decide": "Add trials until one finalist wins, or they are equal.",
         "--address": "Use a running Ray cluster; auto finds it.",
-        "--out": "Store the study here, or resume the one that it holds.",
-        "--dry-run": "Print what would be tried, and run nothing.",
     },
 )
 

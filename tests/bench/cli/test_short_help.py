@@ -22,7 +22,7 @@ def screen(bench, *words):
 @pytest.mark.parametrize("verb", SHORT)
 def test_it_fits_one_screen_and_begins_with_examples(bench, verb):
     lines = screen(bench, verb, "-h").splitlines()
-    assert len(lines) <= 32
+    assert len(lines) <= 24
     assert max(map(len, lines)) <= 80
     assert lines[0].startswith("Usage: ")
     assert lines[1:3] == ["", "Examples:"]
