@@ -70,9 +70,7 @@ SHORT = short_help.ShortHelp(
         "--rate": "Operations per second. Without it, a closed loop.",
         "--duration": "Length of the load, such as 500ms or 10s.",
         "--latency": "One-way delay of each message, such as 2ms.",
-        "--seed": "Seed of all random choices.",
         "--explain": "Show where the mean latency is spent.",
-        "--json": "Write the result as JSON; - for standard output.",
     },
 )
 TRIAL, LOAD, NETWORK, FAULTS, OUTPUT = "Trial", "Load", "Network", "Faults", "Output"

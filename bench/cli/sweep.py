@@ -87,11 +87,11 @@ SHORT = short_help.ShortHelp(
         ),
         "Find the highest rate that each sustains, in the simulator": "bench sweep raft paxos rate=max --runtime sim",
         "List what a sweep of raft can vary": "bench sweep raft --help",
-        "List the ready-made experiments": "bench sweep",
     },
     options={
         "--fault": short_help.FAULT,
         "--rate": "Operations per second. Without it, a closed loop.",
+        "--duration": "Length of each trial's load, such as 500ms or 10s.",
         "--latency": "One-way delay of each message, such as 2ms.",
         "--runtime": "Simulate, or run on Ray actors (the default).",
         "--seeds": "Trials for each combination of values.",
