@@ -127,9 +127,19 @@ def _back_to_normal(
     recovered = np.flatnonzero(~bad[under_faults[-1] :])
     if not len(recovered):
         return load_end - first, True
-    affected = rows[: under_faults[-1] + recovered[0]]
+    good = under_faults[-1] + recovered[0]
+    affected = rows[: good + _slow_beginning(history, rows[good : good + FEWEST], TOLERANCE * normal_latency)]
     ended = history.completed[affected]
     return max(0, int(np.where(ended < NEVER, ended, history.intended[affected]).max()) - first), False
+
+
+def _slow_beginning(history: History, run: NDArray[np.intp], limit: float) -> int:
+    """How many operations at the start of a good run were still slow, which the fast ones after them hide in its mean.
+
+    They end where their summed excess over the limit is largest, so a fast read among slow writes does not end them.
+    """
+    excess = np.where(history.outcome[run] == OK, history.completed[run] - history.intended[run] - limit, 0)
+    return int(np.append(0, np.cumsum(excess)).argmax())
 
 
 def _in_order(history: History, chosen: NDArray[np.bool_]) -> NDArray[np.intp]:

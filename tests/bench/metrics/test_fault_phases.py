@@ -70,5 +70,13 @@ def test_service_is_back_after_the_failover_while_the_leader_is_still_down() -> 
     assert result.fault_phases.back_to_normal_s == pytest.approx(result.unavailable_s, abs=0.1)
 
 
+def test_service_is_not_back_while_every_request_is_still_slow() -> None:
+    """A write takes 22 ms, and 42 ms under the fault: half of a run of 20 may be slow within 1.5 times its mean."""
+    load = {"clients": 1, "write_share": 1, "latency": "1ms", "client_latency": "10ms", "duration": 3, "warmup": 0}
+    phases = bench.run_trial("raft", fault="slow-disk servers by 20ms at 1s for 1s", **load).result.fault_phases
+    assert phases is not None
+    assert phases.back_to_normal_s == pytest.approx(1, abs=0.043)
+
+
 def test_a_trial_without_scheduled_faults_has_no_phases() -> None:
     assert bench.run_trial("raft", duration=0.5, warmup=0, rate=100).row()["before_p50_s"] is None
