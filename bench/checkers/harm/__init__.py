@@ -11,6 +11,7 @@ Counts are lower bounds, by these rules:
   write.
 - If a balance or a counter is wrong at the end, ``lost_writes`` is the smallest number of updates that explains the
   difference. Stale and partial reads cannot be distinguished from that loss, and are not counted.
+- A transfer keeps the total even if its outcome is unknown, so a bank whose final total is wrong has lost updates.
 - An add to a set counts as lost if it began after every remove of the element had ended, and the element is missing.
 - A remove from a set counts as undone if it began after every add had ended and the element is still there. A correct
   add-wins set can do this too.

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from protocols.requests.transactions import opening
 
-from ...history.history import OK
+from ...history.history import FAIL, OK
 from ...history.operations import Operation
 from ..transactions.shop import Unexplained, changes_by_account, unexplained
 from . import Harm, Harms, counted
@@ -41,6 +41,24 @@ def lost(history: Sequence[Operation], wrong: Sequence[Unexplained], final: int)
     return Harm(min(least, max(of, 1)), max(of, 1), example, at_least=True)
 
 
+def _lost_from_total(history: Sequence[Operation], final: int, of: int) -> Harm:
+    """The transfers that the total of a bank's final read lacks one side of, if the largest ones were lost.
+
+    A transfer keeps the total whether or not it happened, so those of unknown outcome hide nothing here.
+    """
+    read = history[final]
+    changes = [each for each in history if each.function in CHANGES and each.outcome != FAIL]
+    under_way = any(each.outcome == OK and each.completed >= read.invoked for each in changes)
+    if not changes or under_way or any(each.function != "transfer" for each in changes):
+        return Harm(0, of)
+    began, ended = sum(opening(account) for account, _ in read.result), sum(balance for _, balance in read.result)
+    if not (distance := abs(ended - began)):
+        return Harm(0, of)
+    least = -(-distance // (max(each.argument[2] for each in changes) or distance))
+    example = f"the accounts end with a total of {ended:,} instead of {began:,}"
+    return Harm(min(least, max(of, 1)), max(of, 1), example, at_least=True)
+
+
 def reads_of(history: Sequence[Operation]) -> list[int]:
     """The rows of the reads that were answered, in the order in which they began."""
     rows = (row for row, each in enumerate(history) if each.function == "read" and each.outcome == OK)
@@ -55,7 +73,9 @@ def count(run: Evidence) -> Harms:
     wrong = unexplained(history)
     harm: Harms = {}
     if run.after_healing[reads[-1]]:
-        harm["lost_writes"] = lost(history, wrong, reads[-1])
+        by_account = lost(history, wrong, reads[-1])
+        by_total = _lost_from_total(history, reads[-1], by_account.of)
+        harm["lost_writes"] = max(by_account, by_total, key=lambda each: each.count)
         if harm["lost_writes"].count:
             return harm
     by_row: defaultdict[int, list[Unexplained]] = defaultdict(list)

@@ -163,6 +163,16 @@ def test_a_bank_that_keeps_its_total_can_lose_a_transfer() -> None:
     assert found == {"lost_writes": (0, 2), "partial_reads": (1, 3), "stale_reads": (1, 3)}
 
 
+def test_transfers_of_unknown_outcome_do_not_explain_a_wrong_final_total() -> None:
+    def ending(one: int, other: int) -> dict[str, tuple[int, int]]:
+        moved: list[Row] = [(at, "transfer", None, ("a0", "a1", 10), True if at < 4 else MISSING) for at in range(8)]
+        return harm("transactions", [*moved, (110, "read", None, ("a0", "a1"), (("a0", one), ("a1", other)))])
+
+    assert ending(40, 160)["lost_writes"] == (0, 4)
+    assert ending(60, 180) == {"lost_writes": (4, 4)}
+    assert ending(40, 140) == {"lost_writes": (2, 4)}
+
+
 def test_a_record_that_the_final_scan_lacks() -> None:
     rows: list[Row] = [(0, "put", 0, 5, None), (5, "put", 1, 6, None), (110, "scan", None, (0, 1), ((0, 5),))]
     assert harm("query", rows) == {"lost_writes": (1, 2), "stale_reads": (1, 1)}
