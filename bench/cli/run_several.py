@@ -12,7 +12,6 @@ from ..errors import UsageError, worst_exit
 from ..execution.preloads import announcement
 from ..explanation import check_explainable
 from ..metrics.longest_outage import outages_text
-from ..metrics.waits import writes_back
 from ..report import sharing
 from ..report.schedule import remarks
 from ..report.setup import differing_loads, placements
@@ -29,7 +28,7 @@ from .store import check_runs, keep
 from .summary import closing_line, console, duration, number
 from .systems import DURATION, for_system, is_system, random_faults
 
-COLUMNS = ("", "operations/s", "p50", "p99", "unavailable", "writes again", "verdict")
+COLUMNS = ("", "operations/s", "p50", "p99", "unavailable", "longest wait for a write", "verdict")
 UNLIMITED = 1000
 """A width at which each row stays on one line, with its whole verdict."""
 
@@ -76,7 +75,7 @@ def run_beside(
         check_explainable(wanted)
     if output.store:
         check_runs()
-    results: list[tuple[Result, float | None]] = []
+    results: list[Result] = []
     for trial in wanted:
         if not output.quiet and (text := announcement([trial])):
             console(to_stderr=True).print(f"note: {trial.protocol}: {text}", soft_wrap=True, highlight=False)
@@ -90,21 +89,21 @@ def run_beside(
             )
         if output.store:
             result, _ = keep(result, record.history, None, record)
-        results.append((result, writes_back(record.history, result.faults, trial.duration)))
+        results.append(result)
     out, table = console(), Text(_table(results).text(UNLIMITED))
-    for result, _ in results:
+    for result in results:
         verdict = closing_line(result, short=True)
         table.highlight_regex(rf"(?m)(?<= ){re.escape(verdict.plain)}$", verdict.style)
     out.print(table, soft_wrap=True)
     if any(map(is_program, names)):
         out.print(programs.ALIKE)
     said = (*placements(wanted), *input_notes(given), *differing_loads(wanted))
-    said += tuple(sharing.cautions([(subject(result.spec), [result]) for result, _ in results]))
-    for sentence in (*said, *remarks([result for result, _ in results])):
+    said += tuple(sharing.cautions([(subject(result.spec), [result]) for result in results]))
+    for sentence in (*said, *remarks(results)):
         out.print(sentence, markup=False, soft_wrap=True)
-    if any(result.latency_s.p99 is None for result, _ in results):
+    if any(result.latency_s.p99 is None for result in results):
         out.print("A dash stands for a percentile that too many failed requests leave unknown.")
-    for result, _ in results:
+    for result in results:
         if longer := outages_text(result, duration):
             out.print(f"{subject(result.spec)}: longest outage of one client: {longer}", markup=False)
         for warning in result.warnings:
@@ -114,22 +113,23 @@ def run_beside(
         if result.harmful and result.verdict != "invalid":
             out.print(f"{subject(result.spec)}: {closing_line(result).plain}", markup=False)
     if output.explain:
-        print_explanation([result for result, _ in results], output)
-    return worst_exit([result.exit_code(output.fail_on_harm) for result, _ in results])
+        print_explanation(results, output)
+    return worst_exit([result.exit_code(output.fail_on_harm) for result in results])
 
 
-def _table(results: Sequence[tuple[Result, float | None]]) -> Table:
-    """A row each; ``writes again``: from the first fault to the end of the outage of writes that followed it."""
+def _table(results: Sequence[Result]) -> Table:
+    """A row each."""
     table = Table([Column(name) for name in COLUMNS])
-    for result, back in results:
+    for result in results:
         outage = duration(result.unavailable_s) + (" or more" if result.unavailable_censored else "")
+        writes = result.write_outage
         texts = (
             subject(result.spec),
             number(result.throughput_ops_s),
             duration(result.latency_s.p50),
             duration(result.latency_s.p99),
             outage,
-            duration(back) if result.faults else "",
+            duration(writes.length_s) + " or more" * writes.censored if writes and result.faults else "",
             closing_line(result, short=True).plain,
         )
         table.rows.append([Cell(text) for text in texts])

@@ -393,3 +393,11 @@ def test_several_run_side_by_side_and_end_in_one_table(bench):
     assert done.exit_code == 0, done.stderr
     assert [line.split()[0] for line in done.stdout.splitlines()[1:]] == ["raft", "paxos"]
     assert "named twice" in bench("run", "raft", "raft").stderr
+
+
+def test_the_time_in_which_no_write_is_due_is_no_wait(bench):
+    """A request is due every 200 ms, and takes four to six hops of 1 ms."""
+    load = ("--rate", "5", "--arrival", "constant", "--write-share", "1", "--clients", "1", "--latency", "1ms")
+    done = bench("run", "raft", "paxos", *load, "--duration", "5", "--fault", "pause follower at 450ms for 10ms")
+    waits = [line.split()[-2] for line in done.stdout.splitlines() if line.endswith("VALID")]
+    assert [float(each.removesuffix("ms")) for each in waits] == pytest.approx([6, 6], abs=2)
