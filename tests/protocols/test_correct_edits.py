@@ -14,7 +14,7 @@ SEEDS = range(1, 11)
 # protocol-what it does: function, present text, edited text
 EDITS = {
     "raft-acknowledges twice": (
-        "consensus.raft.replication:Replication.append_entries",
+        "consensus.raft.replication:Replication._accept",
         "ctx.send(source, Appended(self.term, True, prev, match, 0, message.round))",
         "ctx.broadcast(Appended(self.term, True, prev, match, 0, message.round), [source, source])",
     ),
@@ -149,7 +149,7 @@ EDITS = {
 # These differ from the present code only in rare schedules: function, present text, edited text, a seed that has one
 RARE_EDITS = {
     "raft-learns of commits from the leader of an earlier term": (
-        "consensus.raft.replication:Replication.append_entries",
+        "consensus.raft.replication:Replication._accept",
         "if message.term < self.term:",
         """if message.term < self.term:
             at, log = message.prev_index, self.log
@@ -158,7 +158,7 @@ RARE_EDITS = {
         4,
     ),
     "raft-keeps up with the term after it has lost its disk": (
-        "consensus.raft.replication:Replication.append_entries",
+        "consensus.raft.replication:Replication._accept",
         "if self.role == AMNESIAC:",
         """if self.role == AMNESIAC:
             self.term = max(self.term, message.term)

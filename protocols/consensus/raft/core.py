@@ -12,6 +12,7 @@ from ...statemachine import Command, Result
 from .config import RaftConfig
 from .log import Log
 from .messages import (
+    AppendEntries,
     ClientRequest,
     Deposed,
     Done,
@@ -112,7 +113,8 @@ class Core(Node):
 
     # CPython reads attributes and finds methods more slowly on an object that has more than 29 in its dictionary.
     __slots__ = (
-        "applied", "commit", "heard_at", "leader", "log", "progress", "role", "snapshot", "taken", "term", "votes",
+        "ahead", "applied", "commit", "heard_at", "leader", "log", "progress", "role", "snapshot", "taken", "term",
+        "votes",
     )  # fmt: skip
 
     config: RaftConfig
@@ -148,6 +150,7 @@ class Core(Node):
         self.round = 0
         self.rounds: dict[str, int] = {}  # server -> latest round that it has answered; ours among them
         self.term_committed = False
+        self.ahead: dict[int, AppendEntries] = {}  # messages that came before their predecessors, by ``prev_index``
         self.incoming: InstallSnapshot | None = None  # the last piece that arrived
         self.pieces: list[bytes] = []
         self.gathered = 0  # their bytes, while there are any

@@ -154,6 +154,18 @@ class Replication(Core):
 
     @on(AppendEntries)
     def append_entries(self, ctx: Context, source: str, message: AppendEntries) -> None:
+        """Take these entries, and then those that had overtaken them (section 10.2.2).
+
+        A held message is treated as if it arrived only now, which the network might have arranged too.
+        """
+        before = self.log.last
+        self._accept(ctx, source, message)
+        while self.ahead and before < self.log.last and (prev := min(self.ahead)) <= self.log.last:
+            held = self.ahead.pop(prev)
+            if held.term == self.term and prev + len(held.entries) > self.log.last:
+                self._accept(ctx, source, held)
+
+    def _accept(self, ctx: Context, source: str, message: AppendEntries) -> None:
         """Accept only from the leader of the current term, and only where the logs agree just before (figure 2)."""
         if self.role == AMNESIAC:
             return
@@ -163,6 +175,9 @@ class Replication(Core):
         self._heard(ctx, source, message.term)
         log, prev, entries = self.log, message.prev_index, message.entries
         if prev > log.last:
+            # What is missing may be late or lost. Holding serves the one case and refusing the other, so we do both.
+            if entries and prev <= log.last + self.config.max_in_flight:
+                self.ahead[prev] = message
             ctx.send(source, Appended(self.term, False, prev, log.last + 1, 0, message.round, not entries))
             return
         if prev >= log.base and log.term(prev) != message.prev_term:

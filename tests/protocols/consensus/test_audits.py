@@ -78,12 +78,12 @@ OFTEN = {"checkpoint_interval": 1, "window": 2, "nodes": 4}
 # audit, function, right, wrong, faults and parameters
 MISTAKES: list[tuple[str, str, str, str, dict[str, Any]]] = [
     ("log_is_persisted", "raft.replication:Replication._store", 'ctx.append("log", fresh)', "pass", {}),
-    ("stays_silent", "raft.replication:Replication.append_entries", "self.role == AMNESIAC", "False", LOST),
-    ("stale_messages_ignored", "raft.replication:Replication.append_entries", "message.term < self.term", "False",
+    ("stays_silent", "raft.replication:Replication._accept", "self.role == AMNESIAC", "False", LOST),
+    ("stale_messages_ignored", "raft.replication:Replication._accept", "message.term < self.term", "False",
      RAFT | {"faults": ("stall leader at 100ms for 100ms",)}),
     ("votes_are_safe", "raft.election:Elections.request_vote", "self.voted_for = source", "pass", {}),
     ("quorum_reached", "raft.quorum:majority", "n // 2 + 1", "n // 2", {"nodes": 5}),
-    ("acknowledgements_match", "raft.replication:Replication.append_entries", "True, prev, match,",
+    ("acknowledgements_match", "raft.replication:Replication._accept", "True, prev, match,",
      "True, prev, match + 1,", {}),
     ("commits_are_final", "raft.core:Core._observe", "self._save(ctx)", "self._save(ctx); self.commit = 0",
      RAFT | FAILOVER),

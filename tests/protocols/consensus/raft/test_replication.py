@@ -133,6 +133,25 @@ def test_an_idle_leader_sends_empty_heartbeats() -> None:
 # --- section 5.3: the follower ---------------------------------------------------------------------------------------
 
 
+def test_entries_that_overtook_others_are_taken_once_those_arrive() -> None:
+    """10.2.2: else each overtaking would cost all entries behind it a round trip."""
+    rig = follower(1)
+    for prev in (3, 2):
+        (refusal,) = rig.receive("n2", AppendEntries(1, prev, 1, (entry(1, prev + 1),), 0, 1))
+        assert not refusal[1].success
+    answers = rig.receive("n2", AppendEntries(1, 1, 1, (entry(1, 2),), 0, 1))
+    assert [(each.success, each.match) for _, each in answers] == [(True, 2), (True, 3), (True, 4)]
+    assert tuple(rig.node.log.entries) == entries(1, 1, 1, 1)
+
+
+def test_held_entries_of_an_earlier_leader_are_dropped() -> None:
+    rig = follower(1)
+    rig.receive("n2", AppendEntries(1, 2, 1, (entry(1, 3),), 0, 1))
+    answers = rig.receive("n3", AppendEntries(2, 1, 1, (entry(1, 2),), 0, 1))
+    assert answers == [("n3", Appended(2, True, 1, 2, 0, 1))]
+    assert terms(rig) == [1, 1] and not rig.node.ahead
+
+
 def test_entries_are_appended_where_the_logs_agree_and_acknowledged_when_durable() -> None:
     rig = follower(1, 1, syncs=False)
     assert rig.receive("n2", AppendEntries(2, 2, 1, (entry(2),), 0, 8)) == []
