@@ -55,7 +55,7 @@ OPTIONS: dict[str, dict[str, Any]] = {
 """Each option that shapes a trial, with a value and with the options that it needs."""
 OF_THE_COMMAND = {
     "protocol", "others", "json_to", "no_store", "shrink", "quiet", "fail_on_harm", "baseline", "tolerate", "force",
-    "dry_run", "explain",
+    "dry_run", "explain", "h",
     "connect", "allow_remote", "credentials", "address", "wait", "no_floor",
 }  # fmt: skip
 """The options that say where a trial runs and what becomes of its result. They apply or are refused."""
