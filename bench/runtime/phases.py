@@ -28,6 +28,8 @@ PROBES = 2
 """The number of consecutive operations that each client must complete in the liveness phase."""
 CALM = 1_000_000_000
 """Nanoseconds between healing the faults and the partition that the liveness phase injects."""
+POLL = 50_000_000
+"""Nanoseconds between two counts of the requests that are still under way at the end of a trial."""
 MOVED = ("membership", "lose-disk")
 """Faults after which a majority of the servers may no longer be a quorum of the members that hold the data."""
 HOPS = 4
@@ -54,6 +56,9 @@ class Ground(Reader, Protocol):
 
     def unserved(self) -> int:
         """Probe the clients, and return how many did not complete :data:`PROBES` operations within the limit."""
+
+    def under_way(self) -> int:
+        """Return how many requests have not ended yet."""
 
     def marked(self, name: str) -> bool:
         """Return whether a server has recorded this mark. It is called only with the family's backpressure mark."""
@@ -111,9 +116,24 @@ def liveness(ground: Ground, trial: Trial, family: Family, server_config: Any) -
         return failure(late, "every node was up and connected")
     if not comes_first(trial, family):
         read_back(ground, trial, family)
+    _await_answers(ground, allowed, last_rest(trial, 0))
     if family.opinions is not None and not ground.stopped:
         ground.settle_opinions()
     return ""
+
+
+def _await_answers(ground: Ground, allowed: int, patience: int) -> None:
+    """Follow the last requests of the load to their answers, which the probes may have overtaken.
+
+    A client without a timeout never ends a request that was lost, so this stops once none has ended for ``patience``.
+    """
+    left, silent = ground.under_way(), 0
+    for _ in range(allowed // POLL):
+        if not left or silent >= patience or ground.stopped:
+            return
+        ground.rest(POLL)
+        before, left = left, ground.under_way()
+        silent = 0 if left < before else silent + POLL
 
 
 def liveness_verdict(trial: Trial, dead: str) -> Verdict:

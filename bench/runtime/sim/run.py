@@ -407,6 +407,10 @@ class Simulation:
         """Probe the clients, and return how many did not complete ``PROBES`` operations within the limit."""
         return self._probe(self.world.now + self.timing.liveness, None)
 
+    def under_way(self) -> int:
+        """Return how many requests have not ended yet."""
+        return self.load.open_count
+
     def read_back(self, order: Order) -> Seen:
         """Have the clients read everything that was written."""
         if (final := final_read(self.load, order.copies)) is None:

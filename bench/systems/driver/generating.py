@@ -81,6 +81,10 @@ class Generating:
         """See :class:`Generator`, here and below."""
         return await self.generator.probe(limit)
 
+    async def under_way(self) -> int:
+        """How many requests have not ended yet."""
+        return self.generator.load.open_count
+
     async def read_back(self, order: Order) -> Seen:
         """Read what these clients have written."""
         return await self.generator.read_back(order)

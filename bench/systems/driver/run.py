@@ -421,6 +421,10 @@ class SystemRun:
         calm = not self.trial.network.loss  # it stays after the heal, and may make members suspect each other anew
         self.quiet.append((since, self.now(), calm and (not self.fired or needed <= allowed)))
 
+    def under_way(self) -> int:
+        """How many requests have not ended yet."""
+        return self.generator.load.open_count + int(sum(self._wait(self._of_others("under_way"))))
+
     def unserved(self) -> int:
         """How many clients did not complete some operations, each after the other, within the time granted."""
         return sum(map(len, self._of_all("probe", self.allowed, self.allowed)))

@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+import bench
 from bench.faults.spec import Nemesis, Partition
 from bench.runtime.phases import liveness, owes_service_apart
 from bench.trial import Trial
@@ -37,6 +38,9 @@ class Ground:
 
     def unserved(self) -> int:
         return 3 if self.parted else 0
+
+    def under_way(self) -> int:
+        return 0
 
     def read_back(self, order: object) -> str:
         assert not self.parted
@@ -70,3 +74,34 @@ def test_the_trial_and_the_protocol_have_a_say() -> None:
     assert not owes(split=False, nemesis=Nemesis())
     assert not owes(nodes=2, nemesis=Nemesis())
     assert not owes_service_apart(TRIAL, RAFT, RAFT.server_config(pre_vote=False), ())
+
+
+def test_the_last_requests_are_followed_to_their_answers() -> None:
+    """Those that went to n3 are still on their way when every probe has been answered."""
+    run = bench.run_trial(
+        "leaderless",
+        param={"read_level": "ONE", "write_level": "ONE"},
+        rate=200,
+        keys=2,
+        write_share=0.1,
+        latency="2ms",
+        clients=3,
+        duration=1,
+        fault="slow-link n3 by 80ms at 0s for 1s",
+    )
+    assert (run.row()["info"], run.row()["fail"]) == (0, 0)
+
+
+def test_a_request_that_never_ends_is_awaited_for_a_second() -> None:
+    class Stuck(Ground):
+        rested = 0
+
+        def under_way(self) -> int:
+            return 1
+
+        def rest(self, length: int) -> None:
+            self.rested += length
+
+    ground = Stuck()
+    assert liveness(ground, Trial(protocol="raft"), RAFT, CONFIG) == ""
+    assert ground.rested == 1_000_000_000

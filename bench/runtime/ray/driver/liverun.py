@@ -287,6 +287,11 @@ class LiveRun:
         limit = self.timing.liveness
         return sum(map(len, self._ask_clients("probe", limit, limit, f"to complete {PROBES} operations a client")))
 
+    def under_way(self) -> int:
+        """Return how many requests have not ended yet."""
+        counts = answers(self.supervisor.ask_generators("under_way"), ANSWER_S, "how many requests are under way")
+        return int(sum(counts.values()))
+
     def read_back(self, order: Order) -> Seen:
         """Have the clients of every generator read what they have written."""
         seen = set(self._ask_clients("read_back", order, 2 * order.limit, "to read what was written", ANSWER_S))

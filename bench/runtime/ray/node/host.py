@@ -337,6 +337,11 @@ class Host:
         assert self.stage.generator is not None
         return await self.stage.generator.probe(limit)
 
+    async def under_way(self) -> int:
+        """How many of this generator's requests have not ended yet."""
+        assert self.stage.generator is not None
+        return self.stage.generator.load.open_count
+
     async def read_back(self, order: Order) -> Seen:
         """Run a final read."""
         assert self.stage.generator is not None
