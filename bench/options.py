@@ -164,7 +164,8 @@ def verb(
 
     ``first`` names the sections that come first, and ``details`` follows the options.
     """
-    return click.command(name, cls=SectionedCommand, help=text, first=first, epilog=details)
+    settings = {"help_option_names": ["-h", "--help"]}
+    return click.command(name, cls=SectionedCommand, help=text, first=first, epilog=details, context_settings=settings)
 
 
 _TUNING = (

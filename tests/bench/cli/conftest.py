@@ -2,7 +2,7 @@ import pytest
 from click.testing import CliRunner
 
 from bench.checkers.verdict import Verdict
-from bench.cli import execute, hunt, main, violation
+from bench.cli import execute, hunt, main, run_several, violation
 from bench.execution.pools import Here
 from bench.history import HistoryBuilder
 from bench.trial import Latency, Messages, Operations, Recovery, Result
@@ -78,7 +78,7 @@ class Runs:
 @pytest.fixture
 def runs(monkeypatch):
     fake = Runs()
-    for module in (execute, violation):
+    for module in (execute, run_several, violation):
         monkeypatch.setattr(module, "run_trial", fake)
     monkeypatch.setattr("bench.run.run_trial", fake)
     # a hunt runs its trials elsewhere; here, in this process
