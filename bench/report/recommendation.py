@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import math
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 from itertools import islice, pairwise
 
 from ..metrics.longest_outage import had_fault
+from ..metrics.troubles import NO_REASON, OTHER_REASONS
 from ..results.figure import LATENCIES
 from ..results.grid import axis_title, listed, show
 from ..stats.contest import DECIDED, EQUAL, UNDECIDED
@@ -15,7 +17,7 @@ from ..stats.significance import FEWEST
 from ..summary import Decision, Group, Measure, Summary
 from ..summary.cells import point_text, split_by
 from ..summary.choice import Cause, sample_of
-from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, measure
+from ..summary.metrics import LONGEST_OUTAGE, OUTAGE, THROUGHPUT, UNSERVED, measure
 from ..summary.outcomes import outcomes_of
 from ..trial.capacity import CAPACITY
 from ..units import plural
@@ -307,9 +309,19 @@ def _caveats(decisions: Sequence[Decision], summary: Summary) -> list[str]:
     harmed = [(each.winner, each.unavoidable) for each in decisions if each.winner and each.unavoidable]
     who = "The chosen setting" if which == "chosen" else "Even the leading setting"
     said = [f"{who} {what_it_did(group, names, summary)}." for group, names in harmed[:1]]
+    said += [text for group, names in harmed[:1] if UNSERVED in names for text in _why_unserved(group)]
     if unmeasured := [*dict.fromkeys(axis_title(name) for each in decisions for name in each.unmeasured)]:
         said.append(f"For the {which} setting, {listed(unmeasured)} were not measured.")
     return said
+
+
+def _why_unserved(group: Group) -> list[str]:
+    """The most common reason for which requests failed, if it was recorded."""
+    reasons: Counter[str] = Counter()
+    for trial in group.counted:
+        reasons.update(trial.failures)
+    most = [reason for reason, _ in reasons.most_common(1) if reason not in (NO_REASON, OTHER_REASONS)]
+    return [f'The most common failure was "{reason}".' for reason in most]
 
 
 def _risk(summary: Summary) -> list[str]:
@@ -398,6 +410,7 @@ def _alone(group: Group, summary: Summary) -> str:
     did = did or ["had not always recovered when the load ended"] * any(t.unavailable_censored for t in group.counted)
     said = [f"The result{f' for {group.name}' * bool(group.name)} is: {listed(parts) or 'nothing served'}."]
     said += [f"It {listed(did)}."] * bool(did)
+    said += _why_unserved(group) if outcomes_of(group.trials).get(UNSERVED) else []
     if missed := summary.goal.missed_by(group.trials):
         said.append(f"Your goal is not met: it {what_it_did(group, missed, summary)}.")
     elif summary.goal.bounds and summary.goal_met:

@@ -39,7 +39,7 @@ def _trend(trend: Trend, measures: Sequence[Measure]) -> str:
             spans.setdefault(_span(trend.axis, each.before, each.after), []).append(_change(each))
         return " ".join(as_sentence(f"{span}{fixed}, {listed(changes)}") for span, changes in spans.items())
     few = min(len(group.counted) for group in trend.line) < FEWEST
-    if (seen := trend.largest) is not None:
+    if (seen := trend.notable) is not None:
         advice = f"run at least {FEWEST} trials per cell" if few else "run more trials"
         span = _span(trend.axis, seen.before, seen.after)
         return as_sentence(f"{span}{fixed}, {_change(seen)}, which may be chance: {advice}")

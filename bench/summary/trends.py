@@ -39,13 +39,14 @@ class Trend:
         axis: its name.
         line: the cells along it, with every other axis at its lowest value.
         changes: for each metric that the trials show to change along the line, the two cells in which it differs most.
-        largest: the largest change of any median, if it is large or the trials are too few to test it.
+        notable: the first metric whose median changes much. Without one, the largest change if the trials are too few
+            to test it.
     """
 
     axis: str
     line: tuple[Group, ...]
     changes: tuple[Change, ...]
-    largest: Change | None = None
+    notable: Change | None = None
 
 
 def trends_of(groups: Sequence[Group], measures: Sequence[Measure]) -> list[Trend]:
@@ -73,8 +74,8 @@ def _trend(axis: str, line: Sequence[Group], measures: Sequence[Measure], compar
         if _shown(measure, list(known.values()), comparisons, ordered):
             changes.append(change)
     few = min(len(group.counted) for group in line) < FEWEST
-    largest = max((each for each in factors if few or factors[each] >= LARGE), key=factors.__getitem__, default=None)
-    return Trend(axis, tuple(line), tuple(changes), largest)
+    largest = max(factors, key=factors.__getitem__, default=None) if few else None
+    return Trend(axis, tuple(line), tuple(changes), next((each for each in factors if factors[each] >= LARGE), largest))
 
 
 def follows_the_load(measure: Measure, line: Sequence[Group]) -> bool:

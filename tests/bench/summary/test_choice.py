@@ -108,9 +108,7 @@ def test_without_a_fault_a_slow_response_is_no_outage() -> None:
 
 def test_keys_that_are_away_are_an_outage() -> None:
     away = cell(0, key_outage=ClientOutage(length_s=2.0, at_s=0.5, client="k7"))
-    assert told(away, cell(0.145, 0.1)).startswith(
-        "Choose nodes 2: it has the shortest worst-case outage (145 ms)"
-    )
+    assert told(away, cell(0.145, 0.1)).startswith("Choose nodes 2: it has the shortest worst-case outage (145 ms)")
     assert "missed outage <= 300ms (2.00 s)" in told(away, cell(0.145, 0.1), want="outage <= 300ms, then p99")
 
 
@@ -336,3 +334,16 @@ def test_the_reason_for_an_undecided_answer_fits_the_trials() -> None:
 
 def test_the_table_shows_the_outcome_for_which_a_cell_is_set_aside() -> None:
     assert "needless_elections" in [each.name for each in summarize(by_nodes(cell(metrics=DEPOSED), cell())).measures]
+
+
+def test_of_several_large_changes_that_may_be_chance_the_first_ranked_is_stated() -> None:
+    def said(outage: float) -> str:
+        return answer(swept([({"rate": 1}, cell(0.2, 0.01, n=1)), ({"rate": 2}, cell(outage, 0.05, n=1))]))
+
+    assert "outage rises from 200 ms to 600 ms" in said(0.6)
+    assert "p99 rises from 10.0 ms to 50.0 ms" in said(0.21)
+
+
+def test_unserved_requests_come_with_their_most_common_reason() -> None:
+    failing = {"unserved": 0.3, "failures": {"deadlock": 20, "timeout": 10}}
+    assert told(cell(0.1, **failing), cell(**failing)).endswith('unserved. The most common failure was "deadlock".')
