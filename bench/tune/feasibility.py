@@ -9,7 +9,7 @@ from dataclasses import replace
 from ..report.model import number_text, seconds_text
 from ..stats.rare import MONTH_S, Lengths, Often, longer
 from ..summary import metrics as summary
-from ..summary.goals import MONTH, Bound
+from ..summary.goals import MONTH, PERIODS, SHARE, Bound
 from ..units import plural
 from . import metrics
 from .advice import value_text
@@ -186,6 +186,8 @@ def _saved(study: Study, bound: Bound, rows: Sequence[Again], found: Sequence[Fi
     rate = study.rates.get(bound.key)
     if rate is not None and rate.rides_out is not None and study.stalls is not None and study.stalls.assumed:
         return "What a weaker constraint would save depends on shorter stalls: give stall=FILE with times, or FILE@24h."
+    if not bound.limit and bound.unit not in (*PERIODS, SHARE):  # one in every trial is not somewhat more than none
+        return ""
     looser, objective = loosened(study, bound), study.objectives[0]
     weaker = f"A bound somewhat weaker than {bound.text}"
     if any(row.held for row in rows):  # where the rate is searched, only one that held may be named

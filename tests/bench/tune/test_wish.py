@@ -186,3 +186,14 @@ def test_an_assumed_stall_counts_as_the_longest_of_a_month(election: Study) -> N
 )
 def test_a_broken_bound_is_told_in_words(goal: str, said: str) -> None:
     assert in_words(name_of(goal_of(goal).bounds[0])) == said
+
+
+def test_one_in_every_trial_is_not_offered_as_somewhat_more_than_none(tmp_path: Path) -> None:
+    objectives = [Objective("delay", "delay"), Objective("broke", "broke", unit="")]
+    study = study_of(function=breaks_below_half, objectives=objectives, constraints=[], rates={}, confirm=12)
+    found = answered(study, tmp_path, "broke <= 0, then delay")
+    assert found.recommended is not None and "weaker" not in "\n".join(found.answer)
+
+
+def breaks_below_half(x: float, seed: int) -> dict[str, float | None]:
+    return {"delay": x, "broke": float(x < 0.5)}
