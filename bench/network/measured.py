@@ -110,21 +110,24 @@ def _regions_in(text: str, file: str) -> list[str] | None:
     return text[len(file) + 1 :].split("+") if text != file else None
 
 
-def network_notes(text: str, order: str = "time") -> list[str]:
-    """Sentences about what :func:`network_of` takes from a file, assumes and leaves out; none for a name."""
+def network_notes(text: str, order: str = "time", *, assumed: bool = True) -> list[str]:
+    """Sentences about what :func:`network_of` takes from a file, assumes and leaves out; none for a name.
+
+    A caller that fills the file's gaps with its own values turns ``assumed`` off.
+    """
     if text.partition(":")[0] in NETWORKS or (file := file_of(text)) is None:
         return []
     found, names = _read(Path(file), _regions_in(text, file), order)
     pairs = [(one, other) for one in names for other in names if one < other]
     unknown = [pair for pair in pairs if not _has_spread(found, *pair)]
     notes = list(found.notes)
-    if unknown:
+    if assumed and unknown:
         which = "" if unknown == pairs else f" for {len(unknown)} of {len(pairs)} pairs"
         notes.append(
             f"The file has no spread{which}, so one-way delays are assumed to be lognormal with sigma {SIGMA}, and "
             "a round trip's p99 is 1.7 times its median. A table of pairs may have a column such as p99_ms."
         )
-    if missing := [name for name in names if (name, name) not in found.rtt]:
+    if assumed and (missing := [name for name in names if (name, name) not in found.rtt]):
         notes.append(
             f"Round trips within {'a region' if missing == list(names) else listed(missing)} are assumed to be 0."
         )

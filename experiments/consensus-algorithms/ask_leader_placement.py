@@ -176,7 +176,8 @@ def decide(given: Situation, trials: Trials) -> Decision:
             f"{', '.join(f'{name} ({share:.0%})' for name, share in layout.clients.items())}.",
             "Clients send each request straight to the leader, over open connections, and "
             f"{shown(1 - given.lease_reads, 'share')} of the requests wait for a majority.",
-            "Round trips vary by about 5% and take 1 ms within a region unless given; a sync takes 2 ms.",
+            "Round trips vary by about 5% unless a file gives their spread. Within a region they take 1 ms unless "
+            "given, and a sync takes 2 ms.",
             "A lost region loses its members, but its clients go on; the last two columns are the mean latency then.",
         ],
         not_covered=[

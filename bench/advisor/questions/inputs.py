@@ -247,8 +247,10 @@ class Links:
     note: str = ""
 
 
-def links(text: str, what: str = "network") -> Links:
+def links(text: str, what: str = "network", *, assumed: bool = True) -> Links:
     """Read round trips in any form of durations, the name of a network, or a file of pings or of round trips.
+
+    Without ``assumed``, the note leaves out what is assumed for the gaps of a table, which the question fills itself.
 
     Raises:
         UsageError: it is none of them.
@@ -259,7 +261,7 @@ def links(text: str, what: str = "network") -> Links:
         if Path(text).is_file() and found.regions is None:
             lines += (doubt.removesuffix(".") for doubt in doubts_about(Path(text)))
         elif found.regions is not None:
-            lines += (sentence.removesuffix(".") for sentence in network_notes(text))
+            lines += (sentence.removesuffix(".") for sentence in network_notes(text, assumed=assumed))
         note = "; ".join(line.removeprefix("--latency: ") for line in lines)
         return Links(text, found, usual_round_trip(found) / 1e9, longest_s(found), note)
     trips = distribution(text, what=what)
@@ -268,11 +270,13 @@ def links(text: str, what: str = "network") -> Links:
     return Links(text, found, trips.quantile(0.5), longest_s(found), trips.note)
 
 
-def network(default: Default, meaning: str, most: float = 2.0, *, also: Sequence[str] = ("rtt",)) -> Any:
-    """:class:`Links`, whose median round trip may be at most ``most`` seconds."""
+def network(
+    default: Default, meaning: str, most: float = 2.0, *, also: Sequence[str] = ("rtt",), assumed: bool = True
+) -> Any:
+    """:class:`Links`, whose median round trip may be at most ``most`` seconds; see :func:`links` for ``assumed``."""
 
     def read(name: str, text: str) -> Links:
-        found = links(text, name)
+        found = links(text, name, assumed=assumed)
         if not 1e-6 <= found.rtt_s <= most:
             raise UsageError(f"{name} {text} is out of range: round trips from 1 us to {shown(most, 's')}")
         return found

@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 
 import bench
+from bench.advisor.questions.decisions.leader_placement import Situation
+from bench.advisor.questions.situation import read
 from bench.cli.input_notes import input_notes
 from bench.network.measured import network_of, read_latency, read_network
 from bench.network.telling import told
@@ -104,3 +106,10 @@ def test_an_outage_that_is_drawn_at_random_is_named(tmp_path: Path) -> None:
     options = {"network": str(saved(tmp_path, silent_link())), "trace_order": "random"}
     assert bench.make_trial("raft", **options).network.regions.measured[0][1].trace is None
     assert "20 pings in a row were lost" in " ".join(input_notes(options))
+
+
+def test_the_question_of_the_leaders_place_states_only_its_own_assumptions(tmp_path: Path) -> None:
+    (file := tmp_path / "rtt.csv").write_text("from,to,rtt_ms\na,b,80\nb,c,90\na,c,100\n")
+    situation, _ = read(Situation, [("network", str(file))])
+    assert (situation.regions.rtt[0][0], situation.regions.sigma) == (1_000_000, 0.05)
+    assert "80ms" in situation.network.note and "assumed" not in situation.network.note

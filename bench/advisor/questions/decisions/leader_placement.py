@@ -34,7 +34,7 @@ class Situation:
     """The regions, what is in them, and the present leader."""
 
     system: str = inputs.choice("any", "The system whose command moves the leader.", tuple(SYSTEMS))
-    network: Links = or_pairs(inputs.network(EXAMPLE, "Round trips between the regions."))
+    network: Links = or_pairs(inputs.network(EXAMPLE, "Round trips between the regions.", assumed=False))
     members: tuple[str, ...] | None = or_auto(
         inputs.names(
             "auto", "The regions of the voting members, as in us:2,eu:2,ap. Auto is one in each region.",
