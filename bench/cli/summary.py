@@ -192,7 +192,7 @@ def _fault_phases(result: Result) -> Iterable[tuple[str, str]]:
         return
     loss = 0.0 if result.overloaded else phases.throughput_loss or 0.0  # under overload, every request waits
     if phases.during.throughput_ops_s is not None and loss >= LEAST_LOSS:
-        how = "less" if result.spec.workload.closed else "lost"
+        how = "less" if result.spec.workload.closed else "of the requests waited or failed"
         yield "during faults", f"{number(phases.during.throughput_ops_s)} ops/s ({loss:.0%} {how})"
     if _absorbed_the_load(result):
         return

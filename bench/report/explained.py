@@ -14,7 +14,7 @@ from ..results.grid import listed
 from ..results.result import Panel
 from ..results.table import Cell, Column, Table
 from ..results.terminal import terminal_width, wrapped_text
-from ..summary.cells import values_text
+from ..summary.cells import point_text
 from .canvas import BLUE, GREEN, ORANGE, PINK
 from .model import seconds_text
 from .theme import INK, WIDTH
@@ -85,7 +85,7 @@ def table(splits: Sequence[Split]) -> Table:
 
 
 def _label(split: Split) -> str:
-    return values_text(split.point) or split.cell
+    return point_text(split.point) or split.cell
 
 
 def _mean(split: Split) -> Cell:

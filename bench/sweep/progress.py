@@ -14,7 +14,7 @@ from ..checkers import harm as harms
 from ..literal import printable
 from ..metrics.catalog import metric_of
 from ..metrics.declaration import RATE, SECONDS
-from ..results.figure import figure_of, more_is_better
+from ..results.figure import LATENCIES, figure_of, more_is_better
 from ..results.grid import Cell, axis_title, show, spaced
 from ..results.harmed import unchecked
 from ..results.own import is_own, own_is_maximised
@@ -196,7 +196,7 @@ def _value(number: float, metric: str) -> str:
     if math.isnan(number):
         return "-"
     if math.isinf(number):
-        return "beyond"  # what was observed, in half of the trials or more
+        return "unanswered" if metric in LATENCIES else "beyond"  # what was observed, in half of the trials or more
     unit = metric_of(metric).unit
     if unit == RATE:
         return f"{number:,.0f}/s" if number >= 10 else f"{number:.3g}/s"
@@ -231,7 +231,8 @@ class Lines:
         if result.runtime == "ray" or result.error is not None or result.verdict == "invalid" or first:
             metric = self.board.metric
             shown = all_columns(result).get(metric)
-            figure = f"{axis_title(metric)} {_value(math.nan if shown is None else float(shown), metric)}"
+            value = figure_of(result, metric, optional=True) if shown is None else float(shown)
+            figure = f"{axis_title(metric)} {_value(value, metric)}"
             word = result.error or (result.void_reason if result.trial == "void" else result.verdict)
             if word == "none":
                 word = "computed"

@@ -32,6 +32,7 @@ def test_a_sweep_and_its_report_have_bars_and_steps(bench):
     options = ("--runtime", "sim", "--seeds", "1", "--jobs", "1", "--plain", "--out", "s")
     ran = bench("sweep", "raft", "latency=1ms,5ms", *LOAD[2:], *options, "--explain")
     assert "all of it in the network" in " ".join(ran.output.split()), ran.output
+    assert "\n   latency 5ms " in ran.output, "a row names its axis"
     page = Path("s/report.html").read_text()
     assert "Where the time of writes goes" in page and "AppendEntries" in page and "could not be drawn" not in page
 

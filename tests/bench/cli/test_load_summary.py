@@ -52,3 +52,9 @@ def test_a_run_says_that_it_preloaded() -> None:
     trial = Trial(protocol="raft", workload=Workload(keys=40, preload=True))
     assert dict(_rows(outcome_of(trial)))["preloaded"].startswith("40 keys before the load")
     assert "preloaded" not in dict(_rows(outcome_of(OPEN)))
+
+
+def test_requests_that_waited_in_an_open_loop_are_not_called_lost() -> None:
+    phases = FaultPhases(before=phase(0.001), during=phase(1), after=phase(0.001), throughput_loss=0.52)
+    rows = dict(_rows(outcome_of(OPEN, faults=fault("surge"), fault_phases=phases)))
+    assert rows["during faults"] == "100 ops/s (52% of the requests waited or failed)"

@@ -11,7 +11,7 @@ from bench.console import Console
 from bench.results.grid import Cell
 from bench.stats.assess import failed
 from bench.sweep.progress import Board, Lines, LiveTable, make_progress
-from bench.trial import Trial
+from bench.trial import Latency, Trial
 
 from . import fake
 
@@ -93,3 +93,10 @@ def test_an_unknown_trial_whose_checks_passed_says_so(check: str) -> None:
     result = msgspec.structs.replace(result, verdict="unknown", checks={"mutual-exclusion": check})
     Lines(one, out).finished(one.cells[0], result)
     assert ("unknown: no check failed" in out.getvalue()) == (check == "valid")
+
+
+def test_a_percentile_among_the_unserved_requests_is_unanswered() -> None:
+    out, one = io.StringIO(), board("p99_s")
+    result = fake.result(one.cells[0].trial("sim", 1), latency_s=Latency(p50=0.1, censored=0.4))
+    Lines(one, out).finished(one.cells[0], result)
+    assert "p99 unanswered" in out.getvalue()
