@@ -55,7 +55,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("LEADER or message.term != self.term:", "LEADER or message.term > self.term:"),),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=8,
+        seed=4,
         extremes=("deposed", "held"),
     ),
     Mutant(
@@ -192,7 +192,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
-        seed=3,
+        seed=8,
         params={"operation_timeout_s": 0.3},
     ),
     Mutant(

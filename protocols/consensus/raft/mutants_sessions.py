@@ -42,7 +42,7 @@ SESSIONS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("linearizable",),
-        seed=8,
+        seed=18,
         params=_FEW,
     ),
     Mutant(

@@ -35,7 +35,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="coordinator",
         edits=(('"ongoing" and request.epoch == self.epoch:', '"ongoing" and request.epoch >= self.granted[1]:'),),
         caught_by=_EITHER,
-        seed=3,
+        seed=27,
         params=_IMPATIENT,
     ),
     Mutant(
@@ -44,7 +44,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="partition",
         edits=(("marker.epoch <= state.epoch:", "marker.epoch < state.epoch:"),),
         caught_by=_EITHER,
-        seed=11,
+        seed=13,
         params=_IMPATIENT,
     ),
     Mutant(
@@ -128,7 +128,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("no_handler_crash",),
-        seed=3,
+        seed=4,
     ),
     Mutant(
         name="retry-accepted-after-expiry",
