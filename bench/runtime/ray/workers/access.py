@@ -19,6 +19,7 @@ MODE = "RAY_AUTH_MODE"
 AUTO = "auto"
 TOKEN_BY_DEFAULT = (2, 61)
 """The release of Ray from which token authentication is on unless it is disabled."""
+_SETUP = "ray._private.authentication.authentication_token_setup"
 
 
 def find(address: str) -> str:
@@ -49,8 +50,7 @@ def find(address: str) -> str:
 def _use_token_of_this_machine() -> None:
     """Use this machine's token, as Ray 2.60 does for ``auto`` but not for an explicit address. Later ones always do."""
     with suppress(ImportError, AttributeError):
-        setup = importlib.import_module("ray._private.authentication.authentication_token_setup")
-        setup.maybe_enable_token_auth_if_token_available(warn_if_disabled=False)
+        importlib.import_module(_SETUP).maybe_enable_token_auth_if_token_available(warn_if_disabled=False)
 
 
 def check(address: str) -> None:
@@ -68,11 +68,18 @@ def check(address: str) -> None:
         return
     client: Any = GcsClient
     try:
+        _require_token()
         client(address=address)
     except AuthenticationError:
         raise UsageError(refusal(address, [redacted(word) for word in sys.argv])) from None
     except Exception:
         return  # Ray reports all other errors when it connects
+
+
+def _require_token() -> None:
+    """Raise Ray's ``AuthenticationError`` if it needs a token and has none. Its client would abort the process."""
+    with suppress(ImportError, AttributeError):
+        importlib.import_module(_SETUP).ensure_token_if_auth_enabled(create_token_if_missing=False)
 
 
 def refusal(address: str, argv: list[str]) -> str:
@@ -90,5 +97,5 @@ def refusal(address: str, argv: list[str]) -> str:
         return f"{begin}: {MODE}=token {command}"
     problem = f"other than that in {source}" if source else "and there is none here"
     # Ray raises the same error if this process uses tokens and the cluster does not.
-    otherwise = f"\nIf the cluster was started with {MODE}=disabled, set that here too." if enabled else ""
-    return f"{begin} {problem}: copy the head's ~/.ray/auth_token, then {MODE}=token {command}{otherwise}"
+    otherwise = f" (if the cluster was started with {MODE}=disabled, set that here too)" if enabled else ""
+    return f"{begin} {problem}{otherwise}: copy the head's ~/.ray/auth_token, then {MODE}=token {command}"

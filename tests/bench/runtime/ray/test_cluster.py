@@ -96,11 +96,14 @@ def test_a_trial_runs_on_three_machines_with_the_code_it_is_given(raylets: Rayle
     [
         ({"RAY_AUTH_MODE": "disabled"}, "wants a token: RAY_AUTH_MODE=token bench run raft --runtime ray --address"),
         ({"RAY_AUTH_TOKEN": "f" * 64}, "wants a token other than that in RAY_AUTH_TOKEN"),
+        ({"RAY_AUTH_TOKEN": ""}, "wants a token and there is none here"),
     ],
 )
 def test_without_the_token_the_command_that_works_is_said_at_once(
-    raylets: Raylets, variables: dict[str, str], sentence: str
+    raylets: Raylets, variables: dict[str, str], sentence: str, tmp_path: Path
 ) -> None:
+    (tmp_path / "ray_bootstrap_config.yaml").write_text("{}")
+    variables = variables | {"HOME": str(tmp_path)}
     began = time.monotonic()
     done = bench(raylets, "run", "raft", "--runtime", "ray", "--address", raylets.address, **variables)
     assert done.returncode == 2 and sentence in done.stderr, done.stderr

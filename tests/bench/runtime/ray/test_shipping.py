@@ -186,8 +186,11 @@ def test_other_code_on_a_worker_is_a_failure_of_the_harness() -> None:
             {"RAY_AUTH_TOKEN": "x", "RAY_AUTH_MODE": "disabled"},
             "wants a token: RAY_AUTH_MODE=token bench run raft --rate 'a b'",
         ),
-        ({}, "wants a token and there is none here: copy the head's ~/.ray/auth_token, then RAY_AUTH_MODE=token bench"),
-        ({"RAY_AUTH_TOKEN": "x", "RAY_AUTH_MODE": "token"}, "wants a token other than that in RAY_AUTH_TOKEN: copy"),
+        (
+            {"RAY_AUTH_MODE": "disabled"},
+            "wants a token and there is none here: copy the head's ~/.ray/auth_token, then RAY_AUTH_MODE=token bench",
+        ),
+        ({"RAY_AUTH_TOKEN": "x", "RAY_AUTH_MODE": "token"}, "wants a token other than that in RAY_AUTH_TOKEN (if the"),
     ],
 )
 def test_who_is_not_let_in_is_told_the_command(
