@@ -386,6 +386,8 @@ def closing_line(result: Result, *, short: bool = False) -> Text:
         line = Text("VALID" + (more.partition(":")[0] if short else more), "yellow")
     if result.verdict == "valid" and result.overloaded:
         line.append("; overloaded" if short else f"; {_overloaded(result)}", "yellow")
+    if result.verdict == "unknown" and result.void_cause == "shortfall" and result.overloaded and not short:
+        line.append(f"; {_overloaded(result)}", "yellow")
     if result.verdict == "valid" and lacked_clients(result):
         line.append(f"; {result.figures[UNSENT]:.1%} of the requests found no free client and were not sent", "yellow")
     if result.verdict == "valid" and "effects.pending" in result.figures and not short:

@@ -30,6 +30,11 @@ def test_a_valid_run_says_why_it_exits_with_3() -> None:
     assert closing_line(result).plain.startswith("VALID; the system was overloaded")
 
 
+def test_a_trial_that_overload_made_void_says_what_to_do() -> None:
+    said = closing_line(simulated("raft", rate=300, duration=1, **NARROW)).plain
+    assert "the load fell short" in said and said.endswith("try a lower --rate")
+
+
 def test_a_stall_and_a_slow_network_are_no_overload() -> None:
     assert not simulated("raft", rate=200, duration=2, fault="pause servers at 500ms for 1s").overloaded
     assert not simulated("abd", rate=200, duration=1.5, latency="100ms").overloaded
