@@ -52,7 +52,7 @@ from ..trial.promises import LIVENESS
 from ..trial.record import RunRecord, events_of
 from ..trial.regions import client_regions
 from ..units import seconds
-from ..workload.loads import beyond, figures, kind_of
+from ..workload.loads import beyond, figures, kind_of, writes_of
 from . import machine
 from .bias import project
 from .judgement import harm_of, timed, verdicts_of
@@ -140,6 +140,7 @@ def assess(
     failovers = recovery.outages(
         marks, faults, leaders, family.recovery, history, record.lives, seen_until, trial.nodes
     )
+    named = _named_metrics([*verdicts, *(each for some in measured.values() for each in some)], record)
     result = Result(
         metrics_version=METRICS_VERSION,
         protocol=trial.protocol,
@@ -202,7 +203,7 @@ def assess(
         detection=detection.quality(record, trial.nodes, warmup, end) if family.opinions is not None else None,
         coverage=dict(sorted(Counter(mark.name for mark in record.marks).items())),
         measured={model: _measured_verdict(some) for model, some in measured.items()},
-        figures=_named_metrics([*verdicts, *(each for some in measured.values() for each in some)], record)
+        figures=_staleness_of_the_load(named, trial, with_preload)
         | skew_figures(trial, record, family)
         | figures(history, kind_of(trial.workload, family)),
         metrics=metrics,
@@ -327,6 +328,18 @@ def _measured_verdict(verdicts: Iterable[Verdict]) -> Word:
 def _named_metrics(verdicts: Iterable[Verdict], record: RunRecord) -> dict[str, float]:
     named = {f"{each.name}.{name}": value for each in verdicts for name, value in each.figures.items()}
     return dict(sorted({**named, **record.figures}.items()))
+
+
+def _staleness_of_the_load(named: dict[str, float], trial: Trial, record: RunRecord) -> dict[str, float]:
+    """The verdict covers the final reads too, but they would dilute the share of stale reads and its percentiles."""
+    model, history = "bounded-staleness", record.history
+    if f"{model}.reads" not in named or (early := history.invoked < trial.duration).all():
+        return named
+    last = history.completed[early & (history.outcome == OK)].max(initial=0)
+    seen = writes_of(history) & (history.invoked <= last)  # by a read that was open when the load ended
+    again = verdicts_of(history.take(early | seen), lambda: events_of(record), model, trial.check_budget_s)
+    others = {name: value for name, value in named.items() if not name.startswith(f"{model}.")}
+    return dict(sorted((others | _named_metrics(again, record)).items()))
 
 
 def by_name(verdicts: Iterable[Verdict]) -> dict[str, str]:

@@ -74,7 +74,7 @@ def test_a_check_that_did_not_apply_is_found_by_name_but_not_listed() -> None:
 def test_staleness_without_a_bound_is_a_metric_and_no_check() -> None:
     result = run("crdt", mix="read=0.5,write=0.5")
     assert "no bound" in result.not_applicable["bounded-staleness"] and "bounded-staleness" not in result.checks
-    assert result.examined["read-consistency"] == result.figures["bounded-staleness.reads"]
+    assert result.examined["read-consistency"] > result.figures["bounded-staleness.reads"] > 0  # the final reads
 
 
 def operations(*calls: tuple[str, Any, Any]) -> list[Operation]:

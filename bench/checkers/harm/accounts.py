@@ -87,6 +87,9 @@ def count(run: Evidence) -> Harms:
         when = at(history[row].invoked)
         if difference := sum(balance for _, balance in history[row].result) - total:
             partial.append(f"the total of all accounts {when} was off by {difference:+,}")
-        elif off := by_row[row]:
+        elif (off := by_row[row]) and not run.after_healing[row]:
             stale.append(f"a read {when} saw {off[0].balance} in {off[0].account}, which by then held {off[0].allowed}")
-    return harm | {"partial_reads": counted(partial, len(reads)), "stale_reads": counted(stale, len(reads))}
+    harm["partial_reads"] = counted(partial, len(reads))
+    if of_the_load := sum(not run.after_healing[row] for row in reads):
+        harm["stale_reads"] = counted(stale, of_the_load)
+    return harm

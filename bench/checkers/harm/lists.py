@@ -18,6 +18,7 @@ def count(run: Evidence) -> Harms:
     """Appends that no final read has, elements that are there twice, and reads that miss what exists."""
     appends: Appends = defaultdict(dict)
     readers: list[tuple[Operation, dict[Hashable, frozenset[int]]]] = []
+    early: list[tuple[Operation, dict[Hashable, frozenset[int]]]] = []
     final: defaultdict[Hashable, list[tuple[int, frozenset[int]]]] = defaultdict(list)
     of_the_load: list[tuple[Hashable, int, Operation]] = []
     twice: dict[int, str] = {}
@@ -39,6 +40,8 @@ def count(run: Evidence) -> Harms:
                     final[key].append((each.invoked, elements))
         if seen:
             readers.append((each, seen))
+            if not late:
+                early.append((each, seen))
     judged, lost = 0, {}
     for key, value, each in of_the_load:
         if later := [elements for invoked, elements in final[key] if invoked > each.completed]:
@@ -48,13 +51,12 @@ def count(run: Evidence) -> Harms:
     harm = {"lost_writes": counted(lost.values(), judged)} if judged else {}
     if not readers or not appends:
         return harm
-    stale = [words for each, seen in readers if (words := _stale(each, seen, appends, lost))]
+    stale = [words for each, seen in early if (words := _stale(each, seen, appends, lost))]
     partial = [words for each, seen in readers if (words := _partial(each, seen, appends))]
-    return harm | {
-        "duplicated_effects": counted(twice.values(), sum(map(len, appends.values()))),
-        "stale_reads": counted(stale, len(readers)),
-        "partial_reads": counted(partial, len(readers)),
-    }
+    harm["duplicated_effects"] = counted(twice.values(), sum(map(len, appends.values())))
+    if early:
+        harm["stale_reads"] = counted(stale, len(early))
+    return harm | {"partial_reads": counted(partial, len(readers))}
 
 
 def _stale(reader: Operation, seen: dict[Hashable, frozenset[int]], appends: Appends, lost: dict[int, str]) -> str:

@@ -33,11 +33,13 @@ def count(run: Evidence) -> Harms:
         gone, of = (len({singles.rows[row] for row in rows.tolist()}) for rows in (lost, judged))
         hidden = gone > 0 and registers.hides(judged)
         harm["lost_writes"] = Harm(gone, of, registers.told_lost(lost, proofs, name), hidden)
-    if answers := sum(each.outcome == OK and each.function in ("scan", "find", "join") for each in history):
-        incomplete = [row for row, *_ in missed_records(history)]
-        example = registers.told_stale(name)
+    of_the_load = (each for each, late in zip(history, run.after_healing, strict=True) if not late)
+    if answers := sum(each.outcome == OK and each.function in ("scan", "find", "join") for each in of_the_load):
+        incomplete = [row for row, *_ in missed_records(history) if not run.after_healing[row]]
+        outdated = registers.of_the_load(registers.stale, run.healed)
+        example = registers.told_stale(outdated, name)
         if incomplete and not example:
             example = f"a look-up {at(history[incomplete[0]].invoked)} left out a record that had the attribute"
-        stale = {*incomplete, *(singles.rows[row] for row in registers.stale.tolist())}
+        stale = {*incomplete, *(singles.rows[row] for row in outdated.tolist())}
         harm["stale_reads"] = Harm(len(stale), answers, example)
     return harm

@@ -126,11 +126,15 @@ class Registers:
         same = (history.key[one] == history.key[other]) & (history.expected[one] == history.expected[other])
         return one[np.flatnonzero(same)]
 
-    def told_stale(self, name: Callable[[int], str]) -> str:
-        """The first stale read in words; ``name``: of the key of a row."""
-        if not len(self.stale):
+    def of_the_load(self, rows: Ints, healed: int) -> Ints:
+        """Those of these rows that began before the load ended."""
+        return rows[self._history.invoked[rows] < healed]
+
+    def told_stale(self, rows: Ints, name: Callable[[int], str]) -> str:
+        """The first of these stale reads in words; ``name``: of the key of a row."""
+        if not len(rows):
             return ""
-        row = int(self.stale[0])
+        row = int(rows[0])
         return f"a read of {name(row)} {self._saw(row)}, although a newer value was in place"
 
     def told_lost(self, rows: Ints, proofs: Ints, name: Callable[[int], str]) -> str:
@@ -168,6 +172,7 @@ def count(history: History, healed: int, current: bool, discarded: Sequence[int]
         if len(of):
             advice = OWN_KEYS if hidden and not deleting else ""
             harm[kind] = Harm(len(some), len(of), registers.told_lost(some, proofs, name), hidden, advice)
-    if len(registers.reads):
-        harm["stale_reads"] = Harm(len(registers.stale), len(registers.reads), registers.told_stale(name))
+    stale, reads = (registers.of_the_load(rows, healed) for rows in (registers.stale, registers.reads))
+    if len(reads):
+        harm["stale_reads"] = Harm(len(stale), len(reads), registers.told_stale(stale, name))
     return harm

@@ -145,7 +145,7 @@ def test_lists() -> None:
     assert harm("transactions", [written, reading(110, k0=(1,)), reading(110, k1=())])["lost_writes"] == (1, 2)
     assert harm("transactions", [written, reading(110, k0=(1, 1))])["duplicated_effects"] == (1, 2)
     found = harm("snapshots", [written, reading(0, k0=(1,), k1=()), reading(9, k0=()), whole])
-    assert (found["partial_reads"], found["stale_reads"], found["lost_writes"]) == ((1, 3), (1, 3), (0, 2))
+    assert (found["partial_reads"], found["stale_reads"], found["lost_writes"]) == ((1, 3), (1, 2), (0, 2))
 
 
 def test_a_bank_that_keeps_its_total_can_lose_a_transfer() -> None:
@@ -160,7 +160,7 @@ def test_a_bank_that_keeps_its_total_can_lose_a_transfer() -> None:
         "invalid",
     ]
     found = harm("transactions", [*moved, balances(0, 90, 100), balances(9, 100, 100), balances(110, 90, 110)])
-    assert found == {"lost_writes": (0, 2), "partial_reads": (1, 3), "stale_reads": (1, 3)}
+    assert found == {"lost_writes": (0, 2), "partial_reads": (1, 3), "stale_reads": (1, 2)}
 
 
 def test_transfers_of_unknown_outcome_do_not_explain_a_wrong_final_total() -> None:
@@ -175,7 +175,7 @@ def test_transfers_of_unknown_outcome_do_not_explain_a_wrong_final_total() -> No
 
 def test_a_record_that_the_final_scan_lacks() -> None:
     rows: list[Row] = [(0, "put", 0, 5, None), (5, "put", 1, 6, None), (110, "scan", None, (0, 1), ((0, 5),))]
-    assert harm("query", rows) == {"lost_writes": (1, 2), "stale_reads": (1, 1)}
+    assert harm("query", rows) == {"lost_writes": (1, 2)}
 
 
 @pytest.mark.parametrize(

@@ -43,7 +43,11 @@ def test_writes_after_the_one_that_the_final_read_saw_are_lost() -> None:
 
 def test_a_write_that_a_later_final_read_finds_was_only_late() -> None:
     found = counts(write(1, 0), write(2, 10), read(1, 20), read(1, 110), read(2, 120), read(1, 130))
-    assert found == {"lost_writes": (0, 2), "stale_reads": (3, 4)}
+    assert found == {"lost_writes": (0, 2), "stale_reads": (1, 1)}
+
+
+def test_a_load_without_reads_has_no_stale_reads_however_often_the_final_read_is_repeated() -> None:
+    assert counts(write(1, 0), write(2, 10), read(1, 110), read(1, 120), read(1, 130)) == {"lost_writes": (1, 2)}
 
 
 def test_without_a_final_read_losses_are_not_measured() -> None:
