@@ -355,6 +355,8 @@ StoredFault = AnyFault | Idle | Action | Depose | Surge | Ramp
 SIM_ONLY = (CrashAtWrite, LoseDisk, Stall, ClockError, LeapSecond, Suspend, Idle, Depose)
 LOAD_CHANGES = ("surge", "ramp")
 """The kinds of faults that change the rate, and break nothing."""
+NO_FAILURES = (*LOAD_CHANGES, "idle")
+"""The kinds of faults that only change what clients ask for."""
 SLOWING = ("slow-link", "slow-node", "slow-disk", *LOAD_CHANGES)
 """The kinds of faults that delay requests, but stop none."""
 MOST_LINKS = 1000

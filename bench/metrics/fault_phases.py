@@ -12,7 +12,7 @@ from ..history import NEVER, OK, History
 from ..trial import FaultPhases, Phase
 from ..units import seconds
 from .latency import quantiles
-from .periods import Period, merged, touched
+from .periods import Period, merged, touched, without
 from .requests import FEWEST, Requests, Rows
 from .series import period_of
 from .throughput import answers, throughput, within_window
@@ -88,12 +88,15 @@ def _phase(
 ) -> Phase:
     """The phase with these times and, for its latency, these requests. Only that of the faults has ``waited``.
 
-    A phase that served next to nothing still has a throughput if it was long enough to serve more.
+    A phase that served next to nothing still has a throughput if it was long enough to serve more. That of a closed
+    loop leaves out the time in which it was idle, because the phases' throughputs are compared with each other.
     """
     spans = within_window(requests, spans)
     length_s = seconds(sum(end - start for start, end in spans))
+    if requests.loops:
+        spans = without(spans, [period_of(each, requests.end) for each in requests.faults if each.kind == "idle"])
     asked = answers(requests, spans) if requests.loops else int(np.count_nonzero(requests.due_in(spans)))
-    has_rate = max(asked, rate_before * length_s) >= FEWEST
+    has_rate = max(asked, rate_before * seconds(sum(end - start for start, end in spans))) >= FEWEST
     rows = requests.connected_among(rows)
     count = int(np.count_nonzero(rows)) + (0 if waited is None else requests.shed)
     took = requests.took[rows & requests.served]

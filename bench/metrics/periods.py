@@ -23,6 +23,19 @@ def merged(periods: Iterable[Period]) -> list[Period]:
     return found
 
 
+def without(periods: Iterable[Period], holes: Iterable[Period]) -> list[Period]:
+    """The parts of some periods that lie in none of the holes.
+
+    >>> without([(0, 10), (20, 30)], [(2, 4), (8, 25)])
+    [(0, 2), (4, 8), (25, 30)]
+    """
+    found = list(periods)
+    for since, until in holes:
+        parts = (part for start, end in found for part in ((start, min(end, since)), (max(start, until), end)))
+        found = [(start, end) for start, end in parts if start < end]
+    return found
+
+
 def touched(periods: Iterable[Period], starts: Times, ends: Times) -> NDArray[np.bool_]:
     """Whether each span began before the end of a period, and had not ended before its start."""
     since, until = np.array(merged(periods), np.int64).reshape(-1, 2).T

@@ -19,7 +19,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from ..faults.load import Rates, load_changes
-from ..faults.spec import LOAD_CHANGES, FaultRecord
+from ..faults.spec import LOAD_CHANGES, NO_FAILURES, FaultRecord
 from ..history import FAIL, INFO, NEVER, OK, History
 from ..trial import Connecting, Operations, Result, Trial
 from ..trial.record import RunRecord
@@ -108,7 +108,7 @@ class Requests:
     @cached_property
     def failures(self) -> tuple[FaultRecord, ...]:
         """The faults that break something, rather than changing the load."""
-        return tuple(each for each in self.faults if each.kind not in LOAD_CHANGES)
+        return tuple(each for each in self.faults if each.kind not in NO_FAILURES)
 
     @property
     def disturbances(self) -> tuple[FaultRecord, ...]:

@@ -15,7 +15,8 @@ TERMS = {
     "no part of latencies or outages. There are three exceptions: requests that ended after the first failure began, "
     "clients that took more than both 1 s and ten median requests, and trials or phases with fewer than 20 other "
     "requests.",
-    "failure": "A fault other than a surge or a ramp. If a trial has any, its phases and its recovery are theirs.",
+    "failure": "A fault other than `surge`, `ramp` or `idle`. If a trial has any, its phases and its recovery are "
+    "theirs.",
     "normal latency": "The highest latency before the first fault. Without faults, it is the highest in the first half "
     "of the load.",
     "waiting": "A request that is open when a fault or the load ends is waiting if its latency exceeds the normal one. "

@@ -12,7 +12,7 @@ from typing import NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-from ..faults.spec import LOAD_CHANGES, FaultRecord
+from ..faults.spec import LOAD_CHANGES, NO_FAILURES, FaultRecord
 from ..history import NEVER, OK, History
 from ..trial import ClientOutage
 from ..trial.record import KILLS, writes_again
@@ -191,7 +191,7 @@ def writes_back(history: History, faults: Sequence[FaultRecord], load_end: int) 
 
     None without a fault, or if they never were.
     """
-    faults = [each for each in faults if each.kind not in LOAD_CHANGES] or faults
+    faults = [each for each in faults if each.kind not in NO_FAILURES] or faults
     at_once = writes_again(history, (fault.start for fault in faults))
     if at_once is None:
         return None

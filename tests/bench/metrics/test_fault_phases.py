@@ -80,3 +80,10 @@ def test_service_is_not_back_while_every_request_is_still_slow() -> None:
 
 def test_a_trial_without_scheduled_faults_has_no_phases() -> None:
     assert bench.run_trial("raft", duration=0.5, warmup=0, rate=100).row()["before_p50_s"] is None
+
+
+@pytest.mark.parametrize("idle_at", ["200ms", "1600ms", "2600ms"], ids=["before", "during", "after"])
+def test_idle_clients_do_not_change_what_a_failure_costs(idle_at: str) -> None:
+    faults = ["slow-link n1 by 10ms at 1500ms for 1s", f"idle at {idle_at} for 300ms"]
+    row = bench.run_trial("null", nodes=1, clients=1, duration=3, latency="10ms", fault=faults).row()
+    assert row["throughput_loss"] == pytest.approx(0.5, abs=0.04)  # a round trip takes 40 ms instead of 20 ms
