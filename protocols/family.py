@@ -271,6 +271,8 @@ class Family:
             It gives the metric ``busiest_node_share``.
         ready: a mark that every server makes once it can serve, for protocols that have no single leader to wait for.
             The load begins when all servers have made it.
+        quorum: (server config, servers) -> how many servers a leader needs to go on, itself included. None: a majority.
+            An election is not needless if faults left the leader fewer.
     """
 
     name: str
@@ -331,6 +333,7 @@ class Family:
     applied: str = ""
     replicas_of: Callable[[Any, tuple[str, ...], str], tuple[str, ...]] | None = None
     ready: str = ""
+    quorum: Callable[[Any, int], int] | None = None
 
     def __post_init__(self) -> None:
         if self.server_config is Parameters:

@@ -10,10 +10,10 @@ from .recovery import cannot_lead
 PAUSES = ("pause", "stall", "suspend")
 
 
-def needless_elections(record: RunRecord, servers: int, start: int, end: int) -> int:
+def needless_elections(record: RunRecord, servers: int, start: int, end: int, quorum: int = 0) -> int:
     """Elections won between two times (ns) although the previous leader could have gone on.
 
-    It could not if it was killed, drained or removed, or had lost its majority. A pause that ends during the load is
+    It could not if it was killed, drained or removed, or had lost its quorum. A pause that ends during the load is
     no such reason, because a longer timeout would have tolerated it.
     """
     faults = [each for each in record.faults if each.kind not in PAUSES or each.end is None or each.end >= end]
@@ -21,7 +21,7 @@ def needless_elections(record: RunRecord, servers: int, start: int, end: int) ->
     for (since, leader), (at, _) in pairwise(_elections(record)):
         if start <= at <= end:
             moments = [since, *(each.start for each in faults if since < each.start <= at)]
-            needless += not any(cannot_lead(leader, servers, faults, moment) for moment in moments)
+            needless += not any(cannot_lead(leader, servers, faults, moment, quorum) for moment in moments)
     # The leader of a real system is polled, which misses an election that the same member wins again.
     return max(needless, round(record.figures.get("system.needless_terms", 0)))
 

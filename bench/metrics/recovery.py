@@ -105,8 +105,8 @@ def silencings(record: FaultRecord, lives: Lives = ()) -> list[Silencing]:
     return [Silencing(record.start, record.targets, record)]
 
 
-def cannot_lead(leader: str, servers: int, faults: Iterable[FaultRecord], at: int) -> bool:
-    """Whether the faults that are in force at that ns disable a leader, or leave it no majority of so many servers."""
+def cannot_lead(leader: str, servers: int, faults: Iterable[FaultRecord], at: int, quorum: int = 0) -> bool:
+    """Whether the faults that are in force at that ns disable a leader, or leave it no quorum (0: a majority)."""
     lost: set[str] = set()
     for fault in faults:
         if fault.start > at or (fault.end is not None and fault.end < at):
@@ -115,7 +115,7 @@ def cannot_lead(leader: str, servers: int, faults: Iterable[FaultRecord], at: in
             lost.update(node for link in fault.links if leader in link for node in link if node != leader)
         elif fault.kind in DISABLING:
             lost.update(fault.targets)
-    return leader in lost or 2 * sum(not node.startswith("c") for node in lost) >= servers
+    return leader in lost or servers - sum(not node.startswith("c") for node in lost) < (quorum or servers // 2 + 1)
 
 
 def _deposing_cuts(faults: Iterable[FaultRecord], leaders: Sequence[tuple[int, str]], servers: int) -> list[Silencing]:

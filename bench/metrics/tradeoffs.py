@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from protocols.family import Family
 
 from ..trial import NodeCost, Trial
-from ..trial.claims import measures, replicas_of
+from ..trial.claims import measures, quorum, replicas_of
 from ..trial.record import Mark, RunRecord
 from ..units import seconds
 from .catalog import MEASURED
@@ -32,7 +32,7 @@ def measure(trial: Trial, record: RunRecord, family: Family, requests: Requests)
     start, end = requests.start, requests.end
     found: dict[str, float] = {}
     if record.leaders and trial.existing is None:  # the faults of a user's own servers are unknown
-        found["needless_elections"] = needless_elections(record, trial.nodes, start, end)
+        found["needless_elections"] = needless_elections(record, trial.nodes, start, end, quorum(trial, family))
     if not trial.workload.closed:  # a closed loop stops asking when it is not served
         down = [(since, until) for since, until, _ in _downtimes(record, end)]
         if (served := served_share(requests, down)) is not None:

@@ -115,6 +115,11 @@ def measures(trial: Trial, family: Family) -> tuple[str, ...]:
     return () if family.measures is None else family.measures(_configs(trial, family)[0])
 
 
+def quorum(trial: Trial, family: Family) -> int:
+    """How many servers a leader needs to go on."""
+    return trial.nodes // 2 + 1 if family.quorum is None else family.quorum(_configs(trial, family)[0], trial.nodes)
+
+
 def replicas_of(trial: Trial, family: Family, keys: Iterable[int]) -> list[tuple[str, ...]]:
     """The servers that keep each of these registers; see :attr:`protocols.family.Family.replicas_of`."""
     assert family.replicas_of is not None

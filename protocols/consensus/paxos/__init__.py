@@ -9,6 +9,7 @@ from .config import PaxosConfig
 from .invariants import invariants
 from .mutants import MUTANTS
 from .server import Server, View, glance, leads
+from .synod import quorums
 
 
 def lives_partitioned(config: PaxosConfig) -> bool:
@@ -34,6 +35,7 @@ family = Family(
     applied="chosen",
     # With a phase 2 quorum of two among five servers, four have to promise.
     tolerates=lambda n: 1 if n >= 3 else 0,
+    quorum=lambda config, n: quorums(config.phase1_quorum, config.phase2_quorum, n)[1],
     lives_partitioned=lives_partitioned,
     timescale=lambda config: config.election_timeout_s[0],
     variants=(

@@ -38,6 +38,12 @@ def test_an_election_is_needless_if_the_leader_could_have_gone_on(faults: list[s
     assert extra(result)["needless_elections"] == needless
 
 
+def test_a_leader_that_needs_all_servers_cannot_go_on_without_one() -> None:
+    result = simulate("paxos", "crash follower at 100ms for 1s", param={"phase2_quorum": 3}, duration=1.5, rate=20)
+    assert len(result.leaders) > 1
+    assert result.metrics["needless_elections"] == 0
+
+
 def test_a_term_that_is_announced_again_is_no_election() -> None:
     assert simulate("pbft", "crash leader at 500ms for 2s", rate=15).metrics["needless_elections"] == 0
 
