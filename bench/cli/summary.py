@@ -16,6 +16,7 @@ from ..faults.notation import exact_duration
 from ..faults.spec import LOAD_CHANGES
 from ..metrics.catalog import METRICS, OVERALL_LATENCIES
 from ..metrics.fault_end import after_fault_text
+from ..metrics.fault_phases import TOLERANCE
 from ..metrics.longest_outage import outages_text
 from ..metrics.sustained import lacked_clients
 from ..metrics.terms import KEPT_CONNECTING
@@ -199,7 +200,16 @@ def _fault_phases(result: Result) -> Iterable[tuple[str, str]]:
     if phases.back_to_normal_censored:
         yield "recovery", "service was not as before when the load ended"
     elif phases.back_to_normal_s:
-        yield "recovery", f"service was as before {duration(phases.back_to_normal_s)} after the first fault began"
+        what = "only a few requests were slow or failed, the last" if _hit_few(result) else "service was as before"
+        yield "recovery", f"{what} {duration(phases.back_to_normal_s)} after the first fault began"
+
+
+def _hit_few(result: Result) -> bool:
+    """Whether nine in ten requests were as fast as before, so that service was not degraded until it recovered."""
+    if (phases := result.fault_phases) is None or result.unavailable_s or (phases.throughput_loss or 0.0) > 0.1:
+        return False
+    before, during = (each.latency_s and each.latency_s.p90 for each in (phases.before, phases.during))
+    return bool(before and during and during <= TOLERANCE * before)
 
 
 def _absorbed_the_load(result: Result) -> bool:

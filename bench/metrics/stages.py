@@ -98,7 +98,7 @@ def _name(key: _Key, series: Sequence[Series], own: Sequence[Period]) -> str:
     if any(each.periods[0][0] <= start < each.periods[-1][0] for each in series):
         return "between repeats"
     last = max((each for each in series if each.periods[-1][1] <= start), key=lambda each: each.periods[-1][1])
-    return f"after the {last.kind}"
+    return f"after {last.name}" if last.kind == "membership" else f"after the {last.kind}"
 
 
 def _caught_at(requests: Requests) -> Times:

@@ -23,6 +23,7 @@ _TOLD = (
     "mutual-exclusion",
     "fencing",
     "lock",
+    "lost_writes",
     "effects",
     "program",
     "node",
@@ -42,6 +43,7 @@ def matters(result: Result) -> list[tuple[str, str]]:
         ("clock skew", _skew(result.figures)),
         ("stale reads", _staleness(result.figures)),
         ("equal servers", _convergence(result.figures)),
+        ("conflicts", "; ".join(_conflicts(result))),
         ("locks", "; ".join(_locks(result.figures))),
         ("effects", "; ".join(_effects(result.figures))),
         ("spans", _spans(result.figures)),
@@ -126,7 +128,7 @@ def _detection(found: Detection | None) -> str:
 def _staleness(figures: Mapping[str, float]) -> str:
     prefix = "bounded-staleness."
     share, reads = figures.get(f"{prefix}stale_share"), figures.get(f"{prefix}reads")
-    if share is None or reads is None:
+    if share is None or not reads:
         return ""
     if not share:
         return f"none of {reads:,.0f}"
@@ -164,6 +166,14 @@ def _convergence(figures: Mapping[str, float]) -> str:
     sent, size = figures.get("convergence.messages", 0), figures.get("convergence.bytes", 0)
     when = f"{_time(after)} after the last operation" if after else "at once"
     return f"{when}, with {_count(sent, 'message')} of {size:,.0f} bytes" if sent else when
+
+
+def _conflicts(result: Result) -> Iterable[str]:
+    """What a leaderless store's resolution of conflicts discarded. Outside a cart, overwriting a value is no loss."""
+    if share := result.figures.get("lost_writes.at_once"):
+        yield f"{share:.1%} of the writes had an older timestamp than a write that was acknowledged before them"
+    if result.spec.params.get("cart") and (gone := result.figures.get("lost_writes.elements")) is not None:
+        yield f"{gone:.1%} of the items that were added to carts are gone"
 
 
 def _locks(figures: Mapping[str, float]) -> Iterable[str]:

@@ -35,6 +35,17 @@ def test_a_load_that_made_nothing_worse_has_no_recovery(kind: str, p99: float, l
     assert any("was as before" in text for _, text in rows) == recovered
 
 
+@pytest.mark.parametrize(("p90", "words"), [(0.0011, "only a few requests"), (0.01, "service was as before")])
+def test_a_few_slow_requests_are_not_a_long_degradation(p90: float, words: str) -> None:
+    calm, during = (
+        Phase(length_s=1.0, operations=100, throughput_ops_s=100.0, latency_s=Latency(p90=each))
+        for each in (0.001, p90)
+    )
+    phases = FaultPhases(before=calm, during=during, after=calm, throughput_loss=0.0, back_to_normal_s=0.4)
+    rows = dict(_rows(outcome_of(OPEN, faults=fault("cut"), fault_phases=phases, unavailable_s=0.0)))
+    assert rows["recovery"].startswith(words)
+
+
 @pytest.mark.parametrize(("kind", "shown"), [("surge", True), ("crash", False)])
 def test_the_table_of_a_sweep_has_the_metrics_during_a_surge(kind: str, shown: bool) -> None:
     names = {each.name for each in summarize(swept([({"nodes": 3}, cell(faults=fault(kind)))])).measures}

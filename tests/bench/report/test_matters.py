@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import bench
 from bench.faults.notation import parse_fault
 from bench.network.latency import Exponential
 from bench.network.spec import Network
@@ -9,6 +10,8 @@ from bench.report.protocol_metrics import matters
 from bench.run import run_trial
 from bench.trial import Trial
 from bench.workload.spec import Workload
+
+from ..cli.conftest import outcome_of
 
 
 def told(**fields: object) -> dict[str, str]:
@@ -26,3 +29,22 @@ def test_stale_reads_false_alarms_and_time_to_become_equal() -> None:
     assert noticed.startswith("a crash noticed after ")
     assert noticed.endswith("0 false alarms")
     assert "detection" not in told(protocol="raft")
+
+
+def test_staleness_covers_the_reads_of_the_load_only() -> None:
+    weak = {"read_level": "ONE", "write_level": "ONE"}
+    options = {"param": weak, "rate": 100, "arrival": "constant", "duration": 0.5, "latency": "exponential(5ms)"}
+    result = run_trial(bench.make_trial("leaderless", keys=2, write_share=0.5, **options))[0]
+    stale = result.harm["stale_reads"]
+    assert result.figures["bounded-staleness.reads"] == stale.of == 50 - result.harm["lost_writes"].of
+    assert result.figures["bounded-staleness.stale_share"] == stale.count / stale.of
+
+
+def test_overwritten_values_are_lost_items_only_in_a_cart() -> None:
+    figures = {"lost_writes.at_once": 0.0, "lost_writes.elements": 0.9}
+    plain, cart = (
+        dict(matters(outcome_of(Trial(protocol="leaderless", params=params), figures=figures)))
+        for params in ({}, {"cart": True})
+    )
+    assert not {"conflicts", "measured"} & plain.keys()
+    assert cart["conflicts"] == "90.0% of the items that were added to carts are gone"
