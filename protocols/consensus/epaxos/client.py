@@ -6,15 +6,21 @@ from typing import Any, ClassVar
 
 from ...deadlines import NEVER
 from ...node import SECOND, Context, Durable, on, on_disconnect, on_timer
+from ...partitioning.ring import natural
 from ..clients import Done, LogClient, Redirect
 from .messages import Ping, Pong
 
 RETURN = SECOND
 """How often a client pings the replicas that may be nearer than the one that it uses."""
+HEAD_START = SECOND // 200
+"""How much nearer than a client's own replica another must be. Without it, all clients that are equally far from all
+replicas would use the one that happens to answer first, which would then lead every command."""
 
 
 class Client(LogClient):
     """One client. It asks all replicas at once how far they are, and uses the first that answers.
+
+    The replicas are dealt to the clients in turn, and each client prefers its own unless another is clearly nearer.
 
     ``leader``, in the client that it shares with other protocols, is the replica it uses. When that one does not answer
     the next nearest is found in the same way, and is used until a nearer one answers again.
@@ -25,14 +31,14 @@ class Client(LogClient):
     def start(self, ctx: Context, durable: Durable) -> None:
         """As any client of a replicated log; and look for the nearest replica."""
         super().start(ctx, durable)
+        self.own = ctx.bootstrap[(natural(ctx.id)[1] - 1) % len(ctx.bootstrap)]
         self.round_trips: dict[str, int] = {}  # the first of each replica, so that jitter moves no client about
         self._search(ctx)
 
     def _search(self, ctx: Context) -> None:
-        """Each time in another order: where all are as near, clients shall not all use the same."""
         self.searched = ctx.monotonic()
         self.nearest = ""
-        self._ping(ctx, ctx.rng.sample(ctx.bootstrap, len(ctx.bootstrap)))
+        self._ping(ctx, list(ctx.bootstrap))
 
     def _ping(self, ctx: Context, servers: list[str]) -> None:
         for server in servers:
@@ -53,7 +59,7 @@ class Client(LogClient):
         """The first answer ends the wait of the requests that had no replica to go to. A nearer one replaces it."""
         if message.attempt < self.searched:
             return  # the replica may have failed since
-        self.round_trips.setdefault(source, ctx.monotonic() - message.attempt)
+        self.round_trips.setdefault(source, ctx.monotonic() - message.attempt - HEAD_START * (source == self.own))
         if self._may_be_nearer(source):
             self._revive(source)
             self.nearest = source

@@ -45,7 +45,7 @@ RECOVERY = (
         file="recovery",
         edits=(("len(agreeing) < len(known) - spare(self.n)", "len(agreeing) <= len(known) - spare(self.n)"),),
         caught_by=("consistency", "visibility", "execution_consistency", "linearizable"),
-        seed=6,
+        seed=15,
     ),
     Mutant(
         name="not-validated",
