@@ -123,7 +123,8 @@ _PHASES = (
     Metric(
         BACK_TO_NORMAL, "time until service is as before", SECONDS,
         "The time from the first fault until the mean latency and the failures of 20 consecutive requests were within "
-        "1.5 times those before it. Slow requests with which those 20 begin are included in this time.",
+        "1.5 times those before it. Slow requests with which those 20 begin are included in this time. A brief "
+        "cluster of slow requests counts only if one failed, or took over 1.5 times the highest earlier latency.",
         censored_by="back_to_normal_censored",
     ),
     Metric(

@@ -124,6 +124,9 @@ def _back_to_normal(
     rows = _in_order(history, later)
     latency, failures = _runs(history, rows)
     bad = (latency > TOLERANCE * normal_latency) | (failures > TOLERANCE * normal_failures)
+    slowest = (history.completed - history.intended)[calm & (history.outcome == OK)].max()
+    unusual = (history.outcome[rows] != OK) | (history.completed[rows] - history.intended[rows] > TOLERANCE * slowest)
+    bad = _beyond_chance(bad, unusual)
     under_faults = np.flatnonzero(bad & (history.intended[rows[: len(bad)]] <= last))
     if not len(under_faults):
         return 0, False
@@ -134,6 +137,18 @@ def _back_to_normal(
     affected = rows[: good + _slow_beginning(history, rows[good : good + FEWEST], TOLERANCE * normal_latency)]
     ended = history.completed[affected]
     return max(0, int(np.where(ended < NEVER, ended, history.intended[affected]).max()) - first), False
+
+
+def _beyond_chance(bad: NDArray[np.bool_], unusual: NDArray[np.bool_]) -> NDArray[np.bool_]:
+    """The bad runs, except brief episodes without an ``unusual`` operation.
+
+    Ordinary slow operations sometimes fall close together, and a long fault is likely to contain such a cluster.
+    """
+    kept, starts = bad.copy(), np.flatnonzero(bad)
+    for episode in np.split(starts, np.flatnonzero(np.diff(starts) > FEWEST) + 1):
+        if len(episode) and episode[-1] - episode[0] < 2 * FEWEST:
+            kept[episode] = unusual[episode[0] : episode[-1] + FEWEST].any()
+    return kept
 
 
 def _slow_beginning(history: History, run: NDArray[np.intp], limit: float) -> int:

@@ -4,15 +4,21 @@ from __future__ import annotations
 
 import math
 from pathlib import Path
+from types import SimpleNamespace
+from typing import cast
 
+import numpy as np
 import pytest
 
 import bench
+from bench.history import FAIL, OK, History
+from bench.metrics.fault_phases import _back_to_normal
 from bench.results.figure import figure_of
 from bench.results.result import observed
 from bench.summary.sweeps import summarize
 from bench.sweep import SweepResult
 
+MS = 10**6
 SLOW = "slow-link leader by 20ms at 500ms for 500ms"
 
 
@@ -87,3 +93,20 @@ def test_idle_clients_do_not_change_what_a_failure_costs(idle_at: str) -> None:
     faults = ["slow-link n1 by 10ms at 1500ms for 1s", f"idle at {idle_at} for 300ms"]
     row = bench.run_trial("null", nodes=1, clients=1, duration=3, latency="10ms", fault=faults).row()
     assert row["throughput_loss"] == pytest.approx(0.5, abs=0.04)  # a round trip takes 40 ms instead of 20 ms
+
+
+@pytest.mark.parametrize(("slow_ms", "count", "back_s"), [(5, 10, 0.5), (50, 1, 4.04), (5, 100, 4.995)])
+def test_a_chance_cluster_of_ordinary_slow_requests_does_not_postpone_the_recovery(
+    slow_ms: int, count: int, back_s: float
+) -> None:
+    """Every 10 ms a request takes 1 ms, or each tenth 5 ms. A fault from 1 s on fails those of half a second.
+
+    From 5 s on, some more are slow: ten like the earlier ones, one far slower, or all for a second.
+    """
+    due, took = np.arange(800) * 10 * MS, np.where(np.arange(800) % 10, MS, 5 * MS)
+    took[500 : 500 + count] = slow_ms * MS
+    failed = (due >= 1000 * MS) & (due < 1500 * MS)
+    history = SimpleNamespace(intended=due, completed=due + took, outcome=np.where(failed, FAIL, OK))
+    later = due >= 1000 * MS
+    back, censored = _back_to_normal(cast("History", history), ~later, later, (1000 * MS, 8000 * MS), 8000 * MS)
+    assert back == pytest.approx(back_s * 1000 * MS, abs=11 * MS) and not censored
