@@ -5,6 +5,7 @@ from __future__ import annotations
 import math
 from collections.abc import Iterable, Sequence
 
+from ..checkers import harm as harms
 from ..results.grid import axis_title, listed
 from ..results.store import CENSORED
 from ..summary import Decision, Group, Measure, Summary, measure
@@ -120,6 +121,10 @@ def what_it_did(group: Group, names: Sequence[str], summary: Summary) -> str:
     bounds = {each.text: goal.measure(goal.columns[each.key], group.trials) for each in goal.bounds}
 
     def told(name: str) -> str:
+        if name in bounds and bounds[name].name == "harmful":
+            had = [each for each in harms.WORDS if any(each in harms.done(trial.harm) for trial in group.trials)]
+            shares = [f"{axis_title(each)} ({value_of(group, measure(each))})" for each in had]
+            return f"missed {name}" + f" with {listed(shares)}" * bool(shares)
         if name in bounds:
             found = group.estimate(bounds[name])
             unfit = found is not None and math.isinf(found.worst) and math.isfinite(found.value)

@@ -239,11 +239,13 @@ def decide(
 
 
 def _best_shown(equal: Sequence[Group], shown: Sequence[Measure]) -> Group:
-    """The first of some equal cells, unless the table shows another to be better in something and worse in nothing."""
+    """The first of some equal cells, unless another is worse in nothing, and better in the table or promises more."""
     best = equal[0]
     for group in equal[1:]:
         pairs = [(sample_of(group, each), sample_of(best, each)) for each in shown]
-        if any(own.leads(theirs) for own, theirs in pairs) and not any(theirs.leads(own) for own, theirs in pairs):
+        if any(theirs.leads(own) for own, theirs in pairs):
+            continue
+        if any(own.leads(theirs) for own, theirs in pairs) or (risk_of(best, [group]) and not risk_of(group, [best])):
             best = group
     return best
 

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from ..checkers.transactions import levels
 from ..checkers.weak import lattice
@@ -26,11 +26,15 @@ class _Promises:
         models: the consistency models that it names.
         allows: the measured harms that it allows, each with the reason.
         excludes: the measured harms that it is known not to allow.
+        calm: the measured harms that it allows even if nothing goes wrong, each with the reason.
+        needs_fault: the measured harms that it allows only after some fault.
     """
 
     models: tuple[str, ...]
     allows: dict[str, str]
     excludes: frozenset[str]
+    calm: dict[str, str] = field(default_factory=dict)
+    needs_fault: frozenset[str] = frozenset()
 
     def lacks(self, other: _Promises) -> tuple[str, ...]:
         """The models that only the other promises. Of two unrelated ones, neither is known to be the stronger."""
@@ -55,6 +59,7 @@ def _weaker(setting: Group, rivals: Iterable[Group]) -> Risk | None:
         if (theirs := _promises(rival)) is None:
             continue
         harms = {name: reason for name, reason in own.allows.items() if name in theirs.excludes}
+        harms |= {name: reason for name, reason in own.calm.items() if name in theirs.needs_fault}
         if (models := own.lacks(theirs)) or harms:
             return Risk(setting=dict(setting.point), rival=dict(rival.point), harms=harms, models=models)
     return None
@@ -67,10 +72,10 @@ def _promises(group: Group) -> _Promises | None:
     try:
         family = load_family(trial.protocol)
         promised, reads = claims.promised(trial, family), claims.reads(trial, family)
-        declared = claims.allowed(trial, family)
+        declared, in_calm = claims.allowed(trial, family), claims.allowed(trial, family, ())
     except UsageError:  # a stored run may have a protocol or a parameter that is not installed
         return None
-    models = tuple(dict.fromkeys(lattice.LINEARIZABLE if each in LINEARIZABLE else each for each in promised))
+    models = tuple(dict.fromkeys(part for each in promised for part in _parts(each)))
     measured = frozenset(name for each in group.trials for name in each.harm)
     if lattice.LINEARIZABLE in models:
         return _Promises(models, {}, measured)
@@ -80,4 +85,19 @@ def _promises(group: Group) -> _Promises | None:
     if family.reads is not None and reads == "current":
         allows.pop(STALE, None)
         excludes |= {STALE}
-    return _Promises(models, allows, excludes)
+    calm = {name: in_calm[name] for name in allows if in_calm.get(name)}
+    return _Promises(models, allows, excludes, calm, frozenset(allows.keys() - calm.keys()))
+
+
+def _parts(model: str) -> list[str]:
+    """A model that lists properties as one model for each, so that a subset of them is seen to promise less."""
+    name, _, listed = model.partition(":")
+    properties = listed.split(",") if listed else []
+    if name == "effects":
+        if set(properties) <= {"exactly-once", "order"}:
+            properties = ["at-least-once", "at-most-once", *(each for each in properties if each == "order")]
+        # A window of deduplication is less than at-most-once.
+        return [f"{name}:{each}" for each in properties if not each.startswith("within=")]
+    if name == "broadcast" and properties:
+        return [f"{name}:{each}" for each in properties]
+    return [lattice.LINEARIZABLE if model in LINEARIZABLE else model]

@@ -146,8 +146,10 @@ def caveats(trial: Trial, family: Family) -> list[str]:
     return [*found, text] if (text := family.caveat(*_configs(trial, family), trial.nodes)) else found
 
 
-def allowed(trial: Trial, family: Family) -> Mapping[str, str]:
-    """See :attr:`protocols.family.Family.allows`."""
+def allowed(trial: Trial, family: Family, happened: Happened | None = None) -> Mapping[str, str]:
+    """See :attr:`protocols.family.Family.allows`. With ``happened``, it is what such a run allows."""
+    if (promise := _in_run(trial, family, happened)) is not None:
+        return promise.allows
     if family.allows is None:
         return {}
     return family.allows(*_configs(trial, family), trial.nodes, kind_of(trial.workload, family).name)
@@ -159,8 +161,7 @@ def allowed_because(trial: Trial, family: Family, harm: Mapping[str, Harm], happ
         return ""
     if trial.existing is not None:
         return trial.existing.reason
-    promise = _in_run(trial, family, happened)
-    own = allowed(trial, family) if promise is None else promise.allows
+    own = allowed(trial, family, happened)
     models = ", ".join(promised(trial, family, happened))
     otherwise = f"{trial.protocol} promises {f'only {models}' if models else 'nothing'} with these parameters"
     reason = " and ".join(dict.fromkeys(own.get(name) or GENERAL.get(name, otherwise) for name in names))

@@ -15,6 +15,7 @@ from bench.report.conclusions import answer
 from bench.stats.significance import paired_p_value
 from bench.stats.spread import ALIKE, shared_spread
 from bench.summary import summarize
+from bench.sweep import SweepResult
 from bench.trial import ClientOutage, Harm, Latency, Result
 
 from .made import CLOSED, OPEN, by_nodes, cell, swept, told, with_outages
@@ -67,6 +68,34 @@ def test_quorums_that_need_not_overlap_are_named_with_their_risk() -> None:
     assert risk in said(ONE=0.01, ALL=0.03)
     assert risk in said(ONE=0.0101, ALL=0.01) and "does not matter" not in said(ONE=0.0101, ALL=0.01)
     assert "promises" not in said(ONE=0.03, ALL=0.01) + said(ONE=0.01, TWO=0.03)
+
+
+def two_settings(protocol: str, name: str, p99s: dict[str, float], harm: str) -> SweepResult:
+    specs = {value: replace(OPEN, protocol=protocol, params={name: value}) for value in p99s}
+    return swept([({name: each}, cell(p99=p99s[each], spec=specs[each], harm={harm: Harm(0, 100)})) for each in p99s])
+
+
+@pytest.mark.parametrize(
+    ("protocol", "name", "weak", "strong", "harm", "risk"),
+    [
+        ("multileader", "writes_at", "local", "home", "lost_writes", "allows lost writes, because only the concurrent"),
+        ("broadcast", "order", "fifo", "causal", "lost_effects", "need not satisfy 'broadcast:uniform-causal-order'."),
+        ("delivery", "dedup", "none", "id", "duplicated_effects", "promises less than dedup id"),
+    ],
+)
+def test_fewer_properties_and_harm_without_a_fault_promise_less(
+    protocol: str, name: str, weak: str, strong: str, harm: str, risk: str
+) -> None:
+    assert risk in answer(two_settings(protocol, name, {weak: 0.01, strong: 0.03}, harm))
+    assert "promises" not in answer(two_settings(protocol, name, {weak: 0.03, strong: 0.01}, harm))
+    for order in ((weak, strong), (strong, weak)):
+        winner = summarize(two_settings(protocol, name, dict.fromkeys(order, 0.01), harm)).decisions[0].winner
+        assert winner is not None and winner.point == {name: strong}
+
+
+def test_a_goal_of_no_harm_is_missed_with_a_named_harm() -> None:
+    cells = (cell(harm={"lost_writes": Harm(lost, 100)}, p99=p99) for lost, p99 in ((25, 0.01), (0, 0.03)))
+    assert "missed harm <= 0 with lost writes (25%)" in told(*cells, want="no harm, then p99")
 
 
 def test_a_setting_that_is_faster_with_every_seed_is_chosen() -> None:
