@@ -40,9 +40,12 @@ def _only(trial: Result, axis: str, name: str) -> Result | None:
         return None
     whole = histograms.merged(own)
     latencies, shares = histograms.cdf(whole)
+    # The upper edge of a bucket is up to 2% too high. A mean takes its middle, and nothing exceeds the slowest request.
+    slowest = trial.latency_s.max or np.inf
+    latencies, middles = np.minimum(latencies, slowest), np.minimum(latencies / np.sqrt(histograms.GROWTH), slowest)
     places = np.searchsorted(shares, [0.5, 0.9, 0.95, 0.99, 0.999, 1.0])
     p50, p90, p95, p99, p999, longest = (float(latencies[at]) if at < len(latencies) else None for at in places)
-    mean = None if whole.unanswered else float(np.average(latencies, weights=whole.counts))
+    mean = None if whole.unanswered else float(np.average(middles, weights=whole.counts))
     unserved = whole.unanswered / whole.total
     latency = Latency(p50=p50, p90=p90, p95=p95, p99=p99, p999=p999, max=longest, mean=mean, censored=unserved)
     share = sum(whole.counts) / max(1, sum(sum(each.counts) for each in trial.histograms))

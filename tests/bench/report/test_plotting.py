@@ -22,9 +22,10 @@ from bench.metrics.histograms import histogram_of
 from bench.report.plotting.defaults import first_plots
 from bench.report.plotting.request import Request, requested
 from bench.results.store import RunFolder, Skipped
-from bench.summary import summarize
+from bench.summary import Group, summarize
+from bench.summary.clients import split_requests
 from bench.sweep import SweepResult
-from bench.trial import Harm, Result, Timeline
+from bench.trial import Harm, Latency, Result, Timeline
 
 from ..summary.made import cell, swept
 
@@ -145,6 +146,13 @@ def test_a_cdf_over_trials_and_latency_by_region() -> None:
     assert line.get_xydata() == pytest.approx(np.array([[19.8, 1 / 3], [20, 2 / 3], [20.2, 1]]))
     europe, america = bench.plot(result, x="nodes", y="p50", by="region").axes[0].lines
     assert [europe.get_ydata()[0], america.get_ydata()[0]] == pytest.approx([40, 100], rel=0.02)
+
+
+def test_the_latency_of_a_region_does_not_exceed_that_of_the_slowest_request() -> None:
+    """Every request from the US takes 100 ms, and its bucket reaches up to 2% higher."""
+    trial = msgspec.structs.replace(cell()[0], histograms=HISTOGRAMS, latency_s=Latency(max=0.1))
+    _, america = split_requests([Group({}, "sim", (trial,))], "region")
+    assert (america.trials[0].latency_s.mean, america.trials[0].latency_s.p99) == pytest.approx((0.1, 0.1))
 
 
 def test_a_surge_is_plotted_first_over_time_and_on_an_unbroken_axis() -> None:
