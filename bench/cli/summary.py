@@ -13,7 +13,7 @@ from rich.text import Text
 from ..checkers import harm
 from ..console import Console
 from ..faults.notation import exact_duration
-from ..faults.spec import LOAD_CHANGES
+from ..faults.spec import LOAD_CHANGES, FaultRecord
 from ..metrics.catalog import METRICS, OVERALL_LATENCIES
 from ..metrics.fault_end import after_fault_text
 from ..metrics.fault_phases import TOLERANCE
@@ -36,7 +36,7 @@ from ..trial.mutation import brought, load_family
 from ..trial.programs import UNSENT, is_program, subject
 from ..trial.promises import LIVENESS, caveat
 from ..trial.remedies import notes, round_trips
-from ..units import NS_PER, format_duration, plural
+from ..units import NS_PER, format_duration, nanoseconds, plural
 from ..workload.maelstrom import IDLE, LIN_KV, PREFIX
 from .command import param_options
 
@@ -183,8 +183,14 @@ def _stages(result: Result) -> Iterable[tuple[str, str]]:
         yield "", f"and {plural(more, 'more stage')}, which --json lists"
     if table.note:
         yield "", table.note
+    if result.stages and real_system(result.protocol) and any(_restarted(each, result) for each in result.faults):
+        yield "", "A crash lasts until the restarted server answers."
     if ramp := ramp_text(result):
         yield "ramp", ramp
+
+
+def _restarted(fault: FaultRecord, result: Result) -> bool:
+    return fault.kind == "crash" and fault.end is not None and fault.end < nanoseconds(result.duration_s)
 
 
 def _fault_phases(result: Result) -> Iterable[tuple[str, str]]:

@@ -206,6 +206,8 @@ class SweepResult:
         for (cell, runtime), group in frame.groupby(["cell", "runtime"]) if len(frame) else ():
             if (told := Counts.of(group).text()) and int(str(cell)) >= 0:
                 point = describe(judged.description.points[int(str(cell))])
+                if group.loc[group["trial"] != "complete", "overloaded"].eq(other=True).all():
+                    told = told.replace(" void", " void because of overload")
                 sentences.append(f"{point} ({'live' if runtime == 'ray' else 'simulated'}): {told}")
         return sentences
 

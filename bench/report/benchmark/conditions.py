@@ -76,8 +76,8 @@ def doubts(result: SweepResult, groups: Sequence[Group], measures: Sequence[Meas
         kinds.setdefault(kind, []).append(f"{group.name}, {reason}")
     if stalls := sum(stalled(each) for group in groups for each in group.counted):
         said.append(
-            f"The closed loop sent nothing during the outage of {plural(stalls, 'trial')}, so their latencies omit it "
-            "and meet a bound only if the outage does. Give --rate for an open loop."
+            f"In {plural(stalls, 'trial')}, some or all clients had an outage. A closed loop sends nothing while it "
+            "waits, so the latencies omit the outage and meet a bound only if it does. Give --rate for an open loop."
         )
     counted = [each for group in groups for each in group.counted]
     if kept := sum(each.connecting.kept for each in counted):

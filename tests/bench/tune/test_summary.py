@@ -98,7 +98,7 @@ def test_a_closed_loop_meets_no_bound_on_latency_that_its_outage_exceeds(tmp_pat
     load = {"clients": 2, "latency": "5ms", "duration": 1.5, "fault": CRASH}
     run = studied(tmp_path, "raft", {"nodes": [3, 5]}, "p50 <= 100ms", **load)
     assert run.best is None and run.frame()["p50_s"].max() < 0.1
-    assert "closed loop sent nothing" in text(run) and "its latency omits an outage" in text(run)
+    assert "closed loop sends nothing" in text(run) and "its latency omits an outage" in text(run)
 
 
 def test_a_metric_that_no_trial_measured_meets_no_weaker_bound(tmp_path: Path) -> None:
