@@ -22,7 +22,7 @@ ROUGHLY = {
     ("percolator", "reads-past-locks"): 1,
     ("percolator", "timestamps-given-twice"): 1,
     ("raftcommit", "ended-where-it-was-met"): 8,
-    ("raftcommit", "decision-not-read"): 3,
+    ("raftcommit", "decision-not-read"): 5,
 }
 """Mistake -> the seed at which its trial shows it."""
 
