@@ -148,12 +148,14 @@ def basis_of(folder: Path) -> str:
     with cells.open(newline="", encoding="utf-8") as file:
         rows = list(csv.DictReader(file))
     sizes = [(row["world"], int(row["complete"])) for row in rows]
-    if any(row.get("rate") == "max" for row in rows):
+    if searched := any(row.get("rate") == "max" for row in rows):
         # The rows are the probed rates. The table rests on one search per seed, and on its trial at capacity.
         asked = dict(re.findall(r" --(seeds|live) (\d+)", Published.read(folder).command))
         sizes = [(world, int(asked["live" if world == "live" else "seeds"])) for world, _ in sizes]
     alike = Published.read(folder).alike_by if (folder / PROVENANCE).is_file() else None
     said = basis(sizes, alike_by=_released_alike_by(folder, rows) if alike is None else alike)
+    if searched and "--decide" in Published.read(folder).words:  # a race adds searches to those that were asked for
+        said = f"At least {said}"
     if (folder / SIMULATED).is_dir():
         return f"{said} The simulated numbers are out of date; the result's folder `{SIMULATED}` has newer ones."
     kept = (folder / LIVE).is_file() and Published.read(folder).live_origin
