@@ -23,7 +23,7 @@ from ..options import (
     verb,
 )
 from . import short_help
-from .run import FAULTS, LOAD, NETWORK, TRIAL
+from .run_options import FAULTS, LOAD, NETWORK, TRIAL
 from .trial_options import OPTIONS, take, trial_options
 
 if TYPE_CHECKING:

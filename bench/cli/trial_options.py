@@ -10,8 +10,9 @@ from click.core import ParameterSource
 from ..errors import UsageError
 from ..options import SectionedOption
 from . import run
+from .run_options import FAULTS, LOAD, NETWORK, PROGRAM, TRIAL
 
-SECTIONS = (run.TRIAL, run.LOAD, run.NETWORK, run.FAULTS, run.PROGRAM, "Cluster")
+SECTIONS = (TRIAL, LOAD, NETWORK, FAULTS, PROGRAM, "Cluster")
 CHECKS = ("check_budget", "invariants", "codec", "record_mb")
 OF_THE_VERB = ("runtime", "seed", "service", "address", "wait", "no_floor")
 """A sweep or a study decides these for all of its trials."""

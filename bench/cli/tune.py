@@ -9,7 +9,7 @@ import click
 
 from ..options import joined_values, tune_options, verb
 from . import short_help
-from .run import FAULTS
+from .run_options import FAULTS
 from .trial_options import take, trial_options
 
 F = TypeVar("F", bound=Callable[..., Any])

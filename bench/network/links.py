@@ -164,9 +164,7 @@ def _of_pings(rows: _Rows, order: str) -> tuple[Measured, list[int]]:
         times = times_in(rows.table, rows.place)
     pings, zeros = pings_of_rows(rows.values, rows.factor, times, links, rows.losses.shares)
     every = {pair: [pings[row] for row in own] for pair, own in rows.links(merged=True).items()}
-    trips = {
-        pair: kept for pair, own in every.items() if (kept := [each.rtt for each in own if each.rtt is not None])
-    }
+    trips = {pair: kept for pair, own in every.items() if (kept := [each.rtt for each in own if each.rtt is not None])}
     in_time = times is not None and order != "random" and len(pings) <= LONGEST_TRACE and longest_silence(pings) > 0
     delays = {
         pair: replayed(every[pair], order == "shifted", origin=0.0)

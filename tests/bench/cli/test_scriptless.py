@@ -10,7 +10,7 @@ import click
 import pytest
 
 from bench import load, make_trial, run_sweep
-from bench.cli import run
+from bench.cli import run_options
 from bench.cli.axes import VARIED, Subject
 from bench.cli.sweep_from_arguments import protocol_sweep
 from bench.cli.trial_options import OPTIONS
@@ -46,7 +46,7 @@ def test_a_cell_is_the_trial_that_bench_run_would_run():
 
 def test_every_numeric_option_of_load_and_network_is_an_axis():
     for name, option in OPTIONS.items():
-        if option.section in (run.LOAD, run.NETWORK) and (
+        if option.section in (run_options.LOAD, run_options.NETWORK) and (
             option.type in (click.INT, NUMBER) or option.metavar in ("TIME", "LATENCY")
         ):
             assert name in VARIED
