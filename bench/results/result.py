@@ -206,8 +206,6 @@ class SweepResult:
         for (cell, runtime), group in frame.groupby(["cell", "runtime"]) if len(frame) else ():
             if (told := Counts.of(group).text()) and int(str(cell)) >= 0:
                 point = describe(judged.description.points[int(str(cell))])
-                if group.loc[group["trial"] != "complete", "overloaded"].eq(other=True).all():
-                    told = told.replace(" void", " void because of overload")
                 sentences.append(f"{point} ({'live' if runtime == 'ray' else 'simulated'}): {told}")
         return sentences
 
@@ -312,12 +310,14 @@ class Counts:
         void: those of which no figure means anything, failed ones included.
         silent: complete ones in which the system had not recovered when the load ended, or never served.
         failed: those of ``void`` that the harness could not finish.
+        overloaded: those of ``void`` whose backlog kept growing.
     """
 
     trials: int
     void: int
     silent: int
     failed: int = field(default=0, compare=False)
+    overloaded: int = field(default=0, compare=False)
 
     @classmethod
     def of(cls, frame: pd.DataFrame) -> Counts:
@@ -325,13 +325,15 @@ class Counts:
         complete = frame["trial"] == "complete"
         silent = complete & frame["unavailable_censored"].astype(bool)
         failed = int((~complete & frame["error"].notna()).sum()) if "error" in frame else 0
-        return cls(len(frame), int((~complete).sum()), int(silent.sum()), failed)
+        overloaded = int((~complete & frame["overloaded"].eq(other=True)).sum()) if "overloaded" in frame else 0
+        return cls(len(frame), int((~complete).sum()), int(silent.sum()), failed, overloaded)
 
     def text(self) -> str:
         """``of 60 trials 2 are void and 3 had not recovered when the load ended``; empty if there are none."""
         void = self.void - self.failed
         parts = [f"{self.failed} failed"] * bool(self.failed)
-        parts += [f"{void} {'is' if void == 1 else 'are'} void"] * bool(void)
+        cause = " because of overload" if self.overloaded == void else ""
+        parts += [f"{void} {'is' if void == 1 else 'are'} void{cause}"] * bool(void)
         parts += [f"{self.silent} {UNRECOVERED}"] * bool(self.silent)
         trials = f"{self.trials} trial{'' if self.trials == 1 else 's'}"
         return f"of {trials} {listed(parts)}" if parts else ""

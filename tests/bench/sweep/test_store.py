@@ -107,6 +107,8 @@ def test_what_was_longer_than_could_be_observed_counts_as_infinite_over_trials(t
         "of 5 trials 1 failed, 1 is void and 2 had not recovered when the load ended"
     ]
     assert Counts(3, 0, 0).text() == ""
+    assert Counts(3, 2, 0, overloaded=2).text() == "of 3 trials 2 are void because of overload"
+    assert Counts(3, 2, 0, overloaded=1).text() == "of 3 trials 2 are void"
 
 
 def test_parts_with_fewer_columns_are_merged_with_the_others(tmp_path: Path) -> None:
