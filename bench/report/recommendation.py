@@ -127,11 +127,17 @@ def _compared(decision: Decision) -> list[str]:
 # --- decided --------------------------------------------------------------------------------------------------------
 
 
+def _concession(metric: Measure, share: float, winner: Group, rival: Group) -> str:
+    """The trials show only the bound. Alone, it would make a better median read as a worse one."""
+    bound = f"is at most {share:.0%} {_WORSE[better_word(metric)]}"
+    if not sample_of(winner, metric).leads(sample_of(rival, metric)):
+        return f"its {noun_of(metric)} {bound}"
+    values = f"{value_of(winner, metric)} against {value_of(rival, metric)}"
+    return f"its {noun_of(metric)} seems {better_word(metric)} ({values}) and {bound}"
+
+
 def _trade(decision: Decision, winner: Group, rival: Group) -> str:
-    losses = [
-        f"its {noun_of(metric)} is at most {share:.0%} {_WORSE[better_word(metric)]}"
-        for metric, share in decision.conceded(rival).items()
-    ]
+    losses = [_concession(metric, share, winner, rival) for metric, share in decision.conceded(rival).items()]
     against = f"compared with {wording.quoted(setting_of(rival, decision))}, " * (len(decision.groups) > 2)
     return f"{against}it has {listed(_differences(decision, winner, rival))}, and {listed(losses)}"
 
