@@ -24,6 +24,8 @@ RUNTIME, PROTOCOL = "runtime", "protocol"
 OBVIOUS = (PROTOCOL, RUNTIME, *clients.PARTS)
 """Axes whose values speak for themselves."""
 MOST_LINES, MOST_PANELS = 8, 6
+MOST_SEARCHES = 3
+"""Of one cell. Their probes crowd around the same rate, so more of them hide each other."""
 MOST_VALUES = 16
 """Of an axis whose values each need a label: the sides of a heat map, and names along an x axis."""
 
@@ -163,7 +165,16 @@ class Plot:
             names = listed([axis_title(axis) for axis in plot.by])
             said = f"{MOST_LINES} of {plural(len(lines), 'line')} by {names} are drawn."
             plot = replace(plot, groups=kept, omitted=(*plot.omitted, said))
-        return plot
+        return plot._first_searches() if plot.each_seed else plot
+
+    def _first_searches(self) -> Plot:
+        seeds = sorted({trial.seed for group in self.groups for trial in group.trials})
+        if len(seeds) <= MOST_SEARCHES:
+            return self
+        kept = seeds[:MOST_SEARCHES]
+        groups = [replace(group, trials=tuple(t for t in group.trials if t.seed in kept)) for group in self.groups]
+        said = f"The searches of the first {MOST_SEARCHES} of {len(seeds):,} seeds are drawn."
+        return replace(self, groups=tuple(group for group in groups if group.trials), omitted=(*self.omitted, said))
 
     def _only(self, axis: str, values: Sequence[Any], sentence: str) -> Plot:
         groups = tuple(group for group in self.groups if group.point[axis] in values)

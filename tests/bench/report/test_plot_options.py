@@ -125,6 +125,13 @@ def test_the_probes_of_each_seed_are_a_line_of_their_own() -> None:
     assert lines == [pytest.approx([10 * factor, 20 * factor]) for factor in (0.99, 1, 1.01)]
 
 
+def test_of_many_searches_only_the_first_are_drawn_and_the_plot_says_so() -> None:
+    probes = swept([({"rate": rate}, cell(n=5, throughput_ops_s=float(rate))) for rate in (100, 200)])
+    plot = replace(requested(probes, Request(x="rate", y=["p99"])), each_seed=True).fitted()
+    assert len(paper_figure(plot, 3.33).axes[0].lines) == 3
+    assert plot.omitted == ("The searches of the first 3 of 5 seeds are drawn.",)
+
+
 def test_the_probes_that_did_not_hold_are_hollow_on_an_axis_that_fits_them() -> None:
     searches = tuple(
         Search(point={"rate": 100}, runtime="sim", seed=seed, capacity=Capacity(rate=100, failed=failed, limit=""))
