@@ -15,7 +15,7 @@ STORED = Path(__file__).with_name("stored")
 LOADED = (
     "c21b84f/sim-run", "fe76420/transactions-run", "fe76420/half-measured", "494af83/live-sweep", "494af83/live-study",
     "0.3.0/fault-sweep", "0.3.0/capacity-sweep", "0.3.0/across-study", "0.3.0/program-violation",
-    "0.4.0/raced-sweep",
+    "0.4.0/raced-sweep", "0.5.0/staged-sweep",
 )  # fmt: skip
 
 

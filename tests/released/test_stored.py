@@ -123,6 +123,12 @@ def test_a_race_keeps_its_variants_and_its_choice() -> None:
     assert summary.winner.point == {"protocol": "quick"}
 
 
+def test_a_sweep_keeps_its_stages_and_the_time_to_catch_up() -> None:
+    result = SweepResult.load("0.5.0/staged-sweep")
+    assert [each.name for each in result.rows[0].result.stages] == ["before", "crash follower", "after the crash"]
+    assert (result.frame()["catch_up_s"] > 0).all()
+
+
 def test_an_old_run_is_a_baseline() -> None:
     run = "run raft --duration 0.5 --rate 200 --seed 3 --fault 'crash leader at 200ms for 100ms'"
     assert "verdicts: no change" in output(f"{run} --baseline c21b84f/sim-run --force --tolerate p99_s=900%", 0, 3)
@@ -148,6 +154,7 @@ def test_an_old_run_is_a_baseline() -> None:
         pytest.param("0.3.0/capacity-sweep", "capacity", marks=pytest.mark.long),
         pytest.param("0.3.0/across-study", "limiting condition", marks=pytest.mark.long),
         pytest.param("0.4.0/raced-sweep", "patient", marks=pytest.mark.long),
+        pytest.param("0.5.0/staged-sweep", "crash follower", marks=pytest.mark.long),
     ],
 )
 def test_a_report_is_drawn(folder: str, text: str) -> None:
