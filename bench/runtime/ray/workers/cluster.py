@@ -176,7 +176,8 @@ class Cluster:
                 what = " ".join(lines).rstrip(".")
                 raise UsageError(f"{what}: use the same Ray and Python as the cluster") from error
             what = lines[0].rstrip(".") if lines else type(error).__name__
-            raise HarnessError(f"Ray did not start: {what}. If the machine is busy, try again") from error
+            hint = "If the machine is busy, try again; otherwise check the limit on open files (ulimit -n)"
+            raise HarnessError(f"Ray did not start: {what}. {hint}") from error
 
     def alive(self) -> bool:
         """Whether the connection stands and, of a Ray that this process started, the processes run."""
