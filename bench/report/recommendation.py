@@ -129,11 +129,11 @@ def _compared(decision: Decision) -> list[str]:
 
 def _concession(metric: Measure, share: float, winner: Group, rival: Group) -> str:
     """The trials show only the bound. Alone, it would make a better median read as a worse one."""
-    bound = f"is at most {share:.0%} {_WORSE[better_word(metric)]}"
+    bound = f"{share:.0%} {_WORSE[better_word(metric)]}"
     if not sample_of(winner, metric).leads(sample_of(rival, metric)):
-        return f"its {noun_of(metric)} {bound}"
+        return f"its {noun_of(metric)} is at most {bound}"
     values = f"{value_of(winner, metric)} against {value_of(rival, metric)}"
-    return f"its {noun_of(metric)} seems {better_word(metric)} ({values}) and {bound}"
+    return f"its {noun_of(metric)} seems {better_word(metric)} ({values}), although it could be {bound}"
 
 
 def _trade(decision: Decision, winner: Group, rival: Group) -> str:

@@ -38,7 +38,8 @@ def test_a_large_gain_outweighs_a_noisy_outage_unless_the_user_gave_the_order() 
     )
     for said in (told(index, lease, want="outage, then throughput"), told(index, reads(165, 0.3, 0.14))):
         assert said.startswith("Undecided") and "1.8 times the throughput (165/s against 90/s)" in said
-    assert "its outage seems shorter (195 ms against 210 ms) and is at most" in told(index, reads(165, 0.22, 0.17))
+    shorter = told(index, reads(165, 0.22, 0.17))
+    assert "its outage seems shorter (195 ms against 210 ms), although it could be " in shorter
     assert told(index, reads(100, 0.22, 0.2)).startswith("Undecided"), "a gain of 11% is not enough"
     assert told(index, reads(165, 0.22, 0.242)).startswith("Choose nodes 1"), "its outage is shown to be 10% longer"
 
