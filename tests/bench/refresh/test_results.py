@@ -309,3 +309,19 @@ def test_the_answer_counts_violations_after_the_conclusion_and_the_details_name_
     write_files(replace(result, rows=(bad, *others)), Conclusion(answer="Take a."), tmp_path)
     assert Path("answer.md").read_text().startswith("Take a.\n\nA property that must hold was violated in 1 of 18")
     assert "kind a, size 1 (1 of 3 trials)" in Path("details.md").read_text()
+
+
+def test_every_published_result_names_a_commit_of_this_history() -> None:
+    """A rebase after publishing leaves a result with a commit that no reader can check out."""
+
+    def git(*words: str) -> str:
+        return subprocess.run(["git", *words], cwd=ROOT, capture_output=True, text=True, check=False).stdout
+
+    if not shutil.which("git") or git("rev-parse", "--is-shallow-repository").strip() != "false":
+        pytest.skip("needs a clone with its whole history")
+    history, unknown = set(git("rev-list", "HEAD").split()), []
+    for file in ROOT.glob("results/*/*/provenance.json"):
+        record = Published.read(file.parent)
+        if not {origin["commit"] for origin in (record.origin, record.live_origin) if origin} <= history:
+            unknown.append(file.parent.name)
+    assert unknown == []
