@@ -130,15 +130,23 @@ def _holds(log: Log, index: int, term: int) -> bool:
 
 def _matches(node: Core) -> Check:
     """A follower acknowledges an entry only if its log has the leader's entry at that index."""
+    inherited: dict[tuple[int, int], int] = {}  # (leader's term, index) -> earlier term of an entry that may be held
 
     def check(ctx: Context, turn: Turn) -> str | None:
         message = turn.message
-        if type(message) is not AppendEntries or (match := _acknowledged(turn)) is None or match <= node.log.base:
+        if type(message) is not AppendEntries:
+            return None
+        match = _acknowledged(turn)
+        if match is None and message.entries and message.entries[-1].term < message.term:
+            inherited[message.term, message.prev_index + len(message.entries)] = message.entries[-1].term
+        if match is None or match <= node.log.base:
             return None
         place = match - message.prev_index
         if place < 0:
             return None  # this message does not say what the leader has there
-        if place > len(message.entries):  # an entry of the leader's term can only have come from that leader
+        if (message.term, match) in inherited:
+            right = _holds(node.log, match, inherited[message.term, match])
+        elif place > len(message.entries):  # an entry of the leader's term can only have come from that leader
             right = match <= node.commit or (match <= node.log.last and node.log.last_term == message.term)
         else:
             right = _holds(node.log, match, message.entries[place - 1].term if place else message.prev_term)

@@ -154,16 +154,24 @@ class Replication(Core):
 
     @on(AppendEntries)
     def append_entries(self, ctx: Context, source: str, message: AppendEntries) -> None:
-        """Take these entries, and then those that had overtaken them (section 10.2.2).
-
-        A held message is treated as if it arrived only now, which the network might have arranged too.
-        """
-        before = self.log.last
+        """Take these entries together with those that had overtaken them (section 10.2.2)."""
+        if self.ahead and message.term >= self.term and message.prev_index <= self.log.last:
+            message = self._with_held(message)
         self._accept(ctx, source, message)
-        while self.ahead and before < self.log.last and (prev := min(self.ahead)) <= self.log.last:
+
+    def _with_held(self, message: AppendEntries) -> AppendEntries:
+        """The message, extended by the held ones that continue it.
+
+        A leader only appends during its term, so it might have sent this longer message itself. It takes one answer. An
+        answer for each part would have the leader, which has backed up after our refusal, send the next part again.
+        """
+        entries, commit, round = message.entries, message.commit, message.round
+        while self.ahead and (prev := min(self.ahead)) <= (end := message.prev_index + len(entries)):
             held = self.ahead.pop(prev)
-            if held.term == self.term and prev + len(held.entries) > self.log.last:
-                self._accept(ctx, source, held)
+            if held.term == message.term:
+                entries += held.entries[end - prev :]
+                commit, round = max(commit, held.commit), max(round, held.round)
+        return AppendEntries(message.term, message.prev_index, message.prev_term, entries, commit, round)
 
     def _accept(self, ctx: Context, source: str, message: AppendEntries) -> None:
         """Accept only from the leader of the current term, and only where the logs agree just before (figure 2)."""

@@ -5,6 +5,8 @@ from __future__ import annotations
 import msgspec
 import pytest
 
+from protocols.audit import Turn
+from protocols.consensus.raft.audits import _matches
 from protocols.consensus.raft.config import RaftConfig
 from protocols.consensus.raft.messages import Appended, AppendEntries, Deposed, Done, Refused, Vote
 from protocols.consensus.raft.quorum import default_heartbeat, majority, quorum_index, up_to_date
@@ -140,8 +142,33 @@ def test_entries_that_overtook_others_are_taken_once_those_arrive() -> None:
         (refusal,) = rig.receive("n2", AppendEntries(1, prev, 1, (entry(1, prev + 1),), 0, 1))
         assert not refusal[1].success
     answers = rig.receive("n2", AppendEntries(1, 1, 1, (entry(1, 2),), 0, 1))
-    assert [(each.success, each.match) for _, each in answers] == [(True, 2), (True, 3), (True, 4)]
+    assert [(each.success, each.match) for _, each in answers] == [(True, 4)], "else the leader repeats 3 and 4"
     assert tuple(rig.node.log.entries) == entries(1, 1, 1, 1)
+
+
+def test_held_entries_may_overlap_and_those_behind_another_gap_go_on_waiting() -> None:
+    rig, log = follower(1), entries(1, 1, 1, 1, 1, 1)
+    rig.receive("n2", AppendEntries(1, 2, 1, log[2:4], 3, 2))
+    rig.receive("n2", AppendEntries(1, 5, 1, log[5:], 6, 3))
+    assert rig.receive("n2", AppendEntries(1, 1, 1, log[1:3], 0, 1)) == [("n2", Appended(1, True, 1, 4, 0, 2))]
+    assert (tuple(rig.node.log.entries), rig.node.commit) == (log[:4], 3)
+    assert rig.receive("n2", AppendEntries(1, 4, 1, log[4:5], 3, 2)) == [("n2", Appended(1, True, 4, 6, 0, 3))]
+    assert (tuple(rig.node.log.entries), rig.node.commit) == (log, 6)
+
+
+@pytest.mark.parametrize("offered_term", [1, 2])
+def test_the_audit_compares_held_entries_of_earlier_terms_with_what_the_leader_sent(offered_term: int) -> None:
+    rig = follower(1, term=3)
+    check = _matches(rig.node)
+
+    def audited(message: AppendEntries, taken: AppendEntries) -> str | None:
+        return check(None, Turn("n2", message, None, "", None, rig.receive("n2", taken), {}, 0))
+
+    offered, taken = (AppendEntries(3, 2, 1, (entry(term, 3),), 0, 1) for term in (offered_term, 2))
+    assert audited(offered, taken) is None
+    late = AppendEntries(3, 1, 1, (entry(1, 2),), 0, 1)
+    assert (audited(late, late) is None) == (offered == taken)
+    assert terms(rig) == [1, 1, 2]
 
 
 def test_held_entries_of_an_earlier_leader_are_dropped() -> None:
