@@ -55,7 +55,7 @@ CORE: tuple[Mutant, ...] = (
         file="replication",
         edits=(("LEADER or message.term != self.term:", "LEADER or message.term > self.term:"),),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=4,
+        seed=20,
         extremes=("deposed", "held"),
     ),
     Mutant(

@@ -44,7 +44,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="partition",
         edits=(("marker.epoch <= state.epoch:", "marker.epoch < state.epoch:"),),
         caught_by=_EITHER,
-        seed=13,
+        seed=11,
         params=_IMPATIENT,
     ),
     Mutant(
@@ -128,7 +128,7 @@ MUTANTS: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("no_handler_crash",),
-        seed=4,
+        seed=8,
     ),
     Mutant(
         name="retry-accepted-after-expiry",
