@@ -69,7 +69,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=115,
+        seed=22,
         extremes=(),
         params={"max_entries": 1},
     ),
