@@ -165,7 +165,7 @@ CORE: tuple[Mutant, ...] = (
             ),
         ),
         caught_by=("leader_completeness", "state_machine_safety", "linearizable"),
-        seed=266,
+        seed=131,
         extremes=(),
     ),
     Mutant(
