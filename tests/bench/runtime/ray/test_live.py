@@ -260,6 +260,7 @@ def test_the_floor_is_measured_once(ray_session: RaySession) -> None:
     print(f"{floor} in {took:.1f} s")
 
 
+@pytest.mark.alone
 def test_an_open_loop_is_on_time_and_injected_delay_is_honest(ray_session: RaySession) -> None:
     from bench.network.latency import Constant
     from bench.network.spec import Network
