@@ -62,7 +62,7 @@ MUTANTS: tuple[Mutant, ...] = (
         file="broadcast",
         edits=(("self.status == LEADING and self.phase != DISCOVERY and epoch", "self.status == LEADING and epoch"),),
         caught_by=("primary_order", "primary_integrity", "one_history_an_epoch", "total_order"),
-        seed=260,
+        seed=98,
         extremes=(),
     ),
     Mutant(
