@@ -21,6 +21,8 @@ Row = tuple[int, ...]
 Writes = Sequence[tuple[str, Row]]
 BARRIER = " "
 """In place of a transactional id: the producer that waits for all in-sync replicas, whatever the settings say."""
+STUCK_TIMEOUTS, LEAST_STUCK_S = 6, 10.0
+"""A request is given up after so many timeouts of a single step, but not before this time."""
 
 _LOG = logging.getLogger(__name__)
 _LOG.addHandler(logging.NullHandler())  # librdkafka reports each attempt to reach a killed broker
@@ -59,12 +61,50 @@ class Setup:
 
 
 class KafkaClient:
-    """See :class:`..interface.Asked`. The library blocks, so a client is a thread with one request at a time."""
+    """See :class:`..interface.Asked`. The library blocks, so a client is a thread with one request at a time.
+
+    Some calls of the library, such as closing a consumer, have no timeout and may never return after a fault. The
+    client then starts anew, because its silence would count against the liveness of the brokers.
+    """
 
     def __init__(self, address: Callable[[], str], name: str, timeout_s: float, setup: Setup | None = None) -> None:
         """``address``: where the brokers listen now. Without ``setup`` there is a single one."""
+        self._start = partial(_Instance, address, name, timeout_s, setup or Setup(replicated=False))
+        self._instance, self._timeout_s = self._start(), timeout_s
+        self._stuck_s = max(STUCK_TIMEOUTS * timeout_s, LEAST_STUCK_S)
+        self._turn = asyncio.Lock()
+
+    async def connect(self) -> None:
+        """Connect ahead of the first request, if that is possible."""
+        await self._instance.call(self._instance.connect)
+
+    async def ask(self, request: Any) -> Any:
+        """See :class:`..interface.Asked`."""
+        deadline = time.monotonic() + self._timeout_s
+        async with self._turn:
+            instance = self._instance
+            if instance.closed:
+                raise Refused("the client died before it sent the request")
+            try:
+                return await asyncio.wait_for(instance.call(instance.ask, request, deadline), self._stuck_s)
+            except TimeoutError:
+                if not instance.closed:
+                    instance.close()
+                    self._instance = self._start()
+                raise Unsure(f"the client's library did not return within {self._stuck_s:g} s") from None
+
+    async def close(self) -> None:
+        """See :class:`..interface.Asked`."""
+        if not self._instance.closed:
+            await asyncio.wait([self._instance.close()], timeout=self._stuck_s)
+
+
+class _Instance:
+    """The producers and consumers of a client, and the thread that alone uses them."""
+
+    def __init__(self, address: Callable[[], str], name: str, timeout_s: float, setup: Setup) -> None:
         self._kafka: Any = importlib.import_module("confluent_kafka")
-        self._setup = setup or Setup(replicated=False)
+        self._setup = setup
         self._address, self._name, self._timeout_s = address, self._setup.prefix + name, timeout_s
         self._settings = self._connection()
         self._thread = ThreadPoolExecutor(1)
@@ -73,29 +113,25 @@ class KafkaClient:
         self._topics: set[str] = set()
         self._positions: dict[str, int] = {}
         self._located: set[str] = set()  # topics whose leader the read_committed consumer has looked up
-        self._closed = False
+        self.closed = False
         self._fenced = False  # whether it has ended, after the load, a transaction that it may have left open
 
-    async def connect(self) -> None:
-        """Connect ahead of the first request, if that is possible."""
-        await asyncio.get_running_loop().run_in_executor(self._thread, self._connect)
+    def call(self, function: Callable[..., Any], *arguments: Any) -> asyncio.Future[Any]:
+        """Run a function in the thread, after those that were called before."""
+        return asyncio.get_running_loop().run_in_executor(self._thread, function, *arguments)
 
-    async def ask(self, request: Any) -> Any:
-        """See :class:`..interface.Asked`."""
-        deadline = time.monotonic() + self._timeout_s
-        return await asyncio.get_running_loop().run_in_executor(self._thread, self._guarded, request, deadline)
-
-    async def close(self) -> None:
-        """See :class:`..interface.Asked`."""
-        if not self._closed:
-            self._closed = True
-            await asyncio.get_running_loop().run_in_executor(self._thread, self._reset)
-            self._thread.shutdown()
+    def close(self) -> asyncio.Future[Any]:
+        """Disconnect and end the thread, once its present request has returned."""
+        self.closed = True
+        disconnected = self.call(self._reset)
+        self._thread.shutdown(wait=False)
+        return disconnected
 
     def _connection(self) -> dict[str, Any]:
         return {**connection(self._address()), **self._setup.common}
 
-    def _connect(self) -> None:
+    def connect(self) -> None:
+        """Blocks until a broker has answered, or for one timeout."""
         with suppress(self._kafka.KafkaException):  # the first request meets the same error, and reports it
             self._producer("").list_topics(min(self._setup.existing, default=None), self._timeout_s)
 
@@ -107,9 +143,8 @@ class KafkaClient:
         self._producers, self._consumers, self._topics, self._positions = {}, {}, set(), {}
         self._located.clear()
 
-    def _guarded(self, request: Any, deadline: float) -> Any:
-        if self._closed:
-            raise Refused("the client died before it sent the request")
+    def ask(self, request: Any, deadline: float) -> Any:
+        """Blocks for the answer. A request that has not begun by the deadline is refused."""
         if time.monotonic() > deadline:
             raise Refused("timed out behind the client's earlier requests: add clients, or lower the rate")
         if (settings := self._connection()) != self._settings:
@@ -144,7 +179,7 @@ class KafkaClient:
 
     def _end_if_killed(self) -> None:
         """Leave the transaction open, as a process does that dies."""
-        if self._closed:
+        if self.closed:
             raise Unsure("the client died within its transaction")
 
     def _read_all(self, topic: str, *, processed: bool) -> tuple[int, int, int, tuple[Row, ...]]:

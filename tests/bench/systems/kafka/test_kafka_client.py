@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import threading
 import time
+from typing import Any
 
 import pytest
 
+from bench.systems.interface import Unsure
 from bench.systems.kafka.client import KafkaClient, Setup
-from protocols.requests.log import Consume
+from protocols.requests.log import Consume, Produce
 
 TOPICS = 8
 
@@ -32,3 +35,33 @@ def test_the_first_read_of_a_topic_does_not_wait_for_the_periodic_scan() -> None
         return took_s
 
     assert asyncio.run(read_all()) < TOPICS / 2  # each scan is a second after the last
+
+
+@pytest.mark.live
+def test_a_client_whose_library_hangs_is_served_again(monkeypatch: pytest.MonkeyPatch) -> None:
+    kafka = pytest.importorskip("confluent_kafka")
+    host = kafka.Producer({"test.mock.num.brokers": 1})
+    (broker,) = host.list_topics("events-0").brokers.values()
+    monkeypatch.setattr("bench.systems.kafka.client.STUCK_TIMEOUTS", 0)
+    monkeypatch.setattr("bench.systems.kafka.client.LEAST_STUCK_S", 4)
+    released = threading.Event()
+
+    def new(kind: Any, properties: dict[str, Any]) -> Any:
+        if kind is kafka.Consumer:
+            released.wait(60)
+        return kind(properties)
+
+    async def ask() -> None:
+        setup = Setup(existing=frozenset({"events-0"}), new=new)
+        client = KafkaClient(lambda: f"{broker.host}:{broker.port}", "c1", 10, setup)
+        hanging = asyncio.create_task(client.ask(Consume(partition=0)))
+        behind = asyncio.create_task(client.ask(Produce(0, 7)))
+        with pytest.raises(Unsure, match="did not return within 4 s"):
+            await hanging
+        assert await behind == 0
+        await client.close()
+
+    try:
+        asyncio.run(ask())
+    finally:
+        released.set()
