@@ -97,7 +97,8 @@ def under_load(hosts: Hosts, folder: Path, *words: str) -> Iterator[subprocess.P
         ("etcd", {"election_timeout_s": 0.5}, 3),
         ("zookeeper", {"election_timeout_s": 1, "reads": "quorum"}, 4),
         ("nats", {}, 12),
-        ("apache-kafka", KAFKA, 8),
+        # Beside other tests, three cold JVMs on two cores do not sustain the load.
+        pytest.param("apache-kafka", KAFKA, 8, marks=pytest.mark.alone),
         ("consul", {"raft_multiplier": 1}, 4),
         ("redis-sentinel", {"down_after_s": 1, "failover_timeout_s": 4}, 6),
         ("redis-cluster", {"cluster_node_timeout_s": 1, "one_shard": True}, 6),

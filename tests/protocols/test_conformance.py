@@ -450,7 +450,7 @@ def test_it_runs_live(name: str, ray_session: Any) -> None:
         pytest.skip("runs in make long")
     keys = 16 if family(name).kind in ("lock", "transactions") else 4  # clients wait for each other there
     # An operation of these is several commits, one after another.
-    slower = 4 if name in ("zkrecipes", "etcdlock", "chubby", "raftcommit", "kafka") else 1
+    slower = 4 if name in ("zkrecipes", "etcdlock", "chubby", "raftcommit", "paxoscommit", "kafka") else 1
     trial = Trial(
         protocol=name,
         runtime="ray",
