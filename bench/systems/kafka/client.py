@@ -6,6 +6,7 @@ import asyncio
 import importlib
 import logging
 import time
+import traceback
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
@@ -153,6 +154,8 @@ class _Instance:
         try:
             return self._answer(request)
         except (self._kafka.KafkaException, TimeoutError) as error:
+            # The library never frees a fatal error. Its traceback would keep the producer, which goes on reconnecting.
+            traceback.clear_frames(error.__traceback__)
             self._reset()  # a new epoch after any doubt, so that no late EndTxn meets the next transaction
             raise Unsure(str(error)) from None
 

@@ -99,6 +99,21 @@ def test_an_old_release_is_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch
     assert APACHE_KAFKA.missing() == f"Apache Kafka 3.9.1 in {tmp_path}/libs is too old: set KAFKA_HOME to 4.0 or later"
 
 
+def handles() -> int:
+    """The producers and consumers that are running in this process."""
+    gc.collect()
+    return sum(each.read_text() == "rdk:main\n" for each in Path("/proc/self/task").glob("*/comm"))
+
+
+@real
+def test_a_fenced_producer_does_not_outlive_its_trial() -> None:
+    before = handles()
+    load = Workload(clients=8, keys=1, rate=40)  # with one key, the clients' rounds fence each other
+    _, record = run_trial(Trial(protocol="apache-kafka", runtime="ray", nodes=1, workload=load, duration=10 * SECOND))
+    assert any("_FENCED" in reason for reason in record.failures)
+    assert handles() <= before
+
+
 @pytest.mark.long
 def test_a_record_that_is_given_up_leaves_no_producer_behind() -> None:
     """Each would go on reconnecting, and those of a few trials took the machine's CPU from the next ones."""
@@ -110,10 +125,6 @@ def test_a_record_that_is_given_up_leaves_no_producer_behind() -> None:
             with pytest.raises(Unsure):
                 await client.ask(Produce(0, value))
         await client.close()
-
-    def handles() -> int:
-        gc.collect()
-        return sum(each.read_text() == "rdk:main\n" for each in Path("/proc/self/task").glob("*/comm"))
 
     before = handles()
     with socket.create_server(("127.0.0.1", 0)) as silent:
