@@ -161,6 +161,8 @@ def test_live_trials_go_on_with_another_ray(driver: Any, part: str, cpus: int, m
     os.close(exited)
     running.log.with_name("killed").touch()
     printed = running.finish()
+    if cpus > 2:  # Only one trial waits for the kill, so the driver may be asking the GCS to place another.
+        assert "has not answered" not in printed, f"the driver did not notice the kill in time:\n{printed}"
     assert f"done {2 * LIVE}" in printed, printed
     rows = SweepResult.load(running.out).rows
     assert sorted((row.point["clients"], row.result.seed) for row in rows) == [
