@@ -87,11 +87,12 @@ class Registers:
         return np.where(is_delete, self._ended[writes], first[version[: len(writes)]]), since
 
     def _final_reads(self, healed: int) -> Ints:
-        """Of each key, the read that saw the newest value between the healing and the next write."""
+        """Of each key, the read that saw the newest value between the healing and the first probe that writes."""
         history, reads = self._history, self.reads
         late = history.invoked >= healed
         overwritten = np.full(int(history.key.max(initial=0)) + 1, NEVER)
-        writes = np.flatnonzero(late & (history.function != READ))
+        # A live generator may send the last writes of the load after its end. They are no probes.
+        writes = np.flatnonzero(late & (history.intended >= healed) & (history.function != READ))
         np.minimum.at(overwritten, history.key[writes], history.invoked[writes])
         final = reads[late[reads] & (history.completed[reads] <= overwritten[history.key[reads]])]
         final = final[np.lexsort((-self._began[final], -self._seen_since[final], history.key[final]))]

@@ -54,6 +54,10 @@ def test_without_a_final_read_losses_are_not_measured() -> None:
     assert counts(write(1, 0), write(2, 10), read(1, 20)) == {"stale_reads": (1, 1)}
 
 
+def test_a_write_of_the_load_that_was_sent_late_leaves_the_final_read_in_force() -> None:
+    assert counts(write(1, 0), write(2, 10), write(3, 102, intended=98), read(1, 110)) == {"lost_writes": (1, 2)}
+
+
 def test_only_keys_that_were_read_at_the_end_count() -> None:
     assert counts(write(1, 0), write(2, 10, key=1), read(1, 110))["lost_writes"] == (0, 1)
 
