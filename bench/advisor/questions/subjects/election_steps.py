@@ -9,7 +9,8 @@ from ....tune.timeouts import SYSTEMS, Setting
 HEALTHY = {
     "etcd": 'curl -sf "$MEMBER_URL/health"',
     "consul": 'curl -sf "$SERVER_URL/v1/operator/autopilot/health"',
-    "zookeeper": "echo srvr | nc $SERVER 2181 | grep -E 'Mode: (follower|leader|observer)'",
+    # ZooKeeper closes without reading a newline. That resets the connection, and nc may then drop the answer.
+    "zookeeper": "printf srvr | nc $SERVER 2181 | grep -E 'Mode: (follower|leader|observer)'",
     "cockroachdb": 'curl -sf "$NODE_URL/health?ready=1"',
 }
 """A command that succeeds once a restarted member serves again."""
