@@ -24,8 +24,8 @@ class KafkaSettings(Settings, frozen=True, kw_only=True):
 
     Attributes:
         request_timeout_s: Time that a client waits for each step of an operation, through all retries of its library.
-            It then starts again with new connections. By default at most a fifth of the load. A whole operation may
-            take six times as long, and at least 10 s.
+            It then starts again with new connections. By default at most a fifth of the load. It gives up a whole
+            operation after six such timeouts or after 10 s, whichever is longer.
         brokers: How many of the servers, from the first, are brokers. None: all.
         controllers: How many of the servers, from the last, are controllers; all if there are fewer.
         topics: Number of keys whose topics are created before the load. Clients create the others when they need them.
