@@ -107,7 +107,9 @@ def test_a_cut_off_primary_serves_stale_reads_and_lets_writes_hang() -> None:
     result, record = run({"operation_timeout_s": 1}, fault="partition isolate leader at 0.5s for 4s", **options)
     outcomes = record.history.outcome[record.history.function == WRITE]
     assert result.harm["stale_reads"].count > 10 and result.harm["lost_writes"].count == 0
-    assert (outcomes == INFO).sum() > 5 and not (outcomes == FAIL).any()
+    assert (outcomes == INFO).sum() > 5
+    # Only after the partition does it learn that it was expelled, and roll back the writes that still wait.
+    assert (record.history.completed[record.history.outcome == FAIL] > result.faults[0].end).all()
 
 
 def gap_s(param: dict[str, Any], seed: int, duration: int) -> float:
