@@ -6,7 +6,6 @@ import os
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from typing import Any
 
 from protocols.registry import MODULES
 
@@ -16,6 +15,7 @@ from ..plugins import protocol_names
 from ..runtime import ownray
 from ..runtime.address import not_connected
 from ..runtime.embedded import unbroken
+from ..runtime.joining import join
 from ..runtime.sending import SIMULATION, Sender
 from ..trial import Trial
 
@@ -29,11 +29,6 @@ def connect(address: str | None) -> None:
     """
     os.environ.setdefault("RAY_USAGE_STATS_ENABLED", "0")
     os.environ.setdefault("RAY_worker_niceness", "0")
-    import logging
-
-    import ray
-
-    quiet: dict[str, Any] = {"log_to_driver": False, "logging_level": logging.ERROR}
     if address is None:
         try:
             ownray.start()
@@ -46,7 +41,7 @@ def connect(address: str | None) -> None:
     address = run.find_cluster(address)
     try:
         with unbroken():
-            ray.init(address, **quiet)
+            join(address)
     except ConnectionError as error:
         raise not_connected(address, error) from None
 

@@ -6,7 +6,6 @@ Trials of real systems that mostly wait for timeouts run in lanes too, without R
 
 from __future__ import annotations
 
-import logging
 import multiprocessing
 import time
 from collections import Counter
@@ -22,6 +21,7 @@ from .. import run
 from ..bundle.contents import Bundle
 from ..errors import HarnessError, UsageError
 from ..runtime import gcs, receiving
+from ..runtime.joining import join
 from ..trial import Floor, Trial
 from ..trial.demand import NOTHING, Demand
 from .executor import RETRIES, Answer, Done, Executor, Lost, Tag
@@ -100,9 +100,7 @@ def _lane(pipe: Connection, way: Way | None, entry: str, bundle: bytes) -> None:
 def _joined(way: Way) -> RaySession:
     name, address, embedded, runtime_env = way
     if runtime_env:  # of the user's own ray.init
-        import ray
-
-        ray.init(address, runtime_env=runtime_env, log_to_driver=False, logging_level=logging.ERROR)
+        join(address, runtime_env=runtime_env)
     return run.open_session(address, name=name, embedded=embedded)
 
 

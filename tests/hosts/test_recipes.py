@@ -61,6 +61,20 @@ def test_a_client_sweeps_from_another_machine(hosts: Hosts) -> None:
         check(s3.load("client"))
 
 
+def test_a_client_connects_although_its_first_server_on_the_head_dies(hosts: Hosts, tmp_path: Path) -> None:
+    user = hosts.workers[0]
+    script = tmp_path / "python.sh"
+    script.write_text(f'mkdir "$0.died" && exit 1\nexec {sys.executable} "$@"\n')
+    python = hosts.head.receive(script) / script.name
+    program = (
+        "import ray; from bench.runtime.joining import join;"
+        f"join('ray://{hosts.head.ip}:10001', runtime_env=dict(py_executable='sh {python}')); print(len(ray.nodes()))"
+    )
+    installed = f"PYTHONPATH={user.receive(ROOT / 'bench', ROOT / 'protocols')}:{user.environment['PYTHONPATH']}"
+    assert user.output(installed, "python", "-c", program).split()[-1] == "3"
+    assert hosts.head.run("test", "-d", f"{python}.died").returncode == 0
+
+
 def test_a_client_without_a_route_to_a_worker_is_pointed_to_jobs(hosts: Hosts) -> None:
     user, hidden = hosts.workers
     installed = f"PYTHONPATH={user.receive(ROOT / 'bench', ROOT / 'protocols')}:{user.environment['PYTHONPATH']}"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import io
-import logging
 import os
 import shutil
 import signal
@@ -24,6 +23,7 @@ from ...address import not_connected, probe
 from ...embedded import job_config, own_token, short_folder, unbroken
 from ...head import OBJECT_STORE as OBJECT_STORE  # also a public name of this module
 from ...head import start_head, without_automatic_start
+from ...joining import join
 from ..machine import janitor
 from ..machine.bootstrap import disk_folder
 from . import access
@@ -146,7 +146,6 @@ class Cluster:
             own_token()
         if quiet:
             self._stderr = QuietStderr(self.folder / "stderr")
-        import ray
 
         self._silence()
         self._guards.enter_context(without_automatic_start())
@@ -166,8 +165,7 @@ class Cluster:
                 if address is None:
                     start_head(str(self._ray_folder), job_config(), usable_cores())
                 else:
-                    config: Any = job_config() if self.embedded else None
-                    ray.init(address, job_config=config, log_to_driver=False, logging_level=logging.ERROR)
+                    join(address, job_config=job_config() if self.embedded else None)
         except ConnectionError as error:
             raise not_connected(address, error) from error
         except Exception as error:  # a plain Exception if the machine is too busy for Ray to start within half a minute
