@@ -48,7 +48,7 @@ class Series:
 
 def period_of(fault: FaultRecord, load_end: int) -> Period:
     """When a fault was in force during the load."""
-    return fault.start, load_end if fault.end is None else min(fault.end, load_end)
+    return max(0, fault.start), load_end if fault.end is None else max(0, min(fault.end, load_end))
 
 
 def series_of(trial: Trial, fired: Iterable[FaultRecord], load_end: int) -> list[Series]:
