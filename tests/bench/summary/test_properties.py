@@ -162,7 +162,7 @@ def test_every_number_of_a_sentence_is_in_its_table(axis: str, seeds: int) -> No
     for seed in range(seeds):
         top = opening(swept(({axis: at}, each) for at, each in enumerate(drawn(seed)[1], 1)), "", None)
         shown = {cell.text for row in top.scores.rows for cell in row}
-        said = quantity.findall(re.sub(r"(at most|an?) \d+%", "", top.lead))
+        said = quantity.findall(re.sub(r"(at most|could be|an?) \d+%", "", top.lead))
         assert set(said) <= {number for text in shown for number in quantity.findall(text)}, (seed, top.lead)
 
 
