@@ -20,6 +20,7 @@ from hypothesis import Phase, given, settings
 from hypothesis import strategies as st
 
 from bench.metrics.histograms import GROWTH, cdf, merged
+from bench.metrics.requests import FEWEST
 from bench.trial import Result
 from tests.effort import amount
 
@@ -146,9 +147,11 @@ def test_the_phases_add_up_to_the_whole(setup: Setup, faults: list[str]) -> None
     phases = [each for each in (found.before, found.during, found.between, found.after) if each is not None]
     counted = result.operations
     assert sum(each.length_s for each in phases) == pytest.approx(1.5)
-    assert sum(each.operations for each in phases) + result.connecting.left_out == (
-        counted.ok + counted.fail + counted.info
-    )
+    # The first phase keeps the connecting requests if it would have too few without them.
+    connecting = result.connecting.left_out
+    kept = FEWEST <= found.before.operations < FEWEST + connecting
+    missing = counted.ok + counted.fail + counted.info - sum(each.operations for each in phases)
+    assert missing == connecting or (kept and missing == 0)
     if (
         setup.rate
         and not result.overloaded
