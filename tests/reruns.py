@@ -155,6 +155,7 @@ def pytest_runtest_setup(item: pytest.Item) -> None:
     """Keep a test that kills its xdist worker from a rerun, which pytest-rerunfailures grants without the condition."""
     if REASONS in item.stash:
         item.config.failures_db.set_test_reruns(item.nodeid, 0)
+        item.config.failures_db.get_test_reruns(item.nodeid)  # only a read waits until the controller has stored it
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
