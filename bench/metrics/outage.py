@@ -76,16 +76,17 @@ def _gaps(times: IntArray, start: int, end: int) -> tuple[IntArray, IntArray]:
     return np.diff(bounds), bounds[:-1]
 
 
-def completion_rate(times: IntArray, start: int, end: int, first_fault: int | None) -> float:
+def completion_rate(times: IntArray, start: int, end: int, first_fault: int | None, outages: int = 1) -> float:
     """Acknowledged operations a second while nothing was wrong.
 
     From the first acknowledgement (the time until a system first serves is an outage, not its rate) to the first
-    fault, warm-up included; where that holds fewer than 20 operations, over [start, end] without its longest gap.
+    fault, warm-up included; where that holds fewer than 20 operations, over [start, end] without its longest gaps.
 
     Args:
         times: ns of every acknowledgement of the load phase, from 0.
         start, end: the measured window.
         first_fault: ns; None without one.
+        outages: how many of the longest gaps to leave out.
     """
     times = np.sort(times)
     if first_fault is not None:
@@ -94,8 +95,9 @@ def completion_rate(times: IntArray, start: int, end: int, first_fault: int | No
             return (len(before) - 1) / seconds(first_fault - int(before[0]))
     inside = times[(times >= start) & (times <= end)]
     gaps, _ = _gaps(inside, start, end)
-    rest = (end - start) - int(gaps.max())
-    return len(inside) / seconds(rest) if rest > 0 else 0.0
+    outages = min(outages, len(gaps))
+    rest = (end - start) - int(np.partition(gaps, -outages)[-outages:].sum())
+    return (len(gaps) - outages) / seconds(rest) if rest > 0 else 0.0
 
 
 def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailability | None:
@@ -159,6 +161,8 @@ def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailabilit
     chance, surge = maximal_gap_quantile(len(gaps), rate), np.maximum(offered, 1)
     thresholds = np.maximum(chance / surge, usual)
     outages = gaps / 1e9 > thresholds + TIE_S
+    count = int(np.count_nonzero(outages))  # the other outages are no part of the mean gap either
+    serving = max(rate, _own_rate(requests, warmup, count)) if count > 1 else rate
     at = int(np.argmax(np.where(outages, gaps, 0) if outages.any() else gaps))
     longest = seconds(int(gaps[at]))
     later = history.completed[(history.outcome == OK) & (history.completed > load_end)]
@@ -171,7 +175,7 @@ def unavailability(requests: Requests, *, bursts: bool = False) -> Unavailabilit
         longest=longest,
         starts=int(starts[at]),
         threshold=float(thresholds[at]) if outages[at] else max(_resolution(requests, chance, rate), usual),
-        unavailable=longest - 1 / (rate * float(surge[at])) if outages[at] else 0.0,
+        unavailable=longest - 1 / (serving * float(surge[at])) if outages[at] else 0.0,
         rate=rate,
         censored=bool(outages[-1] and whole > longest and whole - tail > thresholds[-1]),
         surge=float(surge[at]),
@@ -192,11 +196,12 @@ def _offered(requests: Requests, edges: IntArray) -> NDArray[np.float64]:
     return np.round(np.diff(requests.steady(edges)) / np.maximum(1, np.diff(edges)), 4)
 
 
-def _own_rate(requests: Requests, warmup: int) -> float:
+def _own_rate(requests: Requests, warmup: int, outages: int = 1) -> float:
     """The :func:`completion_rate` that the trial would have without its surges and ramps."""
     first_fault = requests.faults[0].start if requests.faults else None  # steady time is real time up to here
     start, end = requests.steady(np.array([warmup, requests.end])).tolist()
-    return completion_rate(requests.steady(_answers(requests.history, 0, requests.end)), start, end, first_fault)
+    times = requests.steady(_answers(requests.history, 0, requests.end))
+    return completion_rate(times, start, end, first_fault, outages)
 
 
 def _resolution(requests: Requests, chance: float, rate: float) -> float:
@@ -257,7 +262,8 @@ def followed_to_its_end(
         return gap
     (length,) = lengths_outside(idle_periods(history, faults), np.array([began]), np.array([ended]))
     whole = seconds(int(length))  # the longest gap of the trial, or it would not have been censored
-    return replace(gap, longest=whole, starts=began, unavailable=whole - 1 / (gap.rate * gap.surge), censored=False)
+    mean_gap = gap.longest - gap.unavailable
+    return replace(gap, longest=whole, starts=began, unavailable=whole - mean_gap, censored=False)
 
 
 def _longest_idle(history: History, start: int, end: int) -> int:

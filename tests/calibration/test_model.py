@@ -19,7 +19,7 @@ from tests.effort import amount
 
 from . import model
 from .agreement import Comparison
-from .schedules import Schedule, schedules
+from .schedules import Pause, Schedule, schedules
 from .systems import run
 
 
@@ -50,6 +50,15 @@ def test_the_model_by_hand() -> None:
 @given(schedules())
 def test_the_simulator_agrees(schedule: Schedule) -> None:
     assert Comparison.of(schedule).disagreements() == []
+
+
+def test_repeated_pauses_from_the_start_do_not_shorten_the_outage() -> None:
+    """Too few answers come before the first pause to give a rate, and the server is paused for most of the rest."""
+    pauses = (Pause(at=0.12, length=0.25, every=0.42),)
+    schedule = Schedule(
+        service=0.01, delay=0.05, rate=165, duration=3, arrival="constant", pauses=pauses, change=None, seed=1
+    )
+    assert Comparison.of(schedule).result.unavailable_s == pytest.approx(0.25, abs=0.003)
 
 
 @pytest.mark.live
